@@ -9,7 +9,7 @@ pub mod client;
 pub mod clock;
 pub mod config;
 pub mod dev;
-pub mod domain;
+pub use conclave_domain as domain;
 #[cfg(any(test, feature = "fuzzing"))]
 #[doc(hidden)]
 pub mod fuzzing;

@@ -5,18 +5,17 @@
 //! A log entry may be read by a newer program than wrote it. A command that this version does not know is
 //! answered with [`Rejection::UnknownCommand`] on every node alike; it is never skipped in silence.
 
-use std::ops::ControlFlow;
 use std::time::Duration;
 
 use bytes::Bytes;
 use conclave_cluster::pki::signed_at;
-use conclave_cluster::state::{AsOfError, RowRef, Transaction, View};
+use conclave_cluster::state::{AsOfError, Transaction, View};
 use conclave_cluster::{Cluster, Known, LogTime, Machine, NodeId, Roster, Unavailable, Verdict};
 use tokio::time::Instant;
 
 use crate::domain::level::{self, HISTORY, LEVEL};
 use crate::domain::node;
-use crate::domain::{self, Command, RawRow, Read, Rejection, Reply, Rows, Timestamp};
+use crate::domain::{self, Command, Read, Rejection, Reply, Timestamp};
 
 const VERSION: u8 = 1;
 /// Initial capacity: most commands are encoded without a reallocation.
@@ -168,74 +167,6 @@ async fn reached(cluster: &Cluster, view: View, revision: u64, deadline: Instant
         return Ok(view);
     }
     Err(AsOfError::NotYet { newest: view.revision() }.into())
-}
-
-fn raw(row: RowRef<'_>) -> RawRow<'_> {
-    RawRow { revision: row.revision(), value: row.value() }
-}
-
-fn visit_each<'r>(
-    rows: impl Iterator<Item = RowRef<'r>>,
-    visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-) {
-    for row in rows {
-        if visit(row.key(), raw(row)).is_break() {
-            break;
-        }
-    }
-}
-
-impl Read for View {
-    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
-        self.get(key).map(raw)
-    }
-
-    fn scan(
-        &self,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        visit_each(Self::scan(self, prefix, after), visit);
-    }
-
-    fn search(
-        &self,
-        prefix: &[u8],
-        may_have: &dyn Fn(&[u8]) -> bool,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        Self::search(self, prefix, may_have, &mut |row| visit(row.key(), raw(row)));
-    }
-}
-
-impl Read for Transaction<'_> {
-    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
-        self.get(key).map(raw)
-    }
-
-    fn scan(
-        &self,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        visit_each(Self::scan(self, prefix, after), visit);
-    }
-}
-
-impl Rows for Transaction<'_> {
-    fn put(&mut self, key: &[u8], value: &[u8]) {
-        self.put(key, value);
-    }
-
-    fn delete(&mut self, key: &[u8]) {
-        self.delete(key);
-    }
-
-    fn forget(&mut self, key: &[u8]) {
-        self.forget(key);
-    }
 }
 
 #[cfg(test)]

@@ -13,10 +13,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::tokens::stored_hash;
 use super::users::MintedKey;
 use super::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::{ApiKeyForm, Mint};
+use crate::auth::token;
 use crate::domain::role::{self, NewRole, RoleChanges};
 use crate::domain::service::{self, Client, NewApiKey, NewServiceAccount, ServiceAccount};
 use crate::domain::{
@@ -286,7 +286,7 @@ pub fn find(
 
 fn new_secret(mint: &mut Mint) -> Result<(MintedKey, NewApiKey), Failure> {
     let minted = MintedKey { id: ApiKeyId::new(mint.uuid()?), key: mint.api_key(ApiKeyForm::Prefixed)? };
-    let hash = stored_hash(minted.key.expose());
+    let hash = token::hash(minted.key.expose());
     let key = NewApiKey { id: minted.id, hash, label: None, lifetime: NEVER };
     Ok((minted, key))
 }

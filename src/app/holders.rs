@@ -12,6 +12,7 @@ use conclave_cluster::state::View;
 
 use super::{App, Done, Failure, Request};
 use crate::auth::client_key::{self, ClientKey};
+use crate::auth::token;
 use crate::domain::holder::{self, Recovery};
 use crate::domain::subject_key::NewSubjectKey;
 use crate::domain::{AccountId, Action, Actor, ApiKeyId, Command, Label, Rejection, SecretHash, Timestamp};
@@ -174,7 +175,7 @@ impl App {
         let mut mint = self.mint(request)?;
         let (id, secret) = (ApiKeyId::new(mint.uuid()?), mint.subject_key()?);
         let prefix: String = secret.expose().chars().take(PREFIX_CHARS).collect();
-        let hash = SecretHash::of(secret.expose());
+        let hash = token::hash(secret.expose());
         Ok((NewSubjectKey { id, hash, prefix: Label::parse(&prefix)?, label, expires_at }, secret))
     }
 
@@ -192,7 +193,7 @@ impl App {
         if !client_key::is_recovery(presented) {
             return Err(Rejection::BadCredentials.into());
         }
-        let presented = SecretHash::of(presented);
+        let presented = token::hash(presented);
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let account = match holder::account_of_recovery(&view, &presented)? {
             Some(account) => Some(account),
@@ -209,7 +210,7 @@ impl App {
             None => mint.client_key()?,
         };
         let recovery = mint.recovery_secret()?;
-        let next = SecretHash::of(recovery.expose());
+        let next = token::hash(recovery.expose());
         let action = Action::Recover(Recovery { presented, key: key.hash(), next });
         let (by, origin) = (Actor::Anonymous, request.origin.clone());
         let command = Command { account, by, origin, expect: Vec::new(), action };

@@ -3,13 +3,12 @@
 use conclave_cluster::state::View;
 
 use super::sign_in::RefreshStyle;
-use super::tokens::{Tokens, opened, still_owned, stored_hash};
+use super::tokens::{Tokens, opened, still_owned};
 use super::{App, Failure, Request};
 use crate::auth::mint::Mint;
+use crate::auth::token;
 use crate::domain::lockout::{RefusedSignIn, Why};
-use crate::domain::session::{
-    self, NewRefresh, Refresh, RefreshHash, Rotation, Session, Succession, TokenProfile,
-};
+use crate::domain::session::{self, NewRefresh, Refresh, Rotation, Session, Succession, TokenProfile};
 use crate::domain::{AccountId, Action, Actor, Command, Label, Permission, Rejection, level};
 use crate::leader::Gate;
 use crate::replica::Consistency;
@@ -57,7 +56,7 @@ impl App {
         request: &Request,
     ) -> Result<Tokens, Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
-        let presented = RefreshHash::of(asked.token);
+        let presented = token::refresh_hash(asked.token);
         let mut mint = self.mint(request)?;
         // The log decides whether this is the current token: one that was used before ends its session there.
         let pointer = session::pointer(&view, account, &presented)?.ok_or(Rejection::BadRefreshToken)?;
@@ -94,9 +93,9 @@ pub(super) fn first(view: &View, style: RefreshStyle, token: &str) -> Result<New
     // Nodes of the previous release do not know token families.
     let has_families = level::of(view)? >= level::FAMILIES;
     Ok(match style {
-        RefreshStyle::Fixed => NewRefresh::Fixed(stored_hash(token)),
-        RefreshStyle::Rotating if has_families => NewRefresh::Family(RefreshHash::of(token)),
-        RefreshStyle::Rotating => NewRefresh::Rotating(stored_hash(token)),
+        RefreshStyle::Fixed => NewRefresh::Fixed(token::hash(token)),
+        RefreshStyle::Rotating if has_families => NewRefresh::Family(token::refresh_hash(token)),
+        RefreshStyle::Rotating => NewRefresh::Rotating(token::hash(token)),
     })
 }
 
@@ -107,13 +106,13 @@ pub(super) fn successor(
     token: &str,
     mint: &mut Mint,
 ) -> Result<(Secret<String>, Action), Failure> {
-    let presented = RefreshHash::of(token);
+    let presented = token::refresh_hash(token);
     if let Refresh::Family(_) = session.refresh {
         let next = mint.successor(token)?;
-        let succession = Succession { presented, next: stored_hash(next.expose()) };
+        let succession = Succession { presented, next: token::hash(next.expose()) };
         return Ok((next, Action::ContinueSession(succession)));
     }
     let next = mint.refresh_token()?;
-    let rotation = Rotation { presented: presented.whole, next: stored_hash(next.expose()) };
+    let rotation = Rotation { presented: presented.whole, next: token::hash(next.expose()) };
     Ok((next, Action::RefreshSession(rotation)))
 }

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::accounts::Person;
 use super::{App, Done, Failure, Request};
-use crate::auth::token::SecretHash;
+use crate::auth::token;
 use crate::domain::{
     AccountId, Action, Actor, Command, Expectation, Lifetime, Origin, Rejection, Resource, Stored, UserId,
     cluster,
@@ -43,7 +43,7 @@ impl App {
             by: Actor::System,
             origin: request.origin.clone(),
             expect: Vec::new(),
-            action: Action::OfferSetup { secret: SecretHash::of(secret.expose()), good_for: SETUP_LIFETIME },
+            action: Action::OfferSetup { secret: token::hash(secret.expose()), good_for: SETUP_LIFETIME },
         };
         Ok((secret, self.execute(&command, request).await?))
     }
@@ -76,7 +76,7 @@ impl App {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let offer = cluster::setup_offer(&view)?;
         let good = offer.filter(|offer| {
-            offer.value.secret.is(&SecretHash::of(secret.expose()))
+            token::is_same(&offer.value.secret, &token::hash(secret.expose()))
                 && self.now(&view) < offer.value.expires_at
         });
         let Some(Stored { revision, .. }) = good else { return Err(Rejection::BadCredentials.into()) };

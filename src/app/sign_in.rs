@@ -15,10 +15,11 @@ use serde::{Deserialize, Serialize};
 use super::admit::Tried;
 use super::factors::Flow;
 use super::terms::{Terms, grant};
-use super::tokens::{Tokens, opened, stored_hash};
+use super::tokens::{Tokens, opened};
 use super::{App, Failure, Request, refresh};
 use crate::auth::hasher::Checked;
 use crate::auth::password::Password;
+use crate::auth::token;
 use crate::domain::level::ORDINARY_LIFE;
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::openid::OpenIdCommand;
@@ -218,7 +219,7 @@ impl App {
             self.refuse(&view, Some(account), refused, request).await;
             return Err(Failure::Disabled);
         }
-        let proof = Proof::ApiKey { hash: stored_hash(key) };
+        let proof = Proof::ApiKey { hash: token::hash(key) };
         let opening = Opening { principal: Principal::Service(id), proof, terms, session: None };
         let opened = self.open_session(&view, account, opening, request).await?;
         opened.ok_or_else(|| Rejection::BadCredentials.into())
@@ -238,7 +239,7 @@ impl App {
             return Ok(None);
         }
         let named = name.map(|name| service::find_by_name(view, account, name)).transpose()?;
-        let found = service::find_key(view, account, &stored_hash(key))?;
+        let found = service::find_key(view, account, &token::hash(key))?;
         let good = found.filter(|(_, key)| key.is_good(self.now(view))).map(|(id, _)| id);
         Ok(good.filter(|id| named.is_none_or(|named| named == Some(*id))))
     }

@@ -11,9 +11,9 @@ use crate::auth::claims::{Audience, Claims, GOOD_EARLIER_SECONDS, dated_id};
 use crate::auth::keys::Jwks;
 use crate::auth::mint::Mint;
 use crate::auth::refresh::{self, RefreshClaims};
-use crate::auth::token::SecretHash as TokenHash;
+use crate::auth::token;
 use crate::domain::openid::session::{Factor, authenticated_at, factors};
-use crate::domain::session::{RefreshHash, TokenProfile};
+use crate::domain::session::TokenProfile;
 use crate::domain::{
     AccountId, Action, Actor, Command, Noun, Permission, Principal, Rejection, Reply, SecretHash, Timestamp,
     authority, level, membership, session, user,
@@ -252,7 +252,7 @@ impl App {
         if id.is_none() {
             let dressed = refresh::undress(token).filter(|(said, _)| said == account.as_str());
             let secret = dressed.as_ref().map_or(token, |(_, secret)| secret.expose());
-            let shown = RefreshHash::of(secret);
+            let shown = token::refresh_hash(secret);
             id = session::pointer(view, account, &shown)?.map(|pointer| pointer.session);
         }
         let now = self.now(view);
@@ -320,11 +320,6 @@ const MORE_ROLES_THAN_FIT: usize = 400;
 
 /// The client of users who sign in without naming one: the cluster itself.
 const OWN_CLIENT: &str = "conclave";
-
-/// The stored hash of a secret.
-pub(super) fn stored_hash(secret: &str) -> SecretHash {
-    SecretHash::new(*TokenHash::of(secret).as_bytes())
-}
 
 /// The session that a command opened or refreshed.
 pub(super) fn opened(done: &Done, account: AccountId) -> Result<session::Session, Failure> {

@@ -9,7 +9,7 @@ use std::fmt;
 use uuid::{Uuid, Variant};
 use zeroize::Zeroize;
 
-use super::token::SecretHash;
+use super::token::{self, SecretHash};
 use crate::secret::Secret;
 
 /// The prefix of users' keys.
@@ -42,7 +42,7 @@ impl ClientKey {
     #[must_use]
     pub fn hash(&self) -> SecretHash {
         let mut text = Uuid::encode_buffer();
-        let hash = SecretHash::of(self.0.hyphenated().encode_lower(&mut text));
+        let hash = token::hash(self.0.hyphenated().encode_lower(&mut text));
         text.zeroize();
         hash
     }
@@ -89,7 +89,7 @@ mod tests {
         let key = ClientKey::parse(KEY).unwrap();
         assert_eq!(ClientKey::parse(&KEY.to_uppercase()), Some(key));
         assert_eq!(key.text().expose(), KEY);
-        assert!(key.hash().is(&SecretHash::of(KEY)));
+        assert_eq!(key.hash(), token::hash(KEY));
         assert_eq!(format!("{key:?}"), "ClientKey(..)");
     }
 

@@ -422,7 +422,7 @@ mod tests {
             assert_eq!(parse_api_key(key.expose()), Some(ApiKeyForm::Uuid4));
             let refresh = mint.refresh_token().unwrap();
             assert!(parse_refresh_token(refresh.expose()));
-            assert!(!SecretHash::of(refresh.expose()).is(&SecretHash::of(key.expose())));
+            assert_ne!(token::hash(refresh.expose()), token::hash(key.expose()));
         }
     }
 

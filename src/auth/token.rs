@@ -29,30 +29,25 @@ pub(super) const FAMILY_CHARS: usize = 10;
 const CHECKSUM_CHARS: usize = 6;
 const ALPHABET: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-impl SecretHash {
-    /// Hashes a token as the client sent it. Not for passwords: those are guessable and need
-    /// [`super::hasher`].
-    #[must_use]
-    pub fn of(token: &str) -> Self {
-        Self::new(sha256(token.as_bytes()))
-    }
-
-    /// Whether both are the hash of the same token, in constant time.
-    #[must_use]
-    pub fn is(&self, other: &Self) -> bool {
-        verify_slices_are_equal(self.as_bytes(), other.as_bytes()).is_ok()
-    }
+/// Hashes a token as the client sent it. Not for passwords: those are guessable and need [`super::hasher`].
+#[must_use]
+pub fn hash(token: &str) -> SecretHash {
+    SecretHash::new(sha256(token.as_bytes()))
 }
 
-impl RefreshHash {
-    /// Hashes a refresh token as the client sent it.
-    #[must_use]
-    pub fn of(token: &str) -> Self {
-        let whole = SecretHash::of(token);
-        // With a mark, so that a token cut off at this position does not match.
-        let family = family_of(token).map_or(whole, |family| SecretHash::of(&[family, "*"].concat()));
-        Self { whole, family }
-    }
+/// Whether both are the hash of the same token, in constant time.
+#[must_use]
+pub fn is_same(one: &SecretHash, other: &SecretHash) -> bool {
+    verify_slices_are_equal(one.as_bytes(), other.as_bytes()).is_ok()
+}
+
+/// Hashes a refresh token as the client sent it.
+#[must_use]
+pub fn refresh_hash(token: &str) -> RefreshHash {
+    let whole = hash(token);
+    // With a mark, so that a token cut off at this position does not match.
+    let family = family_of(token).map_or(whole, |family| hash(&[family, "*"].concat()));
+    RefreshHash { whole, family }
 }
 
 /// The characters that all refresh tokens of a session begin with. `None` for a mistyped token: it must not be taken
@@ -182,24 +177,24 @@ mod tests {
         let first = mint.refresh_token().unwrap();
         let next = mint.successor(first.expose()).unwrap();
         assert!(parse_refresh_token(next.expose()));
-        let [one, two] = [&first, &next].map(|token| RefreshHash::of(token.expose()));
+        let [one, two] = [&first, &next].map(|token| refresh_hash(token.expose()));
         assert!(one.family == two.family && one.whole != two.whole);
-        assert_eq!(one.whole, SecretHash::of(first.expose()));
-        let other = RefreshHash::of(mint.refresh_token().unwrap().expose());
+        assert_eq!(one.whole, hash(first.expose()));
+        let other = refresh_hash(mint.refresh_token().unwrap().expose());
         assert_ne!(one.family, other.family);
         let mistyped = &first.expose()[..41];
         for text in [mistyped, &format!("{mistyped}~"), &mistyped[..14], ""] {
-            let RefreshHash { whole, family } = RefreshHash::of(text);
-            assert!(whole == SecretHash::of(text) && family == whole && family != one.family, "{text}");
+            let RefreshHash { whole, family } = refresh_hash(text);
+            assert!(whole == hash(text) && family == whole && family != one.family, "{text}");
         }
     }
 
     #[test]
     fn a_hash_is_of_the_exact_text() {
-        let hash = SecretHash::of("abc");
-        assert_eq!(hash.as_bytes()[..4], [0xba, 0x78, 0x16, 0xbf]);
-        assert!(hash.is(&SecretHash::new(*hash.as_bytes())));
-        assert!(!hash.is(&SecretHash::of("abC")));
-        assert_eq!(format!("{hash:?}"), "SecretHash(..)");
+        let abc = hash("abc");
+        assert_eq!(abc.as_bytes()[..4], [0xba, 0x78, 0x16, 0xbf]);
+        assert!(is_same(&abc, &SecretHash::new(*abc.as_bytes())));
+        assert!(!is_same(&abc, &hash("abC")));
+        assert_eq!(format!("{abc:?}"), "SecretHash(..)");
     }
 }

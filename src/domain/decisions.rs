@@ -214,7 +214,7 @@ fn golden() -> String {
 }
 
 fn write(name: &str, bytes: &[u8]) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/domain/decisions");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("decisions");
     std::fs::write(folder.join(name), bytes).unwrap();
 }
 

@@ -40,7 +40,7 @@ use samples as sample;
 fn stored_bytes_stay_as_they_are() {
     let actual = lines();
     if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/src/domain/golden.txt");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/golden.txt");
         std::fs::write(path, actual).unwrap();
         return;
     }

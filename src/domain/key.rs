@@ -155,7 +155,7 @@ mod tests {
             };
             let mut context = Context {
                 rows,
-                level: crate::domain::level::LEVEL,
+                level: crate::level::LEVEL,
                 account: of,
                 at: Timestamp(at),
                 revision,

@@ -1,7 +1,7 @@
 //! Password policies: the rules of an account for new passwords, as data.
 //!
 //! This module stores policies and checks that they are consistent. It never sees a password.
-//! [`breaches`](crate::auth::policy::breaches) checks a password where it is set.
+//! `auth::policy::breaches` checks a password where it is set.
 
 use serde::{Deserialize, Serialize};
 

@@ -12,54 +12,13 @@
 use std::marker::PhantomData;
 use std::ops::ControlFlow;
 
+pub use conclave_rows::{RawRow, Read, Rows};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::level::FIRST;
 use super::node::{JoinToken, Node, NodeAuthority};
 use super::{AccountId, Rejection};
-
-/// A stored row: its encoded value, and the revision of the command that wrote it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RawRow<'r> {
-    pub revision: u64,
-    pub value: &'r [u8],
-}
-
-/// Read access to the rows at one revision.
-pub trait Read {
-    /// The row with that key.
-    fn get(&self, key: &[u8]) -> Option<RawRow<'_>>;
-
-    /// Calls `visit` for the rows whose key starts with `prefix` and is greater than `after`, in order,
-    /// until it breaks.
-    fn scan(
-        &self,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    );
-
-    /// The same, but may skip rows whose bytes do not pass `_may_have`.
-    fn search(
-        &self,
-        prefix: &[u8],
-        _may_have: &dyn Fn(&[u8]) -> bool,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        self.scan(prefix, None, visit);
-    }
-}
-
-/// Write access to the rows, within one command.
-pub trait Rows: Read {
-    /// Writes a row and replaces the old one, if there is one.
-    fn put(&mut self, key: &[u8], value: &[u8]);
-    /// Deletes a row, if it exists.
-    fn delete(&mut self, key: &[u8]);
-    /// Deletes a row that is now stored elsewhere. Reads of older revisions no longer find it either.
-    fn forget(&mut self, key: &[u8]);
-}
 
 /// A decoded row.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -363,7 +363,7 @@ mod tests {
             let at = Timestamp(at);
             let mut context = Context {
                 rows: &mut rows,
-                level: crate::domain::level::LEVEL,
+                level: crate::level::LEVEL,
                 account: ACCOUNT,
                 at,
                 revision: 1,

@@ -248,7 +248,7 @@ mod tests {
             let (at, revision) = (Timestamp(at), rows.revision);
             let mut context = Context {
                 rows,
-                level: crate::domain::level::LEVEL,
+                level: crate::level::LEVEL,
                 account: ACCOUNT,
                 at,
                 revision,

@@ -18,7 +18,7 @@ use crate::auth::mint::{ApiKeyForm, MintKey};
 use crate::auth::password::Password;
 use crate::auth::phc::StoredHash;
 use crate::auth::signer::{ACCESS_TOKEN_TYP, SigningKey};
-use crate::auth::token::{SecretHash, parse_api_key, parse_refresh_token};
+use crate::auth::token::{self, parse_api_key, parse_refresh_token};
 use crate::auth::verifier::{Expected, Presented, TokenError, Verifier};
 use crate::auth::{guesses, key_file, refresh, sealed_value};
 use crate::domain::mail::ItemId;
@@ -177,8 +177,8 @@ pub(super) fn secret(data: &[u8]) {
         assert!(ClientKey::parse(shown.expose()) == Some(key), "a client key is another one now");
         assert!(shown.expose().eq_ignore_ascii_case(text), "a client key is spelled otherwise: {text}");
     }
-    let hash = SecretHash::of(text);
-    assert!(hash.is(&SecretHash::of(text)) && !hash.is(&SecretHash::of(&format!("{text} "))), "hashes");
+    let hash = token::hash(text);
+    assert!(token::is_same(&hash, &token::hash(text)) && hash != token::hash(&format!("{text} ")), "hashes");
 }
 
 /// A join token, as an operator pastes it.

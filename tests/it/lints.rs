@@ -48,7 +48,7 @@ fn secrets_are_compared_in_constant_time() {
             wrong.push(format!("{path}:{line}: {}", code.trim()));
         }
     }
-    assert!(wrong.is_empty(), "use SecretHash::is or verify_slices_are_equal:\n{}", wrong.join("\n"));
+    assert!(wrong.is_empty(), "use token::is_same or verify_slices_are_equal:\n{}", wrong.join("\n"));
 }
 
 #[test]

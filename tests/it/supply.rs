@@ -38,6 +38,9 @@ const BANNED: [(&str, Option<&str>, &str); 7] = [
 /// Part of what we promise: a new version passes the storage suite and the simulation first.
 const PINNED: [&str; 4] = ["openraft", "openraft-rt", "openraft-rt-tokio", "sled"];
 
+/// The crates of this workspace. The last replaces one of the registry: see cluster/histogram.
+const OURS: [&str; 5] = ["conclave", "conclave-cluster", "conclave-domain", "conclave-rows", "base2histogram"];
+
 const REGISTRY: &str = "registry+https://github.com/rust-lang/crates.io-index";
 
 #[test]
@@ -119,10 +122,7 @@ fn packages(lock: &str) -> Vec<toml::Value> {
 fn sources(lock: &str) -> Vec<String> {
     let is_good = |package: &toml::Value| {
         let (source, checksum) = (package.get("source"), package.get("checksum"));
-        // The last stands in for one of the registry: see cluster/histogram.
-        let is_ours =
-            ["conclave", "conclave-cluster", "base2histogram"].contains(&package["name"].as_str().unwrap());
-        if is_ours {
+        if OURS.contains(&package["name"].as_str().unwrap()) {
             return source.is_none();
         }
         source.and_then(toml::Value::as_str) == Some(REGISTRY) && checksum.is_some()

@@ -19,6 +19,7 @@
 //! - **The digest is a wrapping sum of keyed hashes.** Each write updates it in constant time, and the order does
 //!   not matter. Its keys are fixed, so it detects damage and bugs, but no attacker who can already write rows.
 
+mod access;
 mod apply;
 mod copy;
 pub(crate) mod fault;

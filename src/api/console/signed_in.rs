@@ -18,7 +18,8 @@ use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
 use crate::app::{Caller, Done, Failure, Request};
-use crate::domain::session::{self, RefreshHash};
+use crate::auth::token;
+use crate::domain::session;
 use crate::domain::{
     AccountId, Action, Expectation, Lifetime, Principal, Rejection, Timestamp, authority, factor,
 };
@@ -118,7 +119,7 @@ impl SignedIn {
         let (account, view) = (account_id(account).ok()?, api.app.cluster.view());
         let is_secure = api.app.openid_address()?.starts_with("https://");
         let secret = cookie(call, &cookie_name(is_secure, account.as_str()))?;
-        let ended = session::pointer(&view, account, &RefreshHash::of(secret)).ok()??.session;
+        let ended = session::pointer(&view, account, &token::refresh_hash(secret)).ok()??.session;
         let principal = session::find(&view, account, ended).ok()??.value.principal;
         let request = request_by(call, account, &principal).ok()?;
         let before = api.app.rows_found_first(&view, &request)?;

@@ -11,7 +11,8 @@ use super::{Answer, Api, Call, Operation, route};
 use crate::app::Failure;
 use crate::app::holders::Absent;
 use crate::auth::client_key::ClientKey;
-use crate::domain::{AccountId, Action, Rejection, SecretHash, holder};
+use crate::auth::token;
+use crate::domain::{AccountId, Action, Rejection, holder};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
@@ -97,7 +98,7 @@ struct RotateKey {
 
 async fn issue_recovery(api: &Api, call: &Call, writer: &Writer) -> Answer {
     let secret = api.app.draw_recovery(&writer.request)?;
-    let action = Action::SetRecovery { secret: SecretHash::of(secret.expose()) };
+    let action = Action::SetRecovery { secret: token::hash(secret.expose()) };
     let known = |rule: &Rejection| *rule == Rejection::RecoveryIssued;
     let written = api.write(writer, Absent::Open, action, known).await?;
     if written.refusal.is_some() {

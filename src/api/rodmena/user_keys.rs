@@ -14,6 +14,7 @@ use super::time::naive;
 use super::{Answer, Api, Call, Operation, names, route, time};
 use crate::app::holders::Absent;
 use crate::auth::client_key::is_subject_key;
+use crate::auth::token;
 use crate::domain::subject_key::{self, KeyFault, SubjectKey};
 use crate::domain::{
     Action, ApiKeyId, Label, Noun, Principal, Rejection, SecretHash, SubjectId, Timestamp, UserName, subject,
@@ -323,7 +324,7 @@ async fn check_permission(api: &Api, call: &Call, reader: &Reader) -> Answer {
 
 fn presented(text: &Secret<String>) -> Result<SecretHash, Problem> {
     if is_subject_key(text.expose()) {
-        return Ok(SecretHash::of(text.expose()));
+        return Ok(token::hash(text.expose()));
     }
     Err(Rejection::invalid("api_key", "a key has the form rak_ and 43 letters and digits").into())
 }

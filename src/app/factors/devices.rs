@@ -9,7 +9,7 @@ use conclave_cluster::state::View;
 use super::{Challenge, person};
 use crate::app::tokens::Tokens;
 use crate::app::{App, Caller, Failure, Request};
-use crate::auth::token::SecretHash;
+use crate::auth::token;
 use crate::domain::factor::{self, FactorCommand};
 use crate::domain::session::Second;
 use crate::domain::{AccountId, Action, DeviceId, Label, Lifetime, Rejection, UserId, sign_in};
@@ -75,7 +75,7 @@ impl App {
             Some(cookie) => self.device_with(&view, account, user, cookie)?,
             None => None,
         };
-        let (device, hash) = (known.unwrap_or(drawn), SecretHash::of(secret.expose()));
+        let (device, hash) = (known.unwrap_or(drawn), token::hash(secret.expose()));
         let action = Action::Factor(FactorCommand::RememberDevice { user, device, label, secret: hash });
         self.execute(&caller.command(request, Vec::new(), action), request).await?;
         let text = Secret::new(format!("{device}.{}", secret.expose()));
@@ -93,8 +93,8 @@ impl App {
         let Some((id, secret)) = cookie.split_once('.') else { return Ok(None) };
         let Ok(id) = id.parse::<DeviceId>() else { return Ok(None) };
         let known = factor::devices_of(view, account, user, self.now(view))?;
-        let shown = SecretHash::of(secret);
-        let is_it = known.iter().any(|device| device.id == id && device.secret.is(&shown));
+        let shown = token::hash(secret);
+        let is_it = known.iter().any(|device| device.id == id && token::is_same(&device.secret, &shown));
         Ok(is_it.then_some(id))
     }
 }

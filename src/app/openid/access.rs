@@ -16,9 +16,10 @@ use crate::app::{App, Failure, Request};
 use crate::auth::cache::TokenCache;
 use crate::auth::jws;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
+use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::session as client_session;
-use crate::domain::session::{self, Live, RefreshHash, TokenProfile};
+use crate::domain::session::{self, Live, TokenProfile};
 use crate::domain::{AccountId, Action, Label, Permission, Rejection, SessionId, Timestamp, membership};
 
 /// The claims that are read from an ID token which a client sends back.
@@ -143,7 +144,7 @@ impl App {
             return Ok(inactive);
         };
         let is_good = own.client == client.row.id
-            && session::find_by_refresh(view, account, &RefreshHash::of(token), self.now(view)).is_ok();
+            && session::find_by_refresh(view, account, &token::refresh_hash(token), self.now(view)).is_ok();
         Ok(if is_good {
             let scopes: Vec<String> = own.scopes.iter().map(ToString::to_string).collect();
             json!({

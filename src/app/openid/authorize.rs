@@ -12,11 +12,12 @@ use super::clients::KnownClient;
 use super::request::AuthorizationRequest;
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::sealed_value::{self, Purpose};
+use crate::auth::token;
 use crate::domain::factor::is_on;
 use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME};
 use crate::domain::openid::{OpenIdCommand, consent};
-use crate::domain::session::{self, RefreshHash, Session, TokenProfile};
+use crate::domain::session::{self, Session, TokenProfile};
 use crate::domain::{AccountId, Action, Label, Principal, Rejection, SecretHash, SessionId, Timestamp};
 
 /// The content of an authorization code. Unlike keys and secrets, a code has no prefix for secret scanners, because it is
@@ -104,7 +105,7 @@ impl App {
     /// # Errors
     /// When a row does not decode.
     pub fn browser(&self, view: &View, account: AccountId, cookie: &str) -> Result<Option<Browser>, Failure> {
-        match session::find_by_refresh(view, account, &RefreshHash::of(cookie), self.now(view)) {
+        match session::find_by_refresh(view, account, &token::refresh_hash(cookie), self.now(view)) {
             Ok(live) if live.session.grant.profile == TokenProfile::Browser => {
                 self.browser_of(view, account, live.session).map(Some)
             }

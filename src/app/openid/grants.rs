@@ -14,12 +14,13 @@ use crate::app::refresh::successor;
 use crate::app::tokens::{opened, stored_hash};
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::{Mint, RequestName};
+use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientType, GrantType};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::resource::resource_key;
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME, ClientSession, Redemption};
-use crate::domain::session::{self, NewRefresh, Refresh, RefreshHash, Session};
+use crate::domain::session::{self, NewRefresh, Refresh, Session};
 use crate::domain::{AccountId, Action, Label, Rejection};
 use crate::secret::Secret;
 
@@ -291,7 +292,7 @@ impl App {
         };
         if session.refresh == Refresh::Fixed {
             let now = self.now(view);
-            let live = match session::find_by_refresh(view, account, &RefreshHash::of(token), now) {
+            let live = match session::find_by_refresh(view, account, &token::refresh_hash(token), now) {
                 Ok(live) => live.session,
                 Err(Rejection::BadRefreshToken) => return Ok(Err(BAD_REFRESH)),
                 Err(rejection) => return Err(rejection.into()),
@@ -374,7 +375,9 @@ pub(super) fn session_of_refresh(
     account: AccountId,
     token: &str,
 ) -> Result<Option<(ClientSession, Session)>, Failure> {
-    let Some(pointer) = session::pointer(view, account, &RefreshHash::of(token))? else { return Ok(None) };
+    let Some(pointer) = session::pointer(view, account, &token::refresh_hash(token))? else {
+        return Ok(None);
+    };
     let own = client_session::find(view, account, pointer.session)?;
     let session = session::find(view, account, pointer.session)?.map(|row| row.value);
     Ok(own.zip(session))
@@ -388,7 +391,7 @@ fn may_refresh(client: &KnownClient) -> bool {
 fn new_refresh(client: &KnownClient, token: &Secret<String>) -> NewRefresh {
     match client.row.client_type {
         ClientType::Confidential => NewRefresh::Fixed(stored_hash(token.expose())),
-        ClientType::Public => NewRefresh::Family(RefreshHash::of(token.expose())),
+        ClientType::Public => NewRefresh::Family(token::refresh_hash(token.expose())),
     }
 }
 

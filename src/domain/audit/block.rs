@@ -24,7 +24,7 @@ use flate2::{Compress, Compression, Decompress, FlushCompress, FlushDecompress, 
 use super::filter::Filter;
 use super::search::Wanted;
 use super::{AuditRecord, Chain, Trail};
-use crate::domain::{AccountId, Actor, Origin, Timestamp};
+use crate::{AccountId, Actor, Origin, Timestamp};
 
 /// The most records of a block.
 pub const RECORDS: u64 = 1_024;

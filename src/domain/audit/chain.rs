@@ -13,7 +13,7 @@
 use sha2::{Digest, Sha256};
 
 use super::{AuditRecord, Trail};
-use crate::domain::AccountId;
+use crate::AccountId;
 
 /// The identity of a trail: its account and kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,19 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-use crate::domain::openid::OpenIdCommand;
-use crate::domain::openid::settings::{self as openid, OpenIdSettings};
-use crate::domain::policy::{CharacterClasses, PasswordPolicy};
-use crate::domain::role;
-use crate::domain::session::Proof;
-use crate::domain::settings::{self, PasswordRule, Registration, Settings};
-use crate::domain::sign_in::{self, Kind, SignInPolicy};
-use crate::domain::user::{self, User};
-use crate::domain::{Action, Context, Label, Permission, Rejection, RoleName, level, membership};
+use crate::openid::OpenIdCommand;
+use crate::openid::settings::{self as openid, OpenIdSettings};
+use crate::policy::{CharacterClasses, PasswordPolicy};
+use crate::role;
+use crate::session::Proof;
+use crate::settings::{self, PasswordRule, Registration, Settings};
+use crate::sign_in::{self, Kind, SignInPolicy};
+use crate::user::{self, User};
+use crate::{Action, Context, Label, Permission, Rejection, RoleName, level, membership};
 
 /// The values of a resource that an action can change, either before or after the action.
 #[derive(Debug, Default)]
-pub(in crate::domain) struct Facts {
+pub(crate) struct Facts {
     /// The values by their names in the API. A name with a `+` has no value.
     values: BTreeMap<String, String>,
     /// If set, the record contains only the names of the changed fields.
@@ -31,7 +31,7 @@ const MAX_DIFFERENCES: usize = 200;
 ///
 /// # Errors
 /// [`Rejection::Damaged`] if a row does not decode.
-pub(in crate::domain) fn facts(context: &Context<'_>, action: &Action) -> Result<Facts, Rejection> {
+pub(crate) fn facts(context: &Context<'_>, action: &Action) -> Result<Facts, Rejection> {
     if context.level < level::CONSOLE {
         return Ok(Facts::default());
     }
@@ -243,17 +243,17 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::domain::account::DefaultAccount;
-    use crate::domain::audit::{Trail, list};
-    use crate::domain::key::{KeyAlgorithm, NewSigningKey};
-    use crate::domain::lockout::Lockout;
-    use crate::domain::role::{NewRole, RoleChanges};
-    use crate::domain::rows::tables;
-    use crate::domain::settings::SettingsChanges;
-    use crate::domain::sign_in::SignInSetting;
-    use crate::domain::testing::MemoryRows;
-    use crate::domain::user::{NewUser, UserChanges};
-    use crate::domain::{
+    use crate::account::DefaultAccount;
+    use crate::audit::{Trail, list};
+    use crate::key::{KeyAlgorithm, NewSigningKey};
+    use crate::lockout::Lockout;
+    use crate::role::{NewRole, RoleChanges};
+    use crate::rows::tables;
+    use crate::settings::SettingsChanges;
+    use crate::sign_in::SignInSetting;
+    use crate::testing::MemoryRows;
+    use crate::user::{NewUser, UserChanges};
+    use crate::{
         AccountId, Actor, Command, Email, Label, Lifetime, Origin, PasswordHash, Permission, Principal,
         Sealed, Timestamp, UserId, UserName,
     };

@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 
 use super::AuditRecord;
 use super::search::{By, Pattern, Wanted};
-use crate::domain::Actor;
+use crate::Actor;
 
 /// The bits of all words of a block.
 #[derive(Clone, Debug, PartialEq, Eq)]

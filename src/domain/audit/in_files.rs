@@ -7,21 +7,21 @@ use super::block::{BlockHead, name_of, number_of};
 use super::released::MAX_RELEASED;
 use super::search::{InRows, NotHere, Records, Wanted};
 use super::{AuditRecord, Block, Chain, Observation, Trail, TrailCommand, get, list, released};
-use crate::domain::level::HISTORY;
-use crate::domain::rows::tables;
-use crate::domain::testing::MemoryRows;
-use crate::domain::{AccountId, Action, Actor, Command, Origin, Read, Timestamp, node};
+use crate::level::HISTORY;
+use crate::rows::tables;
+use crate::testing::MemoryRows;
+use crate::{AccountId, Action, Actor, Command, Origin, Read, Timestamp, node};
 
 /// The files of a node, by name.
 #[derive(Clone, Debug, Default)]
-pub(in crate::domain) struct Files(BTreeMap<String, Vec<u8>>);
+pub(crate) struct Files(BTreeMap<String, Vec<u8>>);
 
 /// A trail whose oldest records are in files.
-pub(in crate::domain) struct InBoth<'r> {
+pub(crate) struct InBoth<'r> {
     rows: InRows<'r>,
     files: &'r Files,
     /// The blocks that had to be read whole, by number.
-    pub(in crate::domain) read: BTreeMap<u64, Block>,
+    pub(crate) read: BTreeMap<u64, Block>,
 }
 
 impl Observation {
@@ -42,14 +42,14 @@ impl Observation {
 }
 
 /// A trail command from the leader.
-pub(in crate::domain) fn command(account: AccountId, trail_command: TrailCommand) -> Command {
+pub(crate) fn command(account: AccountId, trail_command: TrailCommand) -> Command {
     let (by, origin, action) = (Actor::System, Origin::default(), Action::Trail(trail_command));
     Command { account, by, origin, expect: Vec::new(), action }
 }
 
 impl Files {
     /// Writes the rows up to record `upto` to files.
-    pub(in crate::domain) fn store(&mut self, rows: &dyn Read, chain: Chain, upto: u64) {
+    pub(crate) fn store(&mut self, rows: &dyn Read, chain: Chain, upto: u64) {
         let Chain { account, trail } = chain;
         let mut new = list(rows, account, trail, 0, usize::MAX).unwrap();
         new.retain(|record| record.sequence <= upto);
@@ -77,7 +77,7 @@ impl Files {
 
     /// Writes the rows up to record `upto` to files and removes them from the rows. Sets the feature level that
     /// this requires.
-    pub(in crate::domain) fn release(&mut self, rows: &mut MemoryRows, chain: Chain, upto: u64) {
+    pub(crate) fn release(&mut self, rows: &mut MemoryRows, chain: Chain, upto: u64) {
         let Chain { account, trail } = chain;
         tables::LEVEL.put(rows, &[], &HISTORY).unwrap();
         self.store(rows, chain, upto);
@@ -92,7 +92,7 @@ impl Files {
     }
 
     /// The trail that these files and the rows form together.
-    pub(in crate::domain) fn and<'r>(&'r self, rows: InRows<'r>) -> InBoth<'r> {
+    pub(crate) fn and<'r>(&'r self, rows: InRows<'r>) -> InBoth<'r> {
         InBoth { rows, files: self, read: BTreeMap::new() }
     }
 }

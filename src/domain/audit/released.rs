@@ -14,8 +14,8 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{AuditHead, Trail, get, head, is_over};
-use crate::domain::rows::tables;
-use crate::domain::{AccountId, Context, Read, Rejection, Reply, Timestamp, level, node, settings};
+use crate::rows::tables;
+use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, level, node, settings};
 
 /// The last record of a trail that was removed from the rows; zeros if there is none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,14 +61,14 @@ pub fn released(rows: &dyn Read, account: AccountId, trail: Trail) -> Result<Rel
 
 impl TrailCommand {
     /// The feature level that this command requires.
-    pub(in crate::domain) fn level(&self) -> u32 {
+    pub(crate) fn level(&self) -> u32 {
         match self {
             Self::Release { .. } | Self::Forget { .. } => level::HISTORY,
         }
     }
 
     /// Applies the command. If it is repeated because its reply was lost, it changes nothing.
-    pub(in crate::domain) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Release { trail, upto, hash, nodes } => {
                 release(context, *trail, Released { sequence: *upto, hash: *hash }, *nodes)

@@ -15,7 +15,7 @@ mod tests;
 
 use super::block::{RECORDS, number_of};
 use super::{AuditHead, AuditRecord, Trail, get, list};
-use crate::domain::{AccountId, Actor, Principal, Read, Rejection, Timestamp};
+use crate::{AccountId, Actor, Principal, Read, Rejection, Timestamp};
 
 /// The records of one trail, in rows or files.
 pub trait Records {

@@ -2,16 +2,16 @@
 //! who could not be removed.
 
 use super::{Caller, holds};
-use crate::domain::console::ConsoleCommand;
-use crate::domain::console::deletions::{self, DeletionCommand};
-use crate::domain::rows::Read;
-use crate::domain::user::UserStatus;
-use crate::domain::{AccountId, Action, Command, Principal, Rejection, level, membership, role};
+use crate::console::ConsoleCommand;
+use crate::console::deletions::{self, DeletionCommand};
+use crate::rows::Read;
+use crate::user::UserStatus;
+use crate::{AccountId, Action, Command, Principal, Rejection, level, membership, role};
 
 /// The remaining administrators of the account. Users count more than service accounts, because they can also sign in to the
 /// console.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::domain) enum Administrators {
+pub(crate) enum Administrators {
     Nobody,
     Programs,
     People,
@@ -24,7 +24,7 @@ const AT_ONCE: usize = 50;
 ///
 /// # Errors
 /// [`Rejection::Damaged`] if a row does not decode.
-pub(in crate::domain) fn at_stake(rows: &dyn Read, command: &Command) -> Result<Administrators, Rejection> {
+pub(crate) fn at_stake(rows: &dyn Read, command: &Command) -> Result<Administrators, Rejection> {
     let is_at_stake = command.account == AccountId::DEFAULT
         && command.action.each().iter().any(takes_away)
         && level::of(rows)? >= level::CONSOLE;
@@ -33,11 +33,7 @@ pub(in crate::domain) fn at_stake(rows: &dyn Read, command: &Command) -> Result<
 
 /// Refuses a command that removed the last administrator. The cluster itself may do that, and so may an administrator who
 /// remains one. `before` is the result of [`at_stake`].
-pub(in crate::domain) fn check(
-    rows: &dyn Read,
-    caller: &Caller,
-    before: Administrators,
-) -> Result<(), Rejection> {
+pub(crate) fn check(rows: &dyn Read, caller: &Caller, before: Administrators) -> Result<(), Rejection> {
     if before == Administrators::Nobody || find(rows)? >= before {
         return Ok(());
     }

@@ -144,7 +144,7 @@ fn schedule(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
 }
 
 /// Cancels the scheduled deletion of a user. Returns whether there was one.
-pub(in crate::domain) fn forget(context: &mut Context<'_>, user: UserId) -> Result<bool, Rejection> {
+pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<bool, Rejection> {
     let key = user.uuid().as_bytes();
     if !tables::DELETION.has(context.rows, context.account, key) {
         return Ok(false);
@@ -155,7 +155,7 @@ pub(in crate::domain) fn forget(context: &mut Context<'_>, user: UserId) -> Resu
 }
 
 /// After a restore: cancels the deletion of users who no longer exist, and of users whom the restore enabled.
-pub(in crate::domain) fn renew(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
+pub(crate) fn renew(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
     for (key, row) in tables::DELETION.scan(rows, account, &[], None, usize::MAX)? {
         let id = user_of(&key)?;
         let found = user::find(rows, account, id)?.map(|row| row.value.status);

@@ -135,10 +135,7 @@ pub fn yields_to(
 }
 
 /// The operator whom an action takes over, if the caller has fewer rights. Call it before the action is applied.
-pub(in crate::domain) fn taken_over(
-    context: &Context<'_>,
-    action: &Action,
-) -> Result<Option<UserId>, Rejection> {
+pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Option<UserId>, Rejection> {
     if context.account != AccountId::DEFAULT {
         return Ok(None);
     }
@@ -164,7 +161,7 @@ pub(in crate::domain) fn taken_over(
 }
 
 /// Removes the rights of an operator whom the caller has taken over, and records that in the audit log.
-pub(in crate::domain) fn disarm(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+pub(crate) fn disarm(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     forget(context, user);
     let seen = Observation {
         trail: Trail::Acts,
@@ -190,11 +187,7 @@ pub fn list(rows: &dyn Read) -> Result<Vec<(UserId, Rights)>, Rejection> {
 }
 
 /// Makes the user an operator, or changes the user's rights.
-pub(in crate::domain) fn set(
-    context: &mut Context<'_>,
-    id: UserId,
-    rights: Rights,
-) -> Result<Reply, Rejection> {
+pub(crate) fn set(context: &mut Context<'_>, id: UserId, rights: Rights) -> Result<Reply, Rejection> {
     user::existing(context.rows, context.account, id)?;
     if tables::OPERATOR.get(context.rows, id.uuid().as_bytes())?.is_some_and(|row| row.value == rights) {
         return Ok(Reply::Changed(false));
@@ -204,7 +197,7 @@ pub(in crate::domain) fn set(
 }
 
 /// Removes the operator rights of a deleted user.
-pub(in crate::domain) fn forget(context: &mut Context<'_>, id: UserId) {
+pub(crate) fn forget(context: &mut Context<'_>, id: UserId) {
     if context.account == AccountId::DEFAULT {
         tables::OPERATOR.delete(context.rows, id.uuid().as_bytes());
     }

@@ -19,7 +19,7 @@ use super::super::{
     Stored, Timestamp, WebhookId, audit, level,
 };
 use super::work::{self, Work};
-pub(in crate::domain) use sent::renew;
+pub(crate) use sent::renew;
 pub use sent::{
     DeadLetter, MAX_DEAD_LETTERS, Progress, Replay, SendingError, WebhookState, WebhookStatus, dead_letters,
     state, states,

@@ -33,7 +33,7 @@ pub fn accounts_with(rows: &dyn Read, work: Work) -> Result<Vec<AccountId>, Reje
 }
 
 /// Stores whether the account has this kind of work.
-pub(in crate::domain) fn set(
+pub(crate) fn set(
     rows: &mut dyn Rows,
     account: AccountId,
     work: Work,

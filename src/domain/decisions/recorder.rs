@@ -17,7 +17,7 @@ const FOLDER: &str = "CONCLAVE_TEST_HISTORIES";
 const MAX_COMMANDS: usize = 300;
 
 /// Appends a command to the file of the current test, if recording is on.
-pub(in crate::domain) fn note(revision: u64, at: Timestamp, command: &Command) {
+pub(crate) fn note(revision: u64, at: Timestamp, command: &Command) {
     thread_local!(static COUNT: Cell<usize> = const { Cell::new(0) });
     let Some(folder) = env::var_os(FOLDER) else { return };
     COUNT.set(COUNT.get() + 1);

@@ -140,7 +140,7 @@ pub(super) fn undo(context: &mut Context<'_>, id: UserId, link: ItemId) -> Resul
 
 /// Notifies the old address that the user has a new address, or none. If the user changed it, or an attacker in the user's
 /// session, the mail contains a link that restores the old address.
-pub(in crate::domain) fn address_changed(
+pub(crate) fn address_changed(
     context: &mut Context<'_>,
     before: &User,
     now: Option<&Email>,

@@ -289,7 +289,7 @@ mod tests {
             }
             let context = Context {
                 rows: &mut rows,
-                level: crate::domain::level::LEVEL,
+                level: crate::level::LEVEL,
                 account,
                 at,
                 revision: 1,

@@ -114,7 +114,7 @@ impl IssuedLink {
 
 impl LinkCommand {
     /// The feature level that this command requires.
-    pub(in crate::domain) fn level(&self) -> u32 {
+    pub(crate) fn level(&self) -> u32 {
         match self {
             Self::AskNewPassword { .. }
             | Self::SetPassword { .. }
@@ -134,7 +134,7 @@ impl LinkCommand {
 
     /// Whether the command needs no signed-in caller: either the node that received the request has checked the link, or
     /// anyone may send the request.
-    pub(in crate::domain) fn proves_itself(&self) -> bool {
+    pub(crate) fn proves_itself(&self) -> bool {
         match self {
             Self::AskNewPassword { .. }
             | Self::SetPassword { .. }
@@ -153,7 +153,7 @@ impl LinkCommand {
     }
 
     /// Refuses the command if the signed-in caller may not run it.
-    pub(in crate::domain) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             // An attacker with an open session could take over the user through such a link.
             Self::CreatePasswordLink { user } if me.is(*user) => {
@@ -177,7 +177,7 @@ impl LinkCommand {
         }
     }
 
-    pub(in crate::domain) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::AskNewPassword { login, others, language } => {
                 password::ask(context, login, others, language.as_ref())
@@ -209,7 +209,7 @@ impl LinkCommand {
 
     /// The name of the command in the audit trail, and its target. For a login that an anonymous caller entered, the target is
     /// only the first bytes of its hash, and is the same whether the user exists or not.
-    pub(in crate::domain) fn audit(&self) -> (&'static str, String) {
+    pub(crate) fn audit(&self) -> (&'static str, String) {
         let of = |user: &UserId| Principal::User(*user).to_string();
         let typed = |login: &str| format!("login/{:016x}", u64::from_be_bytes(beginning_of_hash(login)));
         match self {

@@ -266,7 +266,7 @@ impl Outcome {
 
 impl MailCommand {
     /// The feature level that this command requires.
-    pub(in crate::domain) fn level(&self) -> u32 {
+    pub(crate) fn level(&self) -> u32 {
         match self {
             Self::SetServer(_)
             | Self::RecordResults(_)
@@ -279,12 +279,12 @@ impl MailCommand {
     }
 
     /// Whether only the cluster itself may give the command.
-    pub(in crate::domain) fn is_for_system(&self) -> bool {
+    pub(crate) fn is_for_system(&self) -> bool {
         matches!(self, Self::SetServer(_) | Self::RecordResults(_))
     }
 
     /// Refuses the command if the signed-in caller may not run it.
-    pub(in crate::domain) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::SetServer(_) | Self::RecordResults(_) => {
                 Err(Rejection::Forbidden("the cluster itself".to_owned()))
@@ -296,7 +296,7 @@ impl MailCommand {
         }
     }
 
-    pub(in crate::domain) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::SetServer(server) => server::set(context, server.as_ref()),
             Self::RecordResults(outcomes) => queue::record_results(context, outcomes),
@@ -312,7 +312,7 @@ impl MailCommand {
     }
 
     /// The name of the command in the audit trail, and its target.
-    pub(in crate::domain) fn audit(&self) -> (&'static str, String) {
+    pub(crate) fn audit(&self) -> (&'static str, String) {
         match self {
             Self::SetServer(Some(server)) => ("mail-server.set", server.url.to_string()),
             Self::SetServer(None) => ("mail-server.remove", String::new()),
@@ -387,11 +387,7 @@ pub fn due(rows: &dyn Read, now: Timestamp, limit: usize) -> Result<Vec<Due>, Re
 }
 
 /// Sends a notice to a user, if mails are configured and the user has an address.
-pub(in crate::domain) fn notify(
-    context: &mut Context<'_>,
-    user: UserId,
-    notice: Notice,
-) -> Result<(), Rejection> {
+pub(crate) fn notify(context: &mut Context<'_>, user: UserId, notice: Notice) -> Result<(), Rejection> {
     if !super::is_configured(context.rows)? {
         return Ok(());
     }

@@ -168,7 +168,7 @@ pub(super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
 }
 
 /// Deletes all mails of an account that is restored from a backup.
-pub(in crate::domain) fn forget_all(context: &mut Context<'_>) -> Result<(), Rejection> {
+pub(crate) fn forget_all(context: &mut Context<'_>) -> Result<(), Rejection> {
     for mail in outbox::list(context.rows, context.account, None, usize::MAX)? {
         remove(context, &mail)?;
     }
@@ -202,12 +202,12 @@ impl Mail {
     }
 
     /// The rank among the mails that are due.
-    pub(in crate::domain) fn rank(&self) -> u8 {
+    pub(crate) fn rank(&self) -> u8 {
         if self.is_waiting() { self.content.rank() } else { ENDED }
     }
 
     /// When the mail must be sent, expires or must be deleted. It is kept as long as its link may be valid.
-    pub(in crate::domain) fn due_at(&self) -> Timestamp {
+    pub(crate) fn due_at(&self) -> Timestamp {
         match self.state {
             MailState::Queued { next } => next.min(self.expires_at),
             MailState::Sent { at } | MailState::Shown { at } => at.plus(sent::DAY).max(self.expires_at),
@@ -274,7 +274,7 @@ mod tests {
             let (revision, at) = (at, Timestamp(at));
             let mut context = Context {
                 rows: &mut rows,
-                level: crate::domain::level::LEVEL,
+                level: crate::level::LEVEL,
                 account,
                 at,
                 revision,

@@ -153,10 +153,7 @@ pub(super) fn revoke(
 
 /// Ends the links and codes of a user whose password or address changed, or who was disabled. Only links that restore an
 /// address stay valid.
-pub(in crate::domain) fn revoke_all_but_undo(
-    context: &mut Context<'_>,
-    user: UserId,
-) -> Result<(), Rejection> {
+pub(crate) fn revoke_all_but_undo(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     for purpose in [Purpose::NewPassword, Purpose::Address, Purpose::SignIn] {
         revoke(context, user, Kind::Link(purpose), |_| true)?;
     }
@@ -164,7 +161,7 @@ pub(in crate::domain) fn revoke_all_but_undo(
 }
 
 /// Ends all links and codes of a user whose account was closed for a while.
-pub(in crate::domain) fn revoke_all(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+pub(crate) fn revoke_all(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     revoke_all_but_undo(context, user)?;
     revoke(context, user, Kind::Link(Purpose::Undo), |_| true)
 }

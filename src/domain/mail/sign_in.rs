@@ -62,21 +62,13 @@ pub(super) fn ask_before_factor(
 }
 
 /// Consumes a code that replaces the password.
-pub(in crate::domain) fn use_code(
-    context: &mut Context<'_>,
-    user: UserId,
-    link: ItemId,
-) -> Result<(), Rejection> {
+pub(crate) fn use_code(context: &mut Context<'_>, user: UserId, link: ItemId) -> Result<(), Rejection> {
     let is_on = policy::of(context.rows, context.account)?.by_mail;
     if is_on { use_any_code(context, user, link) } else { Err(Rejection::BadCredentials) }
 }
 
 /// Consumes a code, also in addition to the password. All other sign-in codes of the user end too.
-pub(in crate::domain) fn use_any_code(
-    context: &mut Context<'_>,
-    user: UserId,
-    link: ItemId,
-) -> Result<(), Rejection> {
+pub(crate) fn use_any_code(context: &mut Context<'_>, user: UserId, link: ItemId) -> Result<(), Rejection> {
     let found = link::find_valid(context.rows, context.account, user, Purpose::SignIn, link, context.at)?;
     let issued = found.filter(|issued| issued.takes_codes(context.at));
     let issued = issued.ok_or(Rejection::BadCredentials)?;
@@ -86,11 +78,7 @@ pub(in crate::domain) fn use_any_code(
 }
 
 /// Counts a wrong code, as long as the correct one would be accepted.
-pub(in crate::domain) fn refuse_code(
-    context: &mut Context<'_>,
-    user: UserId,
-    link: ItemId,
-) -> Result<(), Rejection> {
+pub(crate) fn refuse_code(context: &mut Context<'_>, user: UserId, link: ItemId) -> Result<(), Rejection> {
     let found = link::find_valid(context.rows, context.account, user, Purpose::SignIn, link, context.at)?;
     match found.filter(|issued| issued.takes_codes(context.at)) {
         Some(issued) => sent::count_wrong_code(context, user, Purpose::SignIn, link, issued),

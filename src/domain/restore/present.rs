@@ -371,7 +371,7 @@ mod tests {
         let seen = Observation::seen(trail);
         let mut context = Context {
             rows,
-            level: crate::domain::level::LEVEL,
+            level: crate::level::LEVEL,
             account: account(1),
             at,
             revision: 1,

@@ -97,7 +97,7 @@ fn a_restore_that_does_not_come_whole_is_forgotten_after_an_hour() {
         let (id, at) = (RestoreId::new(uuid::Uuid::from_u128(u128::from(at))), Timestamp(at));
         let mut context = Context {
             rows: &mut rows,
-            level: crate::domain::level::LEVEL,
+            level: crate::level::LEVEL,
             account,
             at,
             revision: 1,
@@ -136,7 +136,7 @@ fn an_account_is_restored_with_a_million_rows_at_most() {
         tables::RESTORE.put(&mut rows, account(1).as_bytes(), &so_far).unwrap();
         let mut context = Context {
             rows: &mut rows,
-            level: crate::domain::level::LEVEL,
+            level: crate::level::LEVEL,
             account: account(1),
             at: AT,
             revision: 1,
@@ -447,7 +447,7 @@ fn what_is_unique_among_accounts_follows_a_restored_one_or_refuses_it() {
     let move_to = |now: &mut MemoryRows, backup: MemoryRows| {
         let mut context = Context {
             rows: now,
-            level: crate::domain::level::LEVEL,
+            level: crate::level::LEVEL,
             account: id,
             at: AT,
             revision: 1,

@@ -5,14 +5,14 @@ use super::{
     First, Grant, Method, NewKind, NewRefresh, NewSession, Proof, Second, Session, TokenProfile, end,
     expiry_key, find, live, opened, save,
 };
-use crate::domain::openid::session::{self as proofs, Factor};
-use crate::domain::rows::tables;
-use crate::domain::user::{self, User};
-use crate::domain::{
+use crate::openid::session::{self as proofs, Factor};
+use crate::rows::tables;
+use crate::user::{self, User};
+use crate::{
     Context, Principal, Rejection, Reply, SessionId, Timestamp, account, factor, lockout, mail, service,
 };
 
-pub(in crate::domain) fn open(context: &mut Context<'_>, new: &NewSession) -> Result<Reply, Rejection> {
+pub(crate) fn open(context: &mut Context<'_>, new: &NewSession) -> Result<Reply, Rejection> {
     match admit(context, new, None)? {
         Ok(opening) => open_proven(context, opening, new),
         Err(refused) => Ok(refused),
@@ -101,7 +101,7 @@ fn hold_back(
 
 /// Signs in a browser that may already be signed in. The same user keeps the session and gets a new secret. The session of
 /// another user ends.
-pub(in crate::domain) fn sign_in_browser(
+pub(crate) fn sign_in_browser(
     context: &mut Context<'_>,
     before: SessionId,
     new: &NewSession,
@@ -193,16 +193,16 @@ impl First {
 }
 
 /// A session that passed all checks.
-pub(in crate::domain) struct Opening {
-    pub(in crate::domain) id: SessionId,
-    pub(in crate::domain) principal: Principal,
-    pub(in crate::domain) method: Method,
-    pub(in crate::domain) epoch: u64,
-    pub(in crate::domain) expires_at: Timestamp,
-    pub(in crate::domain) grant: Grant,
+pub(crate) struct Opening {
+    pub(crate) id: SessionId,
+    pub(crate) principal: Principal,
+    pub(crate) method: Method,
+    pub(crate) epoch: u64,
+    pub(crate) expires_at: Timestamp,
+    pub(crate) grant: Grant,
 }
 
-pub(in crate::domain) fn open_as(
+pub(crate) fn open_as(
     context: &mut Context<'_>,
     opening: Opening,
     refresh: &NewRefresh,

@@ -20,8 +20,8 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{Live, Session, TokenProfile, live, opened, save};
-use crate::domain::rows::tables;
-use crate::domain::{
+use crate::rows::tables;
+use crate::{
     AccountId, Action, Context, Lifetime, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, audit,
     level, lockout,
 };
@@ -191,7 +191,7 @@ fn lead(rows: &dyn Read, account: AccountId, hash: &SecretHash) -> Result<Option
 /// Applications that use OpenID Connect run in several tabs, and on phones that lose replies. For them, every node derives
 /// the same `next` from `presented`. A client that repeats the request within [`REPEAT_GRACE`] gets the same token again,
 /// unless that token was already used.
-pub(in crate::domain) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<Reply, Rejection> {
+pub(crate) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<Reply, Rejection> {
     let pointer =
         lead(context.rows, context.account, &rotation.presented)?.ok_or(Rejection::BadRefreshToken)?;
     let mut session = live_session(context, pointer.session)?;
@@ -212,10 +212,7 @@ pub(in crate::domain) fn rotate(context: &mut Context<'_>, rotation: &Rotation) 
 
 /// Does the same for tokens with a family, and writes only the row of the session. Also writes the audit records: the end of
 /// the session, and the first refresh of a day or from a new source.
-pub(in crate::domain) fn succeed(
-    context: &mut Context<'_>,
-    succession: &Succession,
-) -> Result<Reply, Rejection> {
+pub(crate) fn succeed(context: &mut Context<'_>, succession: &Succession) -> Result<Reply, Rejection> {
     let Succession { presented, next } = *succession;
     let pointer = pointer(context.rows, context.account, &presented)?.ok_or(Rejection::BadRefreshToken)?;
     let mut session = live_session(context, pointer.session)?;
@@ -256,7 +253,7 @@ fn end_on_reuse(context: &mut Context<'_>, session: &mut Session) -> Result<Repl
 }
 
 /// Whether the session was opened a moment ago with this refresh token, and the token was not used since.
-pub(in crate::domain) fn is_first_again(
+pub(crate) fn is_first_again(
     context: &Context<'_>,
     session: &Session,
     refresh: &NewRefresh,

@@ -1,14 +1,14 @@
 use uuid::Uuid;
 
 use super::*;
-use crate::domain::authority::Caller;
-use crate::domain::level::HISTORY;
-use crate::domain::openid::secret::ClientSecretId;
-use crate::domain::session::{Grant, Method, NewRefresh, Opening, open_as};
-use crate::domain::settings::{Retention, Settings};
-use crate::domain::subject::Subject;
-use crate::domain::testing::MemoryRows;
-use crate::domain::{
+use crate::authority::Caller;
+use crate::level::HISTORY;
+use crate::openid::secret::ClientSecretId;
+use crate::session::{Grant, Method, NewRefresh, Opening, open_as};
+use crate::settings::{Retention, Settings};
+use crate::subject::Subject;
+use crate::testing::MemoryRows;
+use crate::{
     Action, Actor, ApiKeyId, Command, Label, Origin, Principal, SecretHash, ServiceId, SessionId, UserId,
     UserName,
 };
@@ -39,7 +39,7 @@ fn open_session(rows: &mut MemoryRows, number: u128) {
     let (caller, origin) = (Caller::System, Origin::default());
     let mut context = Context {
         rows,
-        level: crate::domain::level::LEVEL,
+        level: crate::level::LEVEL,
         account: ACCOUNT,
         at: AT,
         revision: 1,

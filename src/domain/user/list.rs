@@ -5,9 +5,9 @@ use std::ops::ControlFlow;
 use std::str::FromStr;
 
 use super::{User, UserStatus, find};
-use crate::domain::console::deletions::KEPT_FOR;
-use crate::domain::rows::tables;
-use crate::domain::{AccountId, Email, Principal, Read, Rejection, Stored, UserId, membership};
+use crate::console::deletions::KEPT_FOR;
+use crate::rows::tables;
+use crate::{AccountId, Email, Principal, Read, Rejection, Stored, UserId, membership};
 
 /// A position in the order: directly after this name or address, in lower case.
 ///
@@ -152,10 +152,10 @@ pub fn was_disabled(rows: &dyn Read, account: AccountId, id: UserId) -> Result<b
 mod tests {
     use super::super::{claim, save};
     use super::*;
-    use crate::domain::authority::Caller;
-    use crate::domain::console::deletions::Deletion;
-    use crate::domain::testing::MemoryRows;
-    use crate::domain::{Context, Email, Origin, Timestamp, UserName};
+    use crate::authority::Caller;
+    use crate::console::deletions::Deletion;
+    use crate::testing::MemoryRows;
+    use crate::{Context, Email, Origin, Timestamp, UserName};
 
     /// Users with a name, an address, or both.
     fn filled(users: &[(Option<&str>, Option<&str>)]) -> MemoryRows {
@@ -178,7 +178,7 @@ mod tests {
             let (account, at) = (AccountId::DEFAULT, Timestamp(1));
             let mut context = Context {
                 rows: &mut rows,
-                level: crate::domain::level::LEVEL,
+                level: crate::level::LEVEL,
                 account,
                 at,
                 revision: 1,

@@ -2,8 +2,8 @@
 //! user in the whole cluster.
 
 use super::User;
-use crate::domain::rows::{Table, tables};
-use crate::domain::{Context, Email, Rejection, UserId, UserName, level};
+use crate::rows::{Table, tables};
+use crate::{Context, Email, Rejection, UserId, UserName, level};
 
 /// Reserves the names of `user` and releases those of `before` that it no longer has. Refuses names that are taken.
 pub(super) fn claim(context: &mut Context<'_>, user: &User, before: Option<&User>) -> Result<(), Rejection> {

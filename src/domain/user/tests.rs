@@ -56,7 +56,7 @@ fn an_empty_name_takes_the_name_away_and_none_leaves_it() {
     let at = Timestamp(2);
     let mut context = Context {
         rows: &mut rows,
-        level: crate::domain::level::LEVEL,
+        level: crate::level::LEVEL,
         account,
         at,
         revision: 1,

@@ -18,7 +18,7 @@ use conclave::auth::keys::KeyAlgorithm;
 use conclave::auth::mint::Mint;
 use conclave::auth::seal::AssociatedData;
 use conclave::auth::signer::SigningKey;
-use conclave::auth::token::RefreshHash;
+use conclave::auth::token;
 use conclave::domain::account::NewAccount;
 use conclave::domain::audit::{self, AuditRecord, Chain, MAX_OBSERVATIONS, Released, Trail};
 use conclave::domain::key::{self, NewSigningKey};
@@ -188,7 +188,7 @@ impl History {
         let opening = Action::OpenSession(NewSession {
             id: SessionId::new(mint.session_id()?),
             proof: Proof::Password { user: self.root, revision },
-            refresh: NewRefresh::Family(RefreshHash::of(&token)),
+            refresh: NewRefresh::Family(token::refresh_hash(&token)),
             lifetime: Lifetime::from_secs(30 * 86_400),
             grant: Grant::native(Lifetime::from_secs(30 * 86_400)),
         });

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use conclave::app::{App, Failure};
-use conclave::auth::token::RefreshHash;
+use conclave::auth::token;
 use conclave::domain::session;
 use conclave::domain::{Action, Principal, Rejection, ServiceId, authority};
 use conclave::replica::Consistency;
@@ -181,7 +181,8 @@ impl Person {
     async fn looks_unspent(&self, shown: &str) -> bool {
         let Some(app) = self.pick_app() else { return false };
         let Ok(view) = app.view(Consistency::Linearizable, request().deadline).await else { return false };
-        session::find_by_refresh(&view, self.history.account, &RefreshHash::of(shown), app.now(&view)).is_ok()
+        session::find_by_refresh(&view, self.history.account, &token::refresh_hash(shown), app.now(&view))
+            .is_ok()
     }
 
     async fn begin_anew(&self, old: &str) {

@@ -1,6 +1,6 @@
 use super::*;
-use crate::domain::audit::search::Pattern;
-use crate::domain::{Principal, SessionId, UserId};
+use crate::audit::search::Pattern;
+use crate::{Principal, SessionId, UserId};
 
 const CHAIN: Chain = Chain { account: AccountId::DEFAULT, trail: Trail::Checks };
 

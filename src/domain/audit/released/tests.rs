@@ -1,10 +1,10 @@
 use super::super::in_files::command;
 use super::super::{Observation, list};
 use super::*;
-use crate::domain::node::{MemberRole, NodeCommand, NodeNumber};
-use crate::domain::settings::{Retention, Settings};
-use crate::domain::testing::MemoryRows;
-use crate::domain::{Action, Actor, Command, Lifetime, Origin};
+use crate::node::{MemberRole, NodeCommand, NodeNumber};
+use crate::settings::{Retention, Settings};
+use crate::testing::MemoryRows;
+use crate::{Action, Actor, Command, Lifetime, Origin};
 
 const ACCOUNT: AccountId = AccountId::CLUSTER;
 const DAY: Lifetime = Lifetime::from_secs(86_400);

@@ -1,8 +1,8 @@
 use super::super::in_files::Files;
 use super::super::{Chain, Observation, head};
 use super::*;
-use crate::domain::testing::MemoryRows;
-use crate::domain::{Action, Command, Origin, UserId};
+use crate::testing::MemoryRows;
+use crate::{Action, Command, Origin, UserId};
 
 const ACCOUNT: AccountId = AccountId::CLUSTER;
 const CHAIN: Chain = Chain { account: ACCOUNT, trail: Trail::Checks };
@@ -32,12 +32,12 @@ fn trail(records: u64, in_a_second: usize) -> MemoryRows {
 }
 
 fn seen(n: u64) -> Observation {
-    let session = crate::domain::SessionId::new(uuid::Uuid::nil());
+    let session = crate::SessionId::new(uuid::Uuid::nil());
     let by = match n % 4 {
         0 => Actor::Anonymous,
         1 => Actor::SignedIn { principal: user(1), session },
         2 => Actor::SignedIn { principal: user(2), session },
-        _ => Actor::KeyHolder(crate::domain::SecretHash::new([0; 32])),
+        _ => Actor::KeyHolder(crate::SecretHash::new([0; 32])),
     };
     Observation {
         trail: Trail::Checks,

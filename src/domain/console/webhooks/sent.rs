@@ -256,7 +256,7 @@ pub(super) fn forget(context: &mut Context<'_>, webhook: WebhookId) -> Result<()
 
 /// After a restore or a recovery, receivers are told, because the last events may describe changes that are lost. After a
 /// restore, the webhooks are also paused: a test of a backup must not send events to real receivers.
-pub(in crate::domain) fn renew(
+pub(crate) fn renew(
     rows: &mut dyn Rows,
     account: AccountId,
     at: Timestamp,

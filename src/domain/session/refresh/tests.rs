@@ -1,13 +1,13 @@
 //! Tests which rows refreshes create, and that sessions of two releases work side by side.
 
 use super::*;
-use crate::domain::account::NewAccount;
-use crate::domain::key::{KeyAlgorithm, NewSigningKey};
-use crate::domain::rows::{is_row, prefix_of};
-use crate::domain::session::{Grant, NewSession, Proof};
-use crate::domain::testing::MemoryRows;
-use crate::domain::user::{self, NewUser};
-use crate::domain::{Actor, Command, Email, Origin, PasswordHash, Sealed, UserId};
+use crate::account::NewAccount;
+use crate::key::{KeyAlgorithm, NewSigningKey};
+use crate::rows::{is_row, prefix_of};
+use crate::session::{Grant, NewSession, Proof};
+use crate::testing::MemoryRows;
+use crate::user::{self, NewUser};
+use crate::{Actor, Command, Email, Origin, PasswordHash, Sealed, UserId};
 
 const AT: Timestamp = Timestamp(1_000_000_000);
 const USER: UserId = UserId::new(uuid::Uuid::from_u128(1));

@@ -60,7 +60,7 @@ pub mod workflow;
 use serde::{Deserialize, Serialize};
 
 use account::{DefaultAccount, NewAccount, Reopening};
-pub(crate) use address::is_invisible;
+pub use address::is_invisible;
 pub(crate) use apply::Context;
 pub use apply::{MAX_TRANSACTION, apply};
 use audit::{Observation, TrailCommand};

@@ -1,0 +1,77 @@
+//! The rows of a view and of a transaction, as rules access them.
+
+use std::ops::ControlFlow;
+
+use conclave_rows::{RawRow, Read, Rows};
+
+use super::row::RowRef;
+use super::transaction::Transaction;
+use super::view::View;
+
+fn raw(row: RowRef<'_>) -> RawRow<'_> {
+    RawRow { revision: row.revision(), value: row.value() }
+}
+
+fn visit_each<'r>(
+    rows: impl Iterator<Item = RowRef<'r>>,
+    visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+) {
+    for row in rows {
+        if visit(row.key(), raw(row)).is_break() {
+            break;
+        }
+    }
+}
+
+impl Read for View {
+    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
+        self.get(key).map(raw)
+    }
+
+    fn scan(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        visit_each(Self::scan(self, prefix, after), visit);
+    }
+
+    fn search(
+        &self,
+        prefix: &[u8],
+        may_have: &dyn Fn(&[u8]) -> bool,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        Self::search(self, prefix, may_have, &mut |row| visit(row.key(), raw(row)));
+    }
+}
+
+impl Read for Transaction<'_> {
+    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
+        self.get(key).map(raw)
+    }
+
+    fn scan(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        visit_each(Self::scan(self, prefix, after), visit);
+    }
+}
+
+impl Rows for Transaction<'_> {
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        self.put(key, value);
+    }
+
+    fn delete(&mut self, key: &[u8]) {
+        self.delete(key);
+    }
+
+    fn forget(&mut self, key: &[u8]) {
+        self.forget(key);
+    }
+}
