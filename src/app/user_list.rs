@@ -15,9 +15,10 @@
 #[cfg(test)]
 mod tests;
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use memchr::{memchr2_iter, memmem};
+use memchr::memmem;
 
 use super::Permit;
 use super::permit::ReadUsers;
@@ -240,8 +241,8 @@ impl Wanted {
     ) -> Result<Part, Rejection> {
         let room = size.saturating_sub(users.len());
         let (mut next, mut fitting) = (BTreeMap::new(), 0);
-        let word = longest_word(text);
-        search(rows, account, &|row| contains(row, word), &mut |user| {
+        let word = Word::of(text);
+        search(rows, account, &|row| word.is_in(row), &mut |user| {
             if fitting > MANY || !is_called(&user.value, text) {
                 return Ok(());
             }
@@ -338,26 +339,29 @@ impl Wanted {
     }
 }
 
-/// A part of the text that the rows of all matching users contain: non-ASCII letters may be stored as other bytes, and a space
-/// may be the end of the first name.
-fn longest_word(text: &str) -> &[u8] {
-    let words = text.split(|letter: char| !letter.is_ascii() || letter == ' ');
-    words.max_by_key(|word| word.len()).unwrap_or_default().as_bytes()
+/// A part of a searched text that the rows of all matching users contain.
+struct Word {
+    finder: memmem::Finder<'static>,
+    /// The bytes that were searched last, in lower case. One search there is quicker than one for each spelling.
+    folded: RefCell<Vec<u8>>,
 }
 
-/// Whether the bytes contain that word, in upper or lower case.
-fn contains(bytes: &[u8], word: &[u8]) -> bool {
-    // Without letters, there is only one spelling, and this search does not stop at each digit.
-    if !word.iter().any(u8::is_ascii_alphabetic) {
-        return memmem::find(bytes, word).is_some();
+impl Word {
+    /// The longest part without spaces and non-ASCII letters: these letters may be stored as other bytes, and a space may be
+    /// the end of the first name.
+    fn of(text: &str) -> Self {
+        let words = text.split(|letter: char| !letter.is_ascii() || letter == ' ');
+        let longest = words.max_by_key(|word| word.len()).unwrap_or_default().to_ascii_lowercase();
+        Self { finder: memmem::Finder::new(&longest).into_owned(), folded: RefCell::default() }
     }
-    // A letter that is common in names would stop the search often.
-    let is_rare = |letter: &u8| !b"aeilmnorst".contains(&letter.to_ascii_lowercase());
-    let place = word.iter().position(is_rare).unwrap_or_default();
-    let Some(letter) = word.get(place) else { return true };
-    let mut found = memchr2_iter(letter.to_ascii_lowercase(), letter.to_ascii_uppercase(), bytes);
-    let part = |at: usize| bytes.get(at.checked_sub(place)?..)?.get(..word.len());
-    found.any(|at| part(at).is_some_and(|part| part.eq_ignore_ascii_case(word)))
+
+    /// Whether the bytes contain the word, in upper or lower case.
+    fn is_in(&self, bytes: &[u8]) -> bool {
+        let mut folded = self.folded.borrow_mut();
+        folded.clear();
+        folded.extend(bytes.iter().map(u8::to_ascii_lowercase));
+        self.finder.find(&folded).is_some()
+    }
 }
 
 /// Whether a name or a login of a user contains a text.

@@ -68,7 +68,7 @@ fn a_row_that_may_fit_is_known_by_its_bytes() {
         ("-120", true),
         ("121", false),
     ] {
-        assert_eq!(contains(row, longest_word(text)), may_fit, "{text}");
+        assert_eq!(Word::of(text).is_in(row), may_fit, "{text}");
     }
 }
 
