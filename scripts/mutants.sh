@@ -1,15 +1,13 @@
 #!/usr/bin/env bash
-# Changes the rules and the proofs (src/domain, src/auth) one small thing at a time, and sees whether a fast test fails.
+# Changes src/domain and src/backend/auth one small thing at a time, and sees whether a fast test fails.
 #
-#   scripts/mutants.sh                                  all files: about 1700 mutants, an hour and a half on two cores
-#   scripts/mutants.sh src/auth/token.rs ...            these files
-#   AGAIN=1 scripts/mutants.sh src/auth/token.rs        only what survived the last time
+#   scripts/mutants.sh                                     all files: about 1700 mutants, an hour and a half on two cores
+#   scripts/mutants.sh src/backend/auth/token.rs ...       these files
+#   AGAIN=1 scripts/mutants.sh src/backend/auth/token.rs   only what survived the last time
 #
-# Works on copies that hold only what is mutated, see scripts/mutants/judge.py, as many at once as JOBS says (default:
-# the cores): three seconds for a mutant instead of minutes. The judges are the tests in that copy, for a file of
-# src/auth those of src/auth, for one of src/domain those of src/domain, and the first that fails ends it. Survivors
-# that change nothing anybody could see are listed, each with its reason, in scripts/mutants/equivalent.toml; what is
-# not listed there wants a test.
+# Works on copies of the repository, as many at once as JOBS says (default: the cores), and builds only what is mutated.
+# The tests of the same folder judge a mutant, and the first that fails ends it. Survivors that change nothing anybody
+# could see are listed, each with its reason, in scripts/mutants/equivalent.toml; any other needs a test.
 #
 # Installs cargo-mutants and cargo-nextest where they are missing.
 set -euo pipefail
@@ -17,7 +15,8 @@ cd "$(dirname "$0")/.."
 
 FOLDER=$PWD/target/mutants
 JOBS=${JOBS:-$(nproc)}
-export CARGO_TERM_COLOR=never
+export CARGO_TERM_COLOR=never CARGO_PROFILE_DEV_DEBUG=none
+declare -A PACKAGE=([auth]=conclave-backend [domain]=conclave-domain)
 
 cargo mutants --version > /dev/null 2>&1 || cargo install --locked cargo-mutants@27.1.0
 cargo nextest --version > /dev/null 2>&1 || cargo install --locked cargo-nextest@0.9.143
@@ -25,12 +24,12 @@ cargo nextest --version > /dev/null 2>&1 || cargo install --locked cargo-nextest
 domain=() auth=()
 for file in "$@"; do
   case $file in
-    src/auth/*) auth+=(--file "$file") ;;
+    src/backend/auth/*) auth+=(--file "$file") ;;
     src/domain/*) domain+=(--file "$file") ;;
-    *) echo "$file is not in src/auth or src/domain" >&2; exit 2 ;;
+    *) echo "$file is not in src/backend/auth or src/domain" >&2; exit 2 ;;
   esac
 done
-if [ $# -eq 0 ]; then auth=(--file 'src/auth/**') domain=(--file 'src/domain/**'); fi
+if [ $# -eq 0 ]; then auth=(--file 'src/backend/auth/**') domain=(--file 'src/domain/**'); fi
 
 # Copies of one layer, each with its build.
 prepare() {
@@ -38,13 +37,15 @@ prepare() {
   for ((job = 0; job < JOBS; job++)); do
     place=$FOLDER/$layer-$job
     mkdir -p "$place/judge/.config"
-    python3 scripts/mutants/judge.py . "$place/judge" "$layer"
+    git ls-files -z | xargs -0 cp --parents -t "$place/judge"
+    # auth needs none of these, and they would be built for each mutant.
+    sed -i -E '/^pub mod (app|leader|replica|telemetry|tenants);/d' "$place/judge/src/backend/lib.rs"
     cp scripts/mutants/equivalent.toml "$place/judge/"
     cp scripts/mutants/nextest.toml "$place/judge/.config/"
     # What the first has built of others' crates serves all.
     [ -d "$place/target" ] || [ "$job" = 0 ] || cp -a "$FOLDER/$layer-0/target" "$place/target"
     # Must pass as it is, or every mutant would be taken for killed.
-    (cd "$place/judge" && CARGO_TARGET_DIR=$place/target cargo nextest run --lib --cargo-quiet "$layer::")
+    (cd "$place/judge" && CARGO_TARGET_DIR=$place/target cargo nextest run -p "${PACKAGE[$layer]}" --lib --cargo-quiet)
   done
 }
 
@@ -57,7 +58,7 @@ judge() {
   cd "$place/judge"
   CARGO_TARGET_DIR=$place/target cargo mutants --in-place --config equivalent.toml --baseline=skip --timeout 60 \
     --test-tool nextest --cargo-arg=--lib --shard "$job/$JOBS" --sharding round-robin ${AGAIN:+--iterate} --no-times \
-    --output "$place" "$@" -- "$layer::"
+    --package "${PACKAGE[$layer]}" --output "$place" "$@"
 }
 
 # All mutants of one layer.

@@ -209,7 +209,8 @@ impl Kind {
 
 /// Whether a cluster of this feature level can store the row, judged by its value and the part of its key after the account:
 /// the table must exist, and the value must decode.
-pub(crate) fn is_row(below_account: &[u8], value: &[u8], level: u32) -> bool {
+#[must_use]
+pub fn is_row(below_account: &[u8], value: &[u8], level: u32) -> bool {
     let Some(tag) = below_account.first() else { return false };
     let kind = tables::OF_ACCOUNTS.iter().find(|kind| kind.tag == *tag && kind.since <= level);
     kind.is_some_and(|kind| (kind.decodes)(value, level))

@@ -1,30 +1,21 @@
 //! Targets of fuzzing: every decoder and parser of the program as a function over bytes that must not panic, and
 //! what must hold beside that.
 //!
-//! Those of `conclave_cluster` are there. Only with the feature `fuzzing`, which no build of the program has.
+//! Only with the feature `fuzzing`, which no build of the program has.
 
-mod proofs;
-mod stored;
 mod text;
 mod web;
 
+use conclave_backend::fuzzing::utf8;
 pub use conclave_cluster::fuzzing::Target;
 use conclave_cluster::fuzzing::{found, must};
 
-/// All of this crate.
-pub const TARGETS: [Target; 23] = [
-    ("command", stored::command),
-    ("row", stored::row),
-    ("rules", stored::rules),
-    ("node_request", stored::node_request),
-    ("leader_request", stored::leader_request),
-    ("access_token", proofs::access_token),
-    ("claims", proofs::claims),
-    ("secret", proofs::secret),
-    ("returned", proofs::returned),
-    ("join_token", proofs::join_token),
-    ("password", proofs::password),
-    ("key_file", proofs::key_file),
+/// The targets of all crates.
+pub fn targets() -> impl Iterator<Item = Target> {
+    conclave_cluster::fuzzing::TARGETS.into_iter().chain(conclave_backend::fuzzing::TARGETS).chain(TARGETS)
+}
+
+const TARGETS: [Target; 11] = [
     ("body", web::body),
     ("json", web::json),
     ("query", web::query),
@@ -37,8 +28,3 @@ pub const TARGETS: [Target; 23] = [
     ("cron", text::cron),
     ("settings", text::settings),
 ];
-
-/// The data as text; nothing where it is none.
-fn utf8(data: &[u8]) -> Option<&str> {
-    std::str::from_utf8(data).ok()
-}

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{env, fs};
 
-use conclave::fuzzing::Target;
+use conclave::fuzzing::targets;
 
 /// Mutations of each target.
 const MUTATIONS: u64 = 1_500;
@@ -85,10 +85,6 @@ fn a_surprise_is_seen() {
     for text in [&b"a\\\n\x00\xff b"[..], b"", b"\\x41"] {
         assert_eq!(unescaped(&escaped(text)), text);
     }
-}
-
-fn targets() -> impl Iterator<Item = Target> {
-    conclave_cluster::fuzzing::TARGETS.into_iter().chain(conclave::fuzzing::TARGETS)
 }
 
 /// What the target says to these bytes, if it does not like them.

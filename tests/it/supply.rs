@@ -39,7 +39,14 @@ const BANNED: [(&str, Option<&str>, &str); 7] = [
 const PINNED: [&str; 4] = ["openraft", "openraft-rt", "openraft-rt-tokio", "sled"];
 
 /// The crates of this workspace. The last replaces one of the registry: see cluster/histogram.
-const OURS: [&str; 5] = ["conclave", "conclave-cluster", "conclave-domain", "conclave-rows", "base2histogram"];
+const OURS: [&str; 6] = [
+    "conclave",
+    "conclave-backend",
+    "conclave-cluster",
+    "conclave-domain",
+    "conclave-rows",
+    "base2histogram",
+];
 
 const REGISTRY: &str = "registry+https://github.com/rust-lang/crates.io-index";
 

@@ -39,10 +39,11 @@ const READ_ONLY: [&str; 8] = [
 ];
 
 /// What the domain is made of.
-const PURE: [&str; 11] = [
+const PURE: [&str; 12] = [
     "std",
     "core",
     "crate",
+    "conclave_rows",
     "serde",
     "postcard",
     "uuid",
@@ -142,19 +143,16 @@ fn wrong_arrows_are_seen() {
         wrong_arrows(&Source { path: PathBuf::from(path), text: text.to_owned(), is_test: false }).len()
     };
     for (path, text) in [
-        ("src/domain/user.rs", "use crate::auth::hasher::Hasher;"),
         ("src/domain/user.rs", "use tokio::time::Instant;"),
         ("src/domain/user.rs", "use std::{fmt,\n    time::Instant};"),
         ("src/domain/user.rs", "fn now() { std::time::Instant::now() }"),
         ("src/domain/user.rs", "use std::collections::HashMap;"),
-        ("src/domain/user.rs", "use super::super::replica::Replica;"),
-        ("src/domain/mod.rs", "use crate::secret::Secret;"),
-        ("src/domain/mod.rs", "pub async fn late() {}"),
-        ("src/replica.rs", "use super::leader::Leader;"),
-        ("src/auth/mod.rs", "use crate::{domain::UserId, app::{Caller, x::Y}};"),
-        ("src/auth/mod.rs", "use conclave_cluster::Cluster;"),
-        ("src/tenants/mod.rs", "fn f() { crate::http::router::go() }"),
-        ("src/config/mod.rs", "use crate::domain::Lifetime;"),
+        ("src/domain/lib.rs", "pub async fn late() {}"),
+        ("src/backend/replica.rs", "use super::leader::Leader;"),
+        ("src/backend/auth/mod.rs", "use crate::{domain::UserId, app::{Caller, x::Y}};"),
+        ("src/backend/auth/mod.rs", "use conclave_cluster::Cluster;"),
+        ("src/backend/tenants/mod.rs", "fn f() { crate::http::router::go() }"),
+        ("src/backend/config/mod.rs", "use crate::domain::Lifetime;"),
         ("src/http/mod.rs", "use conclave_cluster::Cluster;"),
         ("src/node.rs", "use crate::dev::folder;"),
         ("src/node.rs", "use sled::Db;"),
@@ -164,21 +162,21 @@ fn wrong_arrows_are_seen() {
         ("src/client/mod.rs", "use super::config::Config;"),
         ("src/client/mod.rs", "use conclave_cluster::LogTime;"),
         ("src/cli/ask.rs", "use crate::client::Client;"),
-        ("src/secret.rs", "use crate::client::Error;"),
+        ("src/backend/secret.rs", "use crate::client::Error;"),
     ] {
         assert_eq!(faults(path, text), 1, "{path}: {text}");
     }
     for (path, text) in [
         ("src/domain/user.rs", "use super::{Rejection, rows::tables};\nuse serde::Serialize;\nuse std::fmt;"),
-        ("src/domain/mod.rs", "mod user;\npub use user::User;\n// use tokio::time;"),
-        ("src/auth/mod.rs", "use conclave_cluster::LogTime;\nuse crate::secret::Secret;"),
+        ("src/domain/lib.rs", "mod user;\npub use user::User;\n// use tokio::time;"),
+        ("src/backend/auth/mod.rs", "use conclave_cluster::LogTime;\nuse crate::secret::Secret;"),
         ("src/main.rs", "use conclave::cli;"),
         ("src/dev/mod.rs", "use crate::cli::Stop;"),
         (
             "src/client/verify.rs",
             "use super::native::Account;\nuse crate::clock::Clock;\nuse crate::secret::Secret;",
         ),
-        ("src/replica.rs", "#[cfg(test)]\nmod tests {\n    use crate::api::x;\n}"),
+        ("src/backend/replica.rs", "#[cfg(test)]\nmod tests {\n    use crate::api::x;\n}"),
     ] {
         assert_eq!(faults(path, text), 0, "{path}: {text}");
     }
@@ -225,7 +223,8 @@ fn refusal(top: &str, path: &str) -> Option<String> {
             return Some(format!("the domain must not know {path}"));
         }
     }
-    let is_ours = (root == "crate" || root == "conclave") && !second.is_empty() && second != top;
+    // The domain is a crate: no path that begins there leaves it.
+    let is_ours = ["crate", "conclave"].contains(&root) && !["", top].contains(&second) && top != "domain";
     (is_ours && !may_import(top, second)).then(|| format!("{top} must not import {second}"))
 }
 
@@ -243,17 +242,17 @@ fn may_import(top: &str, other: &str) -> bool {
         // A macro or a type of the crate's root, not a module.
         (_, None) if !LEAVES.contains(&other) => rank(top).is_some(),
         (Some(from), Some(to)) => from < to || (from == to && top != other),
-        (Some(_), None) => top != "domain",
+        (Some(_), None) => true,
         (None, Some(_)) => false,
         (None, None) => LEAVES.contains(&top),
     }
 }
 
-/// `src/a/b.rs` is `a::b`, as is `src/a/b/mod.rs`.
+/// `src/a/b.rs` is `a::b`, as are `src/a/b/mod.rs` and `src/backend/a/b.rs`.
 fn module_of(path: &Path) -> Vec<String> {
     let parts = path.with_extension("");
     let parts = parts.components().map(|part| part.as_os_str().to_string_lossy().into_owned());
-    parts.skip(1).filter(|part| part != "mod" && part != "lib").collect()
+    parts.skip(1).filter(|part| !["mod", "lib", "backend"].contains(&part.as_str())).collect()
 }
 
 /// The text without comments and without a test module at its end.

@@ -15,10 +15,9 @@ static MOST: AtomicUsize = AtomicUsize::new(0);
 
 static TARGET: LazyLock<fn(&[u8])> = LazyLock::new(|| {
     let name = std::env::var("CONCLAVE_FUZZ").unwrap_or_default();
-    let all = conclave_cluster::fuzzing::TARGETS.iter().chain(&conclave::fuzzing::TARGETS);
-    let names: Vec<&str> = all.clone().map(|(name, _)| *name).collect();
-    match all.into_iter().find(|(other, _)| *other == name) {
-        Some((_, target)) => *target,
+    let names: Vec<&str> = conclave::fuzzing::targets().map(|(name, _)| name).collect();
+    match conclave::fuzzing::targets().find(|(other, _)| *other == name) {
+        Some((_, target)) => target,
         None => panic!("CONCLAVE_FUZZ is one of {}", names.join(" ")),
     }
 });

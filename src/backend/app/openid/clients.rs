@@ -4,8 +4,8 @@ use aws_lc_rs::constant_time::verify_slices_are_equal;
 use conclave_cluster::state::View;
 
 use super::request::Fault;
-use crate::app::tokens::stored_hash;
 use crate::app::{App, Caller, Done, Failure, Request};
+use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientType, NewClient};
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret, SecretTerms};
@@ -144,7 +144,7 @@ impl App {
         let is_proven = match (client.row.client_type, &proof.secret) {
             (ClientType::Public, None) => true,
             (ClientType::Confidential, Some(shown)) => {
-                let (hash, now) = (stored_hash(shown.expose()), self.now(view));
+                let (hash, now) = (token::hash(shown.expose()), self.now(view));
                 let is_same = |known: &[u8]| verify_slices_are_equal(known, hash.as_bytes()).is_ok();
                 secret::list(view, account, &client.row.id)?
                     .iter()
@@ -159,6 +159,6 @@ impl App {
 
 impl From<&MintedSecret> for NewClientSecret {
     fn from(minted: &MintedSecret) -> Self {
-        Self { id: minted.id, hash: stored_hash(minted.secret.expose()) }
+        Self { id: minted.id, hash: token::hash(minted.secret.expose()) }
     }
 }

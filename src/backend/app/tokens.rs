@@ -15,8 +15,8 @@ use crate::auth::token;
 use crate::domain::openid::session::{Factor, authenticated_at, factors};
 use crate::domain::session::TokenProfile;
 use crate::domain::{
-    AccountId, Action, Actor, Command, Noun, Permission, Principal, Rejection, Reply, SecretHash, Timestamp,
-    authority, level, membership, session, user,
+    AccountId, Action, Actor, Command, Noun, Permission, Principal, Rejection, Reply, Timestamp, authority,
+    level, membership, session, user,
 };
 use crate::secret::Secret;
 

@@ -276,8 +276,11 @@ impl Config {
     }
 
     /// Reads only the text of a file, for fuzzing.
+    ///
+    /// # Errors
+    /// If the settings are not valid.
     #[cfg(any(test, feature = "fuzzing"))]
-    pub(crate) fn of_text(text: &str) -> Result<Self, ConfigError> {
+    pub fn of_text(text: &str) -> Result<Self, ConfigError> {
         let mut values = sources::Values::new();
         sources::from_text(std::path::Path::new("conclave.toml"), text, &mut values)?;
         read::config(values, Vec::new())

@@ -176,7 +176,7 @@ impl App {
     ///
     /// # Errors
     /// If the cluster cannot be read.
-    pub(crate) async fn rows_for(&self, request: &Request) -> Result<View, Failure> {
+    pub async fn rows_for(&self, request: &Request) -> Result<View, Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         Ok(self.rows_found_first(&view, request).unwrap_or(view))
     }

@@ -11,7 +11,7 @@ use super::device::{Allowed, Polled};
 use super::request::OAuthError;
 use super::token::{ACCESS_LIFETIME, Given, OpenIdTokens, s256};
 use crate::app::refresh::successor;
-use crate::app::tokens::{opened, stored_hash};
+use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::{Mint, RequestName};
 use crate::auth::token;
@@ -390,7 +390,7 @@ fn may_refresh(client: &KnownClient) -> bool {
 /// A confidential client keeps its refresh token (RFC 9700, section 4.14.2).
 fn new_refresh(client: &KnownClient, token: &Secret<String>) -> NewRefresh {
     match client.row.client_type {
-        ClientType::Confidential => NewRefresh::Fixed(stored_hash(token.expose())),
+        ClientType::Confidential => NewRefresh::Fixed(token::hash(token.expose())),
         ClientType::Public => NewRefresh::Family(token::refresh_hash(token.expose())),
     }
 }

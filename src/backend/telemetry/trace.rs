@@ -95,7 +95,8 @@ pub fn answered(span: &Span, route: &'static str, status: u16) {
 }
 
 /// Reads a `traceparent` (W3C Trace Context, section 3.2). Additional fields of later versions are ignored.
-pub(crate) fn read(text: &str) -> Option<SpanContext> {
+#[must_use]
+pub fn read(text: &str) -> Option<SpanContext> {
     let mut parts = text.trim().split('-');
     let (version, trace, span, flags) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
     let is_hex = |part: &str, digits: usize| {

@@ -16,7 +16,7 @@ use std::sync::{Mutex, PoisonError};
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry;
 use tokio::runtime::Handle;
-use tracing_subscriber::filter::filter_fn;
+use tracing_subscriber::filter::{ParseError, filter_fn};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
@@ -40,7 +40,7 @@ pub struct LogLevel(reload::Handle<EnvFilter, Registry>);
 impl LogLevel {
     /// Uses this log filter from now on. An invalid filter, which the configuration refuses, changes nothing.
     pub fn set(&self, log_level: &str) {
-        if let Ok(filter) = EnvFilter::try_new(log_level) {
+        if let Ok(filter) = filter(log_level) {
             // This fails only after logging has ended.
             let _ = self.0.reload(filter);
         }
@@ -67,7 +67,7 @@ impl Telemetry {
 ///
 /// An invalid filter, which the configuration refuses, is replaced by `info`.
 pub fn start(config: &Config, runtime: &Handle) -> Telemetry {
-    let filter = EnvFilter::try_new(&config.log_level).unwrap_or_else(|_| EnvFilter::new("info"));
+    let filter = filter(&config.log_level).unwrap_or_else(|_| EnvFilter::new("info"));
     let (filter, level) = reload::Layer::new(filter);
     let level = LogLevel(level);
     let (format, has_colours) = (config.log_format, std::io::stderr().is_terminal());
@@ -101,6 +101,14 @@ pub fn start(config: &Config, runtime: &Handle) -> Telemetry {
         panic::set_hook(Box::new(log_panic));
     }
     Telemetry { exporting, level }
+}
+
+/// Parses a log filter. `conclave::app=debug` also holds for `conclave_backend::app`: operators need not know which of our
+/// crates has a module.
+fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
+    let of_modules = log_level.split(',').filter_map(|directive| directive.trim().strip_prefix("conclave::"));
+    let of_this_crate = of_modules.map(|rest| format!(",{}::{rest}", env!("CARGO_CRATE_NAME")));
+    EnvFilter::try_new(of_this_crate.fold(log_level.to_owned(), |all, more| all + &more))
 }
 
 fn log_panic(info: &PanicHookInfo<'_>) {
@@ -145,7 +153,20 @@ mod tests {
     use prometheus_client::metrics::counter::Counter;
 
     use super::*;
-    use crate::http::metrics::HttpMetrics;
+
+    #[test]
+    fn a_filter_finds_a_module_of_this_crate_below_the_name_of_the_program() {
+        for (log_level, is_shown) in [
+            ("info,conclave::telemetry=debug", true),
+            ("conclave=debug", true),
+            ("debug,conclave::telemetry=info", false),
+            ("info,conclave::app=debug", false),
+        ] {
+            let subscriber = tracing_subscriber::registry().with(filter(log_level).unwrap());
+            let shows = || tracing::enabled!(tracing::Level::DEBUG);
+            assert_eq!(tracing::subscriber::with_default(subscriber, shows), is_shown, "{log_level}");
+        }
+    }
 
     #[test]
     fn what_is_registered_is_rendered() {
@@ -153,13 +174,11 @@ mod tests {
         let counter = metrics.register(|registry| {
             let counter: Counter = Counter::default();
             registry.register("conclave_proposals", "Commands proposed", counter.clone());
-            HttpMetrics::register(registry);
             counter
         });
         counter.inc_by(3);
         let text = metrics.render();
         assert!(text.contains("\nconclave_proposals_total 3\n"), "{text}");
-        assert!(text.contains("# TYPE http_connections gauge"), "{text}");
         assert!(text.ends_with("# EOF\n"), "{text}");
     }
 }

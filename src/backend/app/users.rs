@@ -3,11 +3,11 @@
 use super::accounts::Person;
 use super::admit::Tried;
 use super::passwords::{WantedPassword, password_policy, stored_password};
-use super::tokens::stored_hash;
 use super::{App, Caller, Done, Failure, Request};
 use crate::auth::hasher::Checked;
 use crate::auth::mint::ApiKeyForm;
 use crate::auth::password::Password;
+use crate::auth::token;
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::service::{Client, NewApiKey, NewServiceAccount};
 use crate::domain::user::{self, Login, NewUser, User, UserChanges};
@@ -76,7 +76,7 @@ impl App {
     ///
     /// # Errors
     /// [`Failure::WeakPassword`].
-    pub(crate) async fn new_user(
+    pub async fn new_user(
         &self,
         account: AccountId,
         id: UserId,
@@ -121,7 +121,7 @@ impl App {
     ///
     /// # Errors
     /// If the cluster cannot be read.
-    pub(crate) async fn naming(
+    pub async fn naming(
         &self,
         caller: &Caller,
         user: UserId,
@@ -219,7 +219,7 @@ impl App {
     fn new_api_key(&self, minted: &MintedKey, label: Option<Label>, lifetime: Option<Lifetime>) -> NewApiKey {
         let longest = self.settings().api_key;
         let lifetime = lifetime.map_or(longest, |asked| asked.min(longest));
-        NewApiKey { id: minted.id, hash: stored_hash(minted.key.expose()), label, lifetime }
+        NewApiKey { id: minted.id, hash: token::hash(minted.key.expose()), label, lifetime }
     }
 }
 

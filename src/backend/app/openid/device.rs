@@ -7,10 +7,10 @@ use super::clients::{ClientProof, KnownClient};
 use super::grants::Wanted;
 use super::request::OAuthError;
 use super::{by_browser, by_system};
-use crate::app::tokens::stored_hash;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::sealed_value::{self, Purpose};
+use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientId, GrantType};
 use crate::domain::openid::device::{self, DEVICE_LIFETIME, DeviceAnswer, DeviceRequest, NewDeviceRequest};
@@ -83,7 +83,7 @@ impl App {
         for attempt in 0..ATTEMPTS {
             let code = draw_code()?;
             let new = NewDeviceRequest {
-                code: stored_hash(&code),
+                code: token::hash(&code),
                 client: client.row.id.clone(),
                 client_name: client.row.name.clone(),
                 scopes: granted.scopes.clone(),
@@ -118,7 +118,7 @@ impl App {
         request: &Request,
     ) -> Result<Option<(DeviceRequest, SecretHash)>, Failure> {
         self.admit(Gate::Page, None, request).await?;
-        let hash = stored_hash(&plain(code));
+        let hash = token::hash(&plain(code));
         Ok(device::find(view, account, &hash, self.now(view))?.map(|device| (device, hash)))
     }
 
@@ -165,7 +165,7 @@ impl App {
         let Some(code) = opened.ok().filter(|code| code.client == client.row.id) else {
             return no("invalid_grant", "`device_code` is none that this client was given.");
         };
-        let Some(device) = device::find(view, account, &stored_hash(&code.user_code), self.now(view))? else {
+        let Some(device) = device::find(view, account, &token::hash(&code.user_code), self.now(view))? else {
             return no("expired_token", "Nobody answered in time: ask for a new code.");
         };
         match device.answer {

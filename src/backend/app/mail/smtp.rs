@@ -324,7 +324,7 @@ async fn part(mut connection: AsyncSmtpConnection) {
 }
 
 #[cfg(test)]
-#[path = "../../../tests/it/mailbox.rs"]
+#[path = "../../../../tests/it/mailbox.rs"]
 mod mailbox;
 
 #[cfg(test)]

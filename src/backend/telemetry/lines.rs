@@ -39,7 +39,7 @@ where
     }
 }
 
-/// A request id has no character that JSON must escape, see [`crate::http::context::Context::request_id`].
+/// A request id has no character that JSON must escape, see `http::context::Context::request_id`.
 fn with_request(line: &str, request: &str, format: LogFormat) -> String {
     let line = line.trim_end();
     match format {

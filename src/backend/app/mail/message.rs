@@ -60,13 +60,13 @@ struct Code {
 }
 
 #[derive(Template)]
-#[template(path = "mail.txt", config = "src/app/mail/templates/askama.toml")]
+#[template(path = "mail.txt", config = "app/mail/templates/askama.toml")]
 struct Plain<'l> {
     rendered: &'l RenderedMail,
 }
 
 #[derive(Template)]
-#[template(path = "mail.html", config = "src/app/mail/templates/askama.toml")]
+#[template(path = "mail.html", config = "app/mail/templates/askama.toml")]
 struct Page<'l> {
     rendered: &'l RenderedMail,
 }

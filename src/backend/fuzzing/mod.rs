@@ -1,0 +1,29 @@
+//! Targets of fuzzing for what is stored, sent between nodes, or presented as a credential. Only with the feature
+//! `fuzzing`, which no build of the program has.
+
+mod proofs;
+mod stored;
+
+use conclave_cluster::fuzzing::{Target, found, must};
+
+/// All of this crate.
+pub const TARGETS: [Target; 12] = [
+    ("command", stored::command),
+    ("row", stored::row),
+    ("rules", stored::rules),
+    ("node_request", stored::node_request),
+    ("leader_request", stored::leader_request),
+    ("access_token", proofs::access_token),
+    ("claims", proofs::claims),
+    ("secret", proofs::secret),
+    ("returned", proofs::returned),
+    ("join_token", proofs::join_token),
+    ("password", proofs::password),
+    ("key_file", proofs::key_file),
+];
+
+/// The data as text; nothing where it is none.
+#[must_use]
+pub fn utf8(data: &[u8]) -> Option<&str> {
+    std::str::from_utf8(data).ok()
+}

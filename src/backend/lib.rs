@@ -1,0 +1,21 @@
+//! Everything between the HTTP front end and the cluster: use cases, credentials, the path of a write, settings and
+//! telemetry.
+//!
+//! This crate must not know routes, pages or the command line. It is a crate of its own so that a change of those does not
+//! compile it again.
+
+pub mod app;
+pub mod auth;
+pub mod clock;
+pub mod config;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub mod fuzzing;
+pub mod leader;
+pub mod rate;
+pub mod replica;
+pub mod secret;
+pub mod telemetry;
+pub mod tenants;
+
+use conclave_domain as domain;
