@@ -1,4 +1,7 @@
 //! What all parts of a running node share: its Raft, its state, and the transport to its peers.
+//!
+//! Tasks that wait for a change of the leader or the members watch `server_metrics` of Raft. Its `metrics` change
+//! with each message, and each task that is woken needlessly may wake a thread: that slows single writes by a tenth.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -55,7 +58,7 @@ pub(crate) struct Core {
     /// The last report of each other member.
     pub(crate) reports: Reports,
     /// The time that log entries are stamped with.
-    pub(crate) time: sync::Mutex<Time>,
+    pub(crate) time: Arc<sync::Mutex<Time>>,
 }
 
 /// The result of a request to another node.
@@ -92,7 +95,7 @@ impl Core {
 
     /// The leader, as far as this node knows.
     pub(crate) fn leader(&self) -> Option<NodeId> {
-        self.raft.metrics().borrow_watched().current_leader.map(NodeId)
+        self.raft.server_metrics().borrow_watched().current_leader.map(NodeId)
     }
 
     pub(crate) fn leads(&self) -> bool {
@@ -112,7 +115,7 @@ impl Core {
     }
 
     pub(crate) fn member_of(&self, node: NodeId) -> Option<Member> {
-        self.raft.metrics().borrow_watched().membership_config.get_node(&node.0).cloned()
+        self.raft.server_metrics().borrow_watched().membership_config.get_node(&node.0).cloned()
     }
 
     /// Whether this node finds itself in the membership: as a voter, or with `may_learn` as a learner too.
@@ -144,7 +147,7 @@ impl Core {
 
     /// Returns once a node other than `leader` leads.
     pub(crate) async fn leader_changes(&self, leader: NodeId) {
-        let mut metrics = self.raft.metrics();
+        let mut metrics = self.raft.server_metrics();
         loop {
             if metrics.borrow_watched().current_leader.is_some_and(|now| now != leader.0) {
                 return;

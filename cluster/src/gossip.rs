@@ -9,8 +9,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future;
-use openraft::RaftMetrics;
 use openraft::async_runtime::watch::WatchReceiver;
+use openraft::metrics::RaftServerMetrics;
 use tokio::time::{self, Instant};
 
 use crate::core::{Asked, Core};
@@ -69,12 +69,12 @@ pub(crate) async fn keep_asking(core: Weak<Core>) {
     }
     loop {
         let Some(running) = core.upgrade().filter(|core| !core.is_stopping()) else { return };
-        let known = leadership(&running.raft.metrics().borrow_watched());
+        let known = leadership(&running.raft.server_metrics().borrow_watched());
         ask_all(&running, &mut released).await;
         // A node that has just joined has no reports yet.
         let has_met = !running.reports.all().is_empty();
         let pause = if known.0.is_some() && has_met { BETWEEN } else { BETWEEN_WITHOUT_LEADER };
-        let (moved, mut metrics) = (Arc::clone(&running.reports.moved), running.raft.metrics());
+        let (moved, mut metrics) = (Arc::clone(&running.reports.moved), running.raft.server_metrics());
         drop(running);
         // A new leader needs the clocks of all members, and they need the time from it; so does a new member.
         let is_another = async {
@@ -92,7 +92,7 @@ pub(crate) async fn keep_asking(core: Weak<Core>) {
 }
 
 /// The leader, and the log id of the current membership.
-fn leadership(metrics: &RaftMetrics<Types>) -> (Option<u64>, Option<LogId>) {
+fn leadership(metrics: &RaftServerMetrics<Types>) -> (Option<u64>, Option<LogId>) {
     (metrics.current_leader, *metrics.membership_config.log_id())
 }
 
@@ -104,7 +104,7 @@ type Released = BTreeMap<Peer, Instant>;
 /// have moved.
 async fn ask_all(core: &Core, released: &mut Released) {
     let mut others: BTreeSet<NodeId> = {
-        let metrics = core.raft.metrics();
+        let metrics = core.raft.server_metrics();
         let metrics = metrics.borrow_watched();
         metrics.membership_config.nodes().map(|(id, _)| NodeId(*id)).collect()
     };

@@ -88,16 +88,16 @@ impl Node {
         let append_ttl = Duration::from_millis(config.timing.election_max_ms);
         let addresses = AddressBook::default();
         let network = Network::new(identity.node, Arc::clone(&transport), addresses.clone(), append_ttl);
+        let time = Arc::new(Mutex::new(Time::new(store.at(), clock.steady())));
         let raft = Raft::new(
             identity.node.0,
             settings,
             network,
             LogStore::new(Arc::clone(&log), durable),
-            MachineStore::new(store.clone()),
+            MachineStore::new(store.clone(), timekeeper::follow_log(Arc::clone(&time), Arc::clone(&clock))),
         );
         let raft = raft.await.map_err(|error| StartError::Raft(error.to_string()))?;
         let reports = Reports::new(run, &*clock);
-        let time = Time::new(store.view().at(), clock.steady());
         let core = Arc::new(Core {
             identity,
             member,
@@ -116,7 +116,7 @@ impl Node {
             addresses: addresses.clone(),
             names: config.names.clone(),
             reports,
-            time: Mutex::new(time),
+            time,
         });
         let node = Arc::new(Self {
             barrier: Barrier::start(Arc::clone(&core)),
@@ -134,7 +134,6 @@ impl Node {
         tokio::spawn(watch_raft(Arc::clone(&core), addresses));
         tokio::spawn(watch_disk(Arc::downgrade(&core), core.store.durability()));
         tokio::spawn(gossip::keep_asking(Arc::downgrade(&core)));
-        tokio::spawn(timekeeper::follow_log(Arc::downgrade(&core)));
         tokio::spawn(timekeeper::watch_clocks(Arc::downgrade(&core)));
         tokio::spawn(recover(core, Arc::clone(&node.is_recovered)));
         Ok(node)
@@ -335,20 +334,18 @@ impl Service for NodeService {
 
 /// Raft stops by itself only when its storage failed or it has a bug.
 async fn watch_raft(core: Arc<Core>, addresses: AddressBook) {
-    let mut metrics = core.raft.metrics();
+    let mut server = core.raft.server_metrics();
     loop {
-        let (running, membership) = {
-            let now = metrics.borrow_watched();
-            (now.running_state.clone(), Arc::clone(&now.membership_config))
-        };
+        let membership = Arc::clone(&server.borrow_watched().membership_config);
         addresses.learn(membership.nodes());
-        if let Err(error) = running {
-            return core.fail(format!("raft has stopped: {error}"));
-        }
-        if metrics.changed().await.is_err() {
-            return core.fail("raft has stopped".to_owned());
+        if server.changed().await.is_err() {
+            break;
         }
     }
+    let running = core.raft.metrics().borrow_watched().running_state.clone();
+    core.fail(
+        running.map_or_else(|error| format!("raft has stopped: {error}"), |()| "raft has stopped".to_owned()),
+    );
 }
 
 async fn watch_disk(core: Weak<Core>, mut durability: watch::Receiver<Durability>) {

@@ -2,15 +2,16 @@
 //! to the log.
 
 use std::collections::BTreeSet;
-use std::sync::{MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{self, Instant};
 
-use crate::clock::LogTime;
+use crate::clock::{Clock, LogTime};
 use crate::core::Core;
 use crate::identity::NodeId;
+use crate::raft::machine_store::OnApplied;
 use crate::time::{Clocks, Time};
 
 /// How far the clocks and the cluster's time differ from the clocks of a majority of voters.
@@ -28,8 +29,7 @@ impl Core {
     }
 
     pub(crate) fn now(&self) -> LogTime {
-        let is_known = self.time().is_known();
-        let now = self.log_time();
+        let (now, is_known) = self.log_time();
         // With an outdated time, expired data would count as valid.
         if is_known { now } else { now.max(self.wall_time()) }
     }
@@ -48,22 +48,23 @@ impl Core {
     /// The time of an entry that is made now. Applying entries ensures that it never decreases between leaders.
     pub(crate) fn stamp(&self) -> LogTime {
         let clocks = self.clocks();
-        self.time().stamp(self.clock.steady(), self.store.view().at(), &clocks)
+        self.time().stamp(self.clock.steady(), self.store.at(), &clocks)
     }
 
-    /// The time of the log, as far as this node knows it: after a start it may be outdated.
-    fn log_time(&self) -> LogTime {
-        let applied = self.store.view().at();
-        self.time().show(self.clock.steady()).max(applied)
+    /// The time of the log, and whether it is the present time: after a start it may be outdated.
+    fn log_time(&self) -> (LogTime, bool) {
+        let (applied, steady) = (self.store.at(), self.clock.steady());
+        let mut time = self.time();
+        (time.show(steady).max(applied), time.is_known())
     }
 
     pub(crate) fn wall_time(&self) -> LogTime {
-        self.clocks().date(self.log_time()).unwrap_or_else(|| self.clock.now())
+        self.clocks().date(self.log_time().0).unwrap_or_else(|| self.clock.now())
     }
 
     fn clocks(&self) -> Clocks {
         let voters: Vec<NodeId> = {
-            let metrics = self.raft.metrics();
+            let metrics = self.raft.server_metrics();
             let metrics = metrics.borrow_watched();
             metrics.membership_config.voter_ids().map(NodeId).collect()
         };
@@ -101,13 +102,8 @@ impl Core {
 }
 
 /// Updates the time from the entries that are applied.
-pub(crate) async fn follow_log(core: Weak<Core>) {
-    let Some(mut progress) = core.upgrade().map(|core| core.store.progress()) else { return };
-    while progress.changed().await.is_ok() {
-        let Some(core) = core.upgrade() else { return };
-        let at = core.store.view().at();
-        core.time().apply(at, core.clock.steady());
-    }
+pub(crate) fn follow_log(time: Arc<Mutex<Time>>, clock: Arc<dyn Clock>) -> OnApplied {
+    Arc::new(move |at| time.lock().unwrap_or_else(PoisonError::into_inner).apply(at, clock.steady()))
 }
 
 /// On the leader: writes the time to the log, and reports wrong clocks.
@@ -206,8 +202,6 @@ const RIGHT_MS: u64 = 1_000;
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
     use crate::testing::machine::NamesLayer;
     use crate::testing::{Bug, Random, Setup, World, run};

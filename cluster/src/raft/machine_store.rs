@@ -1,6 +1,7 @@
 //! Implements openraft's state machine on a [`Store`].
 
 use std::io;
+use std::sync::Arc;
 
 use futures_util::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
@@ -8,12 +9,17 @@ use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, OptionalSend};
 
 use super::{Answers, LogId, StoredMembership, Types, convert};
+use crate::clock::LogTime;
 use crate::state::{self, Fault, SnapshotInfo, SnapshotReader, SnapshotWriter, Store};
 
+/// Gets the time of the state after each entry and each snapshot.
+pub(crate) type OnApplied = Arc<dyn Fn(LogTime) + Send + Sync>;
+
 /// The state as openraft sees it; clones share it.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct MachineStore {
     store: Store,
+    on_applied: OnApplied,
 }
 
 /// A snapshot, as openraft passes it around.
@@ -28,8 +34,8 @@ pub(crate) enum SnapshotData {
 }
 
 impl MachineStore {
-    pub(crate) fn new(store: Store) -> Self {
-        Self { store }
+    pub(crate) fn new(store: Store, on_applied: OnApplied) -> Self {
+        Self { store, on_applied }
     }
 }
 
@@ -64,6 +70,7 @@ impl RaftStateMachine<Types> for MachineStore {
                 }
             };
             let answers = Answers(answers.map_err(fault)?);
+            (self.on_applied)(self.store.at());
             if let Some(responder) = responder {
                 responder.send(answers);
             }
@@ -96,6 +103,7 @@ impl RaftStateMachine<Types> for MachineStore {
         if installed.applied.map(convert::log_id) != meta.last_log_id {
             return Err(io::Error::other("the snapshot is not the one that was announced"));
         }
+        (self.on_applied)(self.store.at());
         tracing::info!(applied = ?installed.applied, revision = installed.revision, "installed a snapshot");
         Ok(())
     }

@@ -147,6 +147,11 @@ impl Store {
         View::new(self.inner.shown.load_full())
     }
 
+    /// The time of the last entry applied. Cheaper than a view, whose reference count all threads share.
+    pub(crate) fn at(&self) -> LogTime {
+        self.inner.shown.load().meta.at
+    }
+
     /// The level of the rows; see [`Machine::level`].
     #[must_use]
     pub fn level(&self) -> u32 {

@@ -27,7 +27,7 @@ fn stores(log: Arc<dyn LogDevice>, disk: &Disk) -> (LogStore, MachineStore) {
     let (store, _) = Store::open(disk, Arc::new(Names), Limits::default()).unwrap();
     let durability = store.durability();
     let durable = Arc::new(move || durability.borrow().durable.map(|position| position.index));
-    (LogStore::new(log, durable), MachineStore::new(store))
+    (LogStore::new(log, durable), MachineStore::new(store, Arc::new(|_| ())))
 }
 
 impl StoreBuilder<Types, LogStore, MachineStore, TempDir> for Real {
