@@ -102,7 +102,9 @@ fn to_membership(record: MembershipRecord) -> io::Result<Membership> {
 
 /// Encodes a record: a version byte, then postcard.
 pub(crate) fn encode<T: Serialize>(record: &T) -> io::Result<Bytes> {
-    postcard::to_extend(record, vec![VERSION]).map(Bytes::from).map_err(|error| invalid(&error.to_string()))
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    bytes.push(VERSION);
+    postcard::to_extend(record, bytes).map(Bytes::from).map_err(|error| invalid(&error.to_string()))
 }
 
 pub(crate) fn decode<'de, T: Deserialize<'de>>(bytes: &'de [u8]) -> io::Result<T> {
@@ -118,6 +120,8 @@ fn invalid(reason: &str) -> io::Error {
 }
 
 const VERSION: u8 = 1;
+/// Initial capacity: a message with one command is encoded without a reallocation.
+const USUAL_BYTES: usize = 512;
 
 #[cfg(test)]
 mod tests {

@@ -69,7 +69,7 @@ impl LeaderRequest {
             }
         }
         // A request that cannot be encoded (none of ours) is empty, and the receiving node refuses it.
-        let request = postcard::to_stdvec(self).unwrap_or_default();
+        let request = postcard::to_extend(self, Vec::with_capacity(USUAL_BYTES)).unwrap_or_default();
         match trace::current() {
             Some(trace) => postcard::to_extend(&trace, request).unwrap_or_default().into(),
             None => request.into(),
@@ -91,6 +91,9 @@ impl LeaderRequest {
         }
     }
 }
+
+/// Initial capacity: most requests are encoded without a reallocation.
+const USUAL_BYTES: usize = 512;
 
 pub(super) fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
