@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 /// Where a comparison may stand that looks like one of a secret: file, what the line holds, why.
 const COMPARED: [(&str, &str, &str); 12] = [
-    ("auth/cache.rs", "entry.token", "digests of whole tokens, which nobody can steer"),
+    ("auth/cache.rs", "entry.token", "keyed hashes of whole tokens, which nobody can steer"),
     ("domain/audit/", "", "the chain is shown to its readers"),
     ("cli/audit/verify.rs", "", "the chain is shown to its readers"),
     (

@@ -6,18 +6,37 @@
 //! change, and are checked again at every hit.
 //!
 //! The cache is a table of small sets, each with its own lock. A full set drops its oldest entry. So there is no list
-//! to keep in order, and no lock that all requests share. The set of a token follows from its SHA-256, and only tokens
+//! to keep in order, and no lock that all requests share. The set of a token follows from its hash, and only tokens
 //! with a valid signature are stored, so an attacker cannot fill a chosen set.
+//!
+//! The hash is `SipHash-2-4` with 128 bits and a random key of this process, and never leaves it. So an attacker can
+//! only guess which text has the hash of a stored token. SHA-256 needs no key, but took a fifth of the instructions of
+//! a permission check on processors without SHA extensions.
 
 use std::collections::VecDeque;
 use std::fmt;
+use std::hash::{BuildHasher, RandomState};
 use std::num::NonZeroUsize;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 
-use super::token::sha256;
+use siphasher::sip128::SipHasher24;
 
-/// The SHA-256 of a token.
-pub type TokenHash = [u8; 32];
+/// The hash by which a token is stored.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct TokenHash(u128);
+
+impl TokenHash {
+    /// Hashes a token as the client sent it.
+    #[must_use]
+    pub fn of(token: &str) -> Self {
+        static HASHER: LazyLock<SipHasher24> = LazyLock::new(|| {
+            // It has 128 random bits of the operating system.
+            let random = RandomState::new();
+            SipHasher24::new_with_keys(random.hash_one(0_u8), random.hash_one(1_u8))
+        });
+        Self(HASHER.hash(token.as_bytes()).as_u128())
+    }
+}
 
 /// Tokens with their claims.
 pub struct TokenCache<C> {
@@ -35,12 +54,6 @@ struct Entry<C> {
 const WAYS: usize = 8;
 
 impl<C> TokenCache<C> {
-    /// The hash by which a token is stored.
-    #[must_use]
-    pub fn hash_of(token: &str) -> TokenHash {
-        sha256(token.as_bytes())
-    }
-
     /// Creates a cache for at least `capacity` tokens.
     #[must_use]
     pub fn new(capacity: NonZeroUsize) -> Self {
@@ -89,9 +102,8 @@ impl<C> TokenCache<C> {
     }
 
     fn set(&self, token: &TokenHash) -> Option<MutexGuard<'_, VecDeque<Entry<C>>>> {
-        let (head, _) = token.split_first_chunk::<8>()?;
-        let count = u64::try_from(self.sets.len()).ok()?;
-        let index = usize::try_from(u64::from_be_bytes(*head).checked_rem(count)?).ok()?;
+        let count = u128::try_from(self.sets.len()).ok()?;
+        let index = usize::try_from(token.0.checked_rem(count)?).ok()?;
         Some(self.sets.get(index)?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }

@@ -21,7 +21,6 @@ use super::cache::{TokenCache, TokenHash};
 use super::claims::{Claims, Untimely};
 use super::keys::{KeySet, VerifyingKey, install_provider};
 use super::signer::ACCESS_TOKEN_TYP;
-use super::token::sha256;
 
 /// Verifies access tokens and caches their signatures.
 #[derive(Debug)]
@@ -154,7 +153,7 @@ impl Verifier {
 impl<'t, T: AsRef<str> + ?Sized> From<&'t T> for Presented<'t> {
     fn from(text: &'t T) -> Self {
         let text = text.as_ref();
-        let hash = (text.len() <= Verifier::MAX_TOKEN_BYTES).then(|| sha256(text.as_bytes()));
+        let hash = (text.len() <= Verifier::MAX_TOKEN_BYTES).then(|| TokenHash::of(text));
         Self { text, hash, unverified: OnceCell::new() }
     }
 }

@@ -13,7 +13,7 @@ use super::token::{AccessClaims, still_granted};
 use super::{by_system, claims};
 use crate::app::terms::scopes_of;
 use crate::app::{App, Failure, Request};
-use crate::auth::cache::TokenCache;
+use crate::auth::cache::TokenHash;
 use crate::auth::jws;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
 use crate::auth::token;
@@ -75,7 +75,7 @@ impl App {
 
     /// The claims of an access token that one of these keys has signed. Each signature is checked once.
     fn signed_claims(&self, keys: &AccountKeys, token: &str, now: Timestamp) -> Option<Arc<AccessClaims>> {
-        let (known, hash) = (&self.openid.tokens.0, TokenCache::<AccessClaims>::hash_of(token));
+        let (known, hash) = (&self.openid.tokens.0, TokenHash::of(token));
         if let Some(claims) = known.get(&hash, |kid, _| keys.is_for_access(kid, now)) {
             return Some(claims);
         }
