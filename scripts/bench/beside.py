@@ -1,4 +1,8 @@
-"""This program beside another one, as that of the release before: the same work for both, in turns."""
+"""This program beside another one, as that of the release before: the same work for both.
+
+Both work at the same time. The speed of a shared machine changes by a third from one second to the next, so turns cannot
+show a difference of 3 %. Only the storms take turns, because each would slow the checks of both programs.
+"""
 
 import dataclasses
 import os
@@ -10,7 +14,7 @@ import passwords
 import seed
 import writes
 from cluster import Cluster
-from load import Saw, ratio, rounds, wrk
+from load import Saw, ratio, rounds, together, wrk
 from processes import Failed
 from storm import CLIENTS, under_storm
 from table import Table, version
@@ -31,16 +35,16 @@ def beside(bench):
     if not other or not os.access(other, os.X_OK):
         raise Failed("BESIDE must name the other program")
     other = dataclasses.replace(bench, binary=Path(other).resolve())
-    table = Table("beside", f'this program ("ours") and version {version(other.binary)} ("other"), in turns; the leader '
-                            "of three nodes each, with the audit log on")
+    table = Table("beside", f'this program ("ours") and version {version(other.binary)} ("other"), at the same time, but '
+                            "the last four rows in turns; the leader of three nodes each, with the audit log on")
     with ExitStack() as stack:
         clusters = {"other": stack.enter_context(Cluster(other, bench.port)),
                     "ours": stack.enter_context(Cluster(bench, bench.port + 10))}
         leaders = {label: cluster.leader() for label, cluster in clusters.items()}
         accounts = {label: seed.account(leader.url) for label, leader in leaders.items()}
         for work, (connections, asked) in WORK.items():
-            seen = rounds({label: lambda label=label: wrk(leaders[label].url, asked(accounts[label]), connections,
-                                                          pids=clusters[label].pids) for label in clusters})
+            seen = together({label: lambda label=label: wrk(leaders[label].url, asked(accounts[label]), connections,
+                                                            pids=clusters[label].pids) for label in clusters})
             table.add(f"{work}: other", seen["other"])
             table.add(f"{work}: ours", seen["ours"], ratio(seen["ours"], seen["other"]), at_least=AIM)
         seen = rounds({label: lambda label=label: under_storm(leaders[label], leaders[label], accounts[label])

@@ -7,6 +7,8 @@ import os
 import statistics
 import subprocess
 import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -152,6 +154,19 @@ def rounds(systems, count=None):
             seen[label].append(run())
         # What the first one has written still keeps the disk busy when the next begins.
         order.reverse()
+    return seen
+
+
+def together(systems: dict[str, Callable[[], Saw]]) -> dict[str, list[Saw]]:
+    """As `rounds`, but measures all systems at the same time, so that whatever slows the machine slows them alike."""
+    seen: dict[str, list[Saw]] = {label: [] for label in systems}
+    order = list(systems)
+    with ThreadPoolExecutor(len(systems)) as pool:
+        for _ in range(ROUNDS):
+            running = {label: pool.submit(systems[label]) for label in order}
+            for label, run in running.items():
+                seen[label].append(run.result())
+            order.reverse()
     return seen
 
 
