@@ -64,7 +64,7 @@ impl State {
         let done = change(at, revision, &mut transaction)?;
         let writes = transaction.into_writes();
         (self.meta.at, self.meta.revision) = (at, revision);
-        self.write(machine, writes);
+        self.write(machine, &writes);
         Ok(done)
     }
 
@@ -105,7 +105,7 @@ impl State {
         let mut transaction = Transaction::new(&self.rows, revision);
         let verdict = machine.apply(at, revision, &mut transaction, &proposal.command);
         let writes = transaction.into_writes();
-        let ended = if verdict.keep { self.write(machine, writes) } else { 0 };
+        let ended = if verdict.keep { self.write(machine, &writes) } else { 0 };
         // A copy, so that a reply cut out of a large buffer does not keep all of that in memory.
         let reply = Arc::from(&verdict.reply[..]);
         let remembered = Remembered { fingerprint: proposal.fingerprint, revision, at, reply };
@@ -118,13 +118,16 @@ impl State {
     }
 
     /// Applies the writes of the command of this revision, and returns how many rows it has put into the history.
-    fn write(&mut self, machine: &dyn Machine, writes: BTreeMap<Vec<u8>, Write>) -> usize {
-        let mut replaced = Vec::new();
+    fn write(&mut self, machine: &dyn Machine, writes: &BTreeMap<Vec<u8>, Write>) -> usize {
+        let (mut replaced, mut forgotten) = (Vec::new(), Vec::new());
         for (key, write) in writes {
-            let before = self.write_row(machine, &key, write.row());
-            if !matches!(write, Write::Forget) {
-                replaced.extend(before);
+            match write {
+                Write::Put(_) | Write::Delete => replaced.extend(self.write_row(machine, key, write.row())),
+                Write::Forget => forgotten.push(&key[..]),
             }
+        }
+        for row in self.rows.delete_all(forgotten.into_iter()) {
+            self.count_row(machine, &row, false);
         }
         let ended = replaced.len();
         self.keep_history(replaced);
@@ -134,13 +137,17 @@ impl State {
     /// Writes or deletes a row, and returns the old one.
     fn write_row(&mut self, machine: &dyn Machine, key: &[u8], written: Option<&Row>) -> Option<Row> {
         if let Some(row) = written {
-            let hash = self.count(&Record::row(row), true);
-            self.count_in_group(machine, key, hash, true);
+            self.count_row(machine, row, true);
         }
         let before = self.rows.put(key, written)?;
-        let hash = self.count(&Record::row(&before), false);
-        self.count_in_group(machine, key, hash, false);
+        self.count_row(machine, &before, false);
         Some(before)
+    }
+
+    /// Adds a row to the digests of the state and of its group, or removes it.
+    fn count_row(&mut self, machine: &dyn Machine, row: &Row, is_in: bool) {
+        let hash = self.count(&Record::row(row), is_in);
+        self.count_in_group(machine, row.key(), hash, is_in);
     }
 
     fn keep_history(&mut self, replaced: Vec<Row>) {

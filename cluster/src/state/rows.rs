@@ -81,6 +81,27 @@ impl Rows {
         before
     }
 
+    /// Deletes the rows with these keys, and returns them. If the keys are sorted, neighbours leave their leaf together.
+    pub(super) fn delete_all<'k>(&mut self, keys: impl Iterator<Item = &'k [u8]>) -> Vec<Row> {
+        let (mut keys, mut deleted) = (keys.peekable(), Vec::new());
+        while let Some(key) = keys.next() {
+            let Some((from, leaf)) = self.leaves.get_prev(key) else { continue };
+            let Ok(first) = leaf.find(key) else { continue };
+            let behind = leaf.rows(first + 1..leaf.len());
+            let neighbours = behind.take_while(|row| keys.next_if(|key| *key == row.key()).is_some()).count();
+            let numbers = first..first + 1 + neighbours;
+            deleted.extend(leaf.rows(numbers.clone()).map(RowRef::to_row));
+            let (from, rest) = (Arc::clone(from), leaf.with(numbers, None));
+            if rest.len() == 0 {
+                self.leaves.remove(&from);
+            } else {
+                self.leaves.insert(from, rest);
+            }
+        }
+        self.len -= deleted.len();
+        deleted
+    }
+
     /// All rows, by key.
     pub(super) fn iter(&self) -> impl Iterator<Item = RowRef<'_>> {
         self.leaves.values().flat_map(Leaf::all)

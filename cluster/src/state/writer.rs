@@ -219,5 +219,6 @@ impl Work {
     }
 }
 
-/// The pause between two batches. After a crash, the entries of this time are applied again, too.
-const REST: Duration = Duration::from_millis(200);
+/// The pause between two batches. After a crash, the entries of this time are applied again, too. A longer
+/// pause saves syncs, and rows that are deleted within it are never written.
+const REST: Duration = Duration::from_secs(1);

@@ -69,6 +69,20 @@ proptest! {
     }
 
     #[test]
+    fn rows_that_are_deleted_together_are_those_that_are_deleted_one_by_one(
+        begun in prop::collection::btree_set(0..60_u8, 0..60),
+        keys in prop::collection::btree_set(0..60_u8, 0..60),
+    ) {
+        let mut together = Rows::from_sorted(begun.iter().map(|&key| Row::new(0, &[key], &[])));
+        let mut single = together.clone();
+        let deleted: Vec<_> = keys.iter().filter_map(|&key| single.put(&[key], None)).collect();
+        prop_assert_eq!(together.delete_all(keys.iter().map(std::slice::from_ref)), deleted);
+        prop_assert_eq!(together.len(), single.len());
+        prop_assert!(together.iter().eq(single.iter()));
+        prop_assert!((0..60).all(|key| together.get(&[key]) == single.get(&[key])));
+    }
+
+    #[test]
     fn replicas_end_equal_and_what_came_since_tells_everything(log in any_log(), step in 1..9_u64) {
         let (mut left, mut right) = (State::empty(small_limits()), State::empty(small_limits()));
         let (mut copy, mut copied) = (BTreeMap::new(), left.clone());
