@@ -12,6 +12,7 @@ use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed}
 
 /// Whether a character is invisible or changes the direction of the text: categories and properties `Cf` and
 /// `Default_Ignorable_Code_Point` of Unicode 16.
+#[must_use]
 pub const fn is_invisible(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{34f}' | '\u{600}'..='\u{605}' | '\u{61c}' | '\u{6dd}' | '\u{70f}' | '\u{890}'..='\u{891}'

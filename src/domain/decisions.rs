@@ -179,8 +179,7 @@ fn old_and_new_nodes_of_one_cluster_decide_alike() {
 #[test]
 fn a_release_records_its_decisions() {
     let is_released = golden() == "release";
-    let mut histories =
-        recorder::histories(if is_released { "domain::" } else { "domain::script::transactions" });
+    let mut histories = recorder::histories(if is_released { "" } else { "script::transactions" });
     assert!(histories.iter().any(|history| history.name == "script-transactions"));
     let last = released();
     let [before, newest] = last.levels;

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use super::audit::{Observation, Trail};
 use super::level::LEVEL;
 use super::rows::tables;
-use super::{Command, RawRow, Read, Rejection, Reply, Rows, Timestamp, apply};
+use super::{Actor, Command, Origin, RawRow, Read, Rejection, Reply, Rows, Timestamp, apply};
 
 /// Rows in a map. By default, the rows of a new cluster at the feature level of this release.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,5 +94,23 @@ impl MemoryRows {
         let reply = apply(&mut next, at, self.revision, command)?;
         *self = next;
         Ok(reply)
+    }
+}
+
+impl Observation {
+    /// An observation with minimal data.
+    #[must_use]
+    pub fn seen(trail: Trail) -> Self {
+        Self {
+            trail,
+            by: Actor::System,
+            origin: Origin::default(),
+            action: "see".to_owned(),
+            target: String::new(),
+            success: true,
+            detail: String::new(),
+            count: 1,
+            used: None,
+        }
     }
 }

@@ -113,7 +113,10 @@ impl Email {
 
 impl UserName {
     /// Refuses a name that could be read as an id or a keyword. Only for new names: existing users keep theirs.
-    pub(crate) fn check_new(&self) -> Result<(), Rejection> {
+    ///
+    /// # Errors
+    /// [`Rejection::Invalid`], with the reason.
+    pub fn check_new(&self) -> Result<(), Rejection> {
         let folded = self.folded();
         let rule = if uuid::Uuid::try_parse(&folded).is_ok() {
             "a name must not have the form of an id (32 hexadecimal digits)".to_owned()
@@ -132,7 +135,10 @@ const RESERVED: [&str; 9] =
 
 impl RoleName {
     /// Refuses names that cannot be part of a URL path.
-    pub(crate) fn check_new(&self) -> Result<(), Rejection> {
+    ///
+    /// # Errors
+    /// [`Rejection::Invalid`], with the reason.
+    pub fn check_new(&self) -> Result<(), Rejection> {
         if [".", ".."].contains(&self.as_str()) {
             return Err(Rejection::invalid("role", "a role is not called `.` or `..`: no path can name it"));
         }

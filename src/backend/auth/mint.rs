@@ -311,7 +311,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::auth::token::{SecretHash, parse_api_key, parse_refresh_token};
+    use crate::auth::token::{parse_api_key, parse_refresh_token};
     use crate::auth::totp;
 
     const NAME: RequestName<'_> =

@@ -27,11 +27,11 @@ pub(super) fn command(data: &[u8]) {
 /// A row, as a backup brings it.
 pub(super) fn row(data: &[u8]) {
     let (key, value) = data.split_at(data.len().min(usize::from(data.first().copied().unwrap_or(0) % 40)));
-    is_row(key, value, LEVEL);
-    is_row(data, data.get(1..).unwrap_or_default(), LEVEL);
+    let _ = is_row(key, value, LEVEL);
+    let _ = is_row(data, data.get(1..).unwrap_or_default(), LEVEL);
     // Under the tag of each table.
     for tag in 0..=0x8f {
-        is_row(&[tag], data, LEVEL);
+        let _ = is_row(&[tag], data, LEVEL);
     }
 }
 

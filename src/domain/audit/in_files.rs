@@ -6,7 +6,7 @@ use std::collections::btree_map::Entry;
 use super::block::{BlockHead, name_of, number_of};
 use super::released::MAX_RELEASED;
 use super::search::{InRows, NotHere, Records, Wanted};
-use super::{AuditRecord, Block, Chain, Observation, Trail, TrailCommand, get, list, released};
+use super::{AuditRecord, Block, Chain, TrailCommand, get, list, released};
 use crate::level::HISTORY;
 use crate::rows::tables;
 use crate::testing::MemoryRows;
@@ -22,23 +22,6 @@ pub(crate) struct InBoth<'r> {
     files: &'r Files,
     /// The blocks that had to be read whole, by number.
     pub(crate) read: BTreeMap<u64, Block>,
-}
-
-impl Observation {
-    /// An observation with minimal data.
-    pub(crate) fn seen(trail: Trail) -> Self {
-        Self {
-            trail,
-            by: Actor::System,
-            origin: Origin::default(),
-            action: "see".to_owned(),
-            target: String::new(),
-            success: true,
-            detail: String::new(),
-            count: 1,
-            used: None,
-        }
-    }
 }
 
 /// A trail command from the leader.

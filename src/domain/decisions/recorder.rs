@@ -25,13 +25,13 @@ pub(crate) fn note(revision: u64, at: Timestamp, command: &Command) {
         return;
     }
     // The thread of a test has the name of the test.
-    let name = thread::current().name().unwrap().trim_start_matches("domain::").replace("::", "-");
+    let name = thread::current().name().unwrap().replace("::", "-");
     let mut file = OpenOptions::new().create(true).append(true).open(Path::new(&folder).join(name)).unwrap();
     let entry = (revision, at, postcard::to_stdvec(command).unwrap());
     file.write_all(&postcard::to_stdvec(&entry).unwrap()).unwrap();
 }
 
-/// Runs the tests whose names begin with `tests`, and returns their histories without decisions.
+/// Runs the tests whose names contain `tests`, and returns their histories without decisions.
 pub(super) fn histories(tests: &str) -> Vec<History> {
     let folder = tempfile::tempdir().unwrap();
     let run = process::Command::new(env::current_exe().unwrap())
