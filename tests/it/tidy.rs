@@ -367,7 +367,7 @@ fn below(folder: &str) -> Vec<Source> {
     texts.into_iter().map(source).collect()
 }
 
-/// The modules in files of their own that a file declares for tests only, as paths without extension.
+/// The modules in files of their own that a file declares only for tests or fuzzing, as paths without extension.
 fn test_modules(path: &Path, text: &str) -> Vec<PathBuf> {
     let name = path.file_stem().unwrap_or_default().to_string_lossy();
     let is_root = ["mod", "lib", "main"].contains(&name.as_ref());
@@ -375,7 +375,8 @@ fn test_modules(path: &Path, text: &str) -> Vec<PathBuf> {
     let mut modules = Vec::new();
     let (mut is_test, mut renamed) = (false, None);
     for line in text.lines().map(str::trim) {
-        if line.starts_with("#[cfg(") && line.contains("test") && !line.contains("not(test") {
+        let names_tests = line.contains("test") || line.contains("fuzzing");
+        if line.starts_with("#[cfg(") && names_tests && !line.contains("not(test") {
             is_test = true;
         } else if let Some(file) = line.strip_prefix("#[path = \"") {
             let beside = path.parent().unwrap_or(path);
