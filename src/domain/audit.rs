@@ -267,9 +267,9 @@ fn write(context: &mut Context<'_>, mut entry: Observation) -> Result<(), Reject
 /// Deletes a few records whose retention has ended; each new record deletes some old ones. [`TrailCommand::Forget`]
 /// deletes those in files. Until then the oldest record is not a row, and this function deletes nothing.
 fn forget(context: &mut Context<'_>, trail: Trail, head: &mut AuditHead) -> Result<(), Rejection> {
-    let retention = settings::of(context.rows, context.account)?.retention;
     for _ in 0..FORGOTTEN_PER_RECORD {
         let Some(oldest) = get(context.rows, context.account, trail, head.first)? else { break };
+        let retention = settings::of(context.rows, context.account)?.retention;
         let newer = head.sequence.saturating_sub(oldest.sequence);
         if newer == 0 || !is_over(retention, trail, newer, oldest.at, context.at) {
             break;

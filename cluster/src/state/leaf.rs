@@ -5,7 +5,7 @@ use std::iter::Peekable;
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::pair::split;
+use super::pair::{joined, split};
 use super::row::RowRef;
 
 /// Some rows, by key: the bytes of each [`Pair`](super::pair::Pair), then the offset of each, u16, then their number, u16.
@@ -37,17 +37,12 @@ impl Leaf {
         let at = |number| starts.get(number).map_or(rows.len(), |start| to_usize(*start));
         let (begin, end) = (at(numbers.start), at(numbers.end));
         let row_bytes = row.map_or(0, <[u8]>::len);
-        let count = starts.len() + usize::from(row.is_some()) - numbers.len();
-        let mut bytes = Vec::with_capacity(rows.len() + row_bytes + 2 * count + 2);
-        bytes.extend_from_slice(rows.get(..begin).unwrap_or_default());
-        bytes.extend_from_slice(row.unwrap_or_default());
-        bytes.extend_from_slice(rows.get(end..).unwrap_or_default());
         let before = starts.iter().copied().take(numbers.start).chain(row.map(|_| to_u16(begin)));
         let behind =
             starts.iter().skip(numbers.end).map(|start| to_u16(to_usize(*start) + row_bytes + begin - end));
-        bytes.extend(before.chain(behind).flatten());
-        bytes.extend_from_slice(&to_u16(count));
-        Self(bytes.into())
+        let starts: Vec<[u8; 2]> = before.chain(behind).collect();
+        let (head, tail) = (rows.get(..begin).unwrap_or_default(), rows.get(end..).unwrap_or_default());
+        Self(joined(&[&[head, row.unwrap_or_default(), tail, starts.as_flattened(), &to_u16(starts.len())]]))
     }
 
     pub(super) fn len(&self) -> usize {

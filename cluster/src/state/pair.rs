@@ -1,6 +1,7 @@
 //! A key and a value in one allocation.
 
 use std::fmt;
+use std::iter::repeat_n;
 use std::sync::Arc;
 
 /// A key and a value, as they are stored: length of the key u32, key, value. A clone shares the bytes.
@@ -10,14 +11,9 @@ pub(crate) struct Pair(Arc<[u8]>);
 impl Pair {
     /// Makes a pair from the parts of its key and of its value. Both are bounded by the length of a command, far below 4 GiB.
     pub(super) fn new(key: &[&[u8]], value: &[&[u8]]) -> Self {
-        let sum = |parts: &[&[u8]]| parts.iter().map(|part| part.len()).sum::<usize>();
-        let key_bytes = sum(key);
-        let mut bytes = Vec::with_capacity(LENGTH_BYTES + key_bytes + sum(value));
-        bytes.extend_from_slice(&u32::try_from(key_bytes).unwrap_or(u32::MAX).to_le_bytes());
-        for part in key.iter().chain(value) {
-            bytes.extend_from_slice(part);
-        }
-        Self(bytes.into())
+        let key_bytes: usize = key.iter().map(|part| part.len()).sum();
+        let length = u32::try_from(key_bytes).unwrap_or(u32::MAX).to_le_bytes();
+        Self(joined(&[&[&length], key, value]))
     }
 
     /// Makes a pair from [`Pair::bytes`]; `None` when they are invalid.
@@ -53,6 +49,19 @@ impl fmt::Debug for Pair {
 pub(super) fn check(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (length, rest) = bytes.split_first_chunk::<LENGTH_BYTES>()?;
     rest.split_at_checked(u32::from_le_bytes(*length) as usize)
+}
+
+/// All parts of all groups, one after the other. Through a `Vec`, they would be allocated and copied twice.
+pub(super) fn joined(groups: &[&[&[u8]]]) -> Arc<[u8]> {
+    let parts = || groups.iter().copied().flatten();
+    let mut all: Arc<[u8]> = repeat_n(0, parts().map(|part| part.len()).sum()).collect();
+    let mut rest = Arc::make_mut(&mut all);
+    for part in parts() {
+        let (place, behind) = rest.split_at_mut(part.len());
+        place.copy_from_slice(part);
+        rest = behind;
+    }
+    all
 }
 
 /// Key and value of [`Pair::bytes`].
