@@ -1,7 +1,7 @@
 //! What all parts of a running node share: its Raft, its state, and the transport to its peers.
 //!
 //! Tasks that wait for a change of the leader or the members watch `server_metrics` of Raft. Its `metrics` change
-//! with each message, and each task that is woken needlessly may wake a thread: that slows single writes by a tenth.
+//! with each message, and each task that is woken needlessly may wake a thread.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
