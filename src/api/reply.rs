@@ -22,7 +22,16 @@ use crate::http::problem::Problem;
 /// # Errors
 /// When its template fails; the log says why.
 pub fn page(status: StatusCode, page: &impl Template, policy: &'static str) -> Result<Response, Problem> {
-    let text = page.render().map_err(|error| {
+    page_of(status, page.render(), policy)
+}
+
+/// Not generic, so that it is compiled once.
+fn page_of(
+    status: StatusCode,
+    text: askama::Result<String>,
+    policy: &'static str,
+) -> Result<Response, Problem> {
+    let text = text.map_err(|error| {
         tracing::error!(%error, "a page could not be made");
         Problem::internal()
     })?;

@@ -7,6 +7,7 @@ use warp::http::header::CONTENT_TYPE;
 use super::json::{self, MAX_BODY_BYTES};
 use super::problem::Problem;
 use super::query::pairs;
+use super::tree::Tree;
 
 /// Whether the body is declared as a form. [`json::check_content_type`] refuses a header that is given twice.
 #[must_use]
@@ -23,6 +24,10 @@ pub fn is_form(headers: &HeaderMap) -> bool {
 /// Refused with 413 if it is longer than [`MAX_BODY_BYTES`]; with 400 if it is not UTF-8, has a broken escape, gives a
 /// name twice or does not fit `T`. The problem never quotes a value.
 pub fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
+    json::typed(read(body)?)
+}
+
+fn read(body: &[u8]) -> Result<Tree, Problem> {
     if body.len() > MAX_BODY_BYTES {
         return Err(Problem::too_large(MAX_BODY_BYTES));
     }
@@ -31,7 +36,7 @@ pub fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     let twice = |name: &str| {
         Problem::bad_request("duplicate_parameter", format!("The field `{name}` of the form is given twice."))
     };
-    json::typed(pairs(text, broken, twice)?)
+    pairs(text, broken, twice)
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use warp::reply::Response;
 use warp::{Filter, Rejection};
 
 use super::problem::Problem;
-use super::tree::{Depth, Tree};
+use super::tree::{Depth, Fault, Tree};
 
 /// The longest body, in bytes.
 pub const MAX_BODY_BYTES: usize = 64 * 1024;
@@ -39,10 +39,12 @@ fn checked(body: &[u8]) -> Result<Tree, Problem> {
 
 /// Converts a tree to its type, or returns 400 `invalid_request`.
 pub(super) fn typed<T: DeserializeOwned>(tree: Tree) -> Result<T, Problem> {
-    T::deserialize(tree).map_err(|fault| {
-        let problem = Problem::bad_request("invalid_request", fault.to_string());
-        if fault.field.is_empty() { problem } else { problem.with("field", fault.field) }
-    })
+    T::deserialize(tree).map_err(invalid)
+}
+
+fn invalid(fault: Fault) -> Problem {
+    let problem = Problem::bad_request("invalid_request", fault.to_string());
+    if fault.field.is_empty() { problem } else { problem.with("field", fault.field) }
 }
 
 fn read(body: &[u8]) -> Result<Tree, serde_json::Error> {
@@ -126,7 +128,12 @@ pub fn body<T: DeserializeOwned + Send + 'static>()
 
 /// Creates a JSON reply.
 pub fn reply(status: StatusCode, body: &impl Serialize) -> Response {
-    let Ok(bytes) = serde_json::to_vec(body) else {
+    reply_of(status, serde_json::to_vec(body))
+}
+
+/// Not generic, so that it is compiled once.
+fn reply_of(status: StatusCode, body: serde_json::Result<Vec<u8>>) -> Response {
+    let Ok(bytes) = body else {
         tracing::error!("a reply that cannot be written as JSON");
         return warp::Reply::into_response(Problem::internal());
     };

@@ -19,11 +19,15 @@ use super::tree::Tree;
 /// A name given twice, a broken escape, an unknown name (if `T` denies those) or a value that does
 /// not fit is 400.
 pub fn parse<T: DeserializeOwned>(query: Option<&str>) -> Result<T, Problem> {
+    json::typed(read(query)?)
+}
+
+fn read(query: Option<&str>) -> Result<Tree, Problem> {
     let broken = || Problem::bad_request("invalid_query", "The query has a broken percent escape.");
     let twice = |name: &str| {
         Problem::bad_request("duplicate_parameter", format!("The query parameter `{name}` is given twice."))
     };
-    json::typed(pairs(query.unwrap_or_default(), broken, twice)?)
+    pairs(query.unwrap_or_default(), broken, twice)
 }
 
 /// Checks a query that its route does not read.
@@ -49,7 +53,7 @@ pub fn split_off(text: &str, name: &str) -> (Vec<String>, String) {
     let (mut values, mut rest) = (Vec::new(), Vec::new());
     for pair in text.split('&') {
         let (given, value) = pair.split_once('=').unwrap_or((pair, ""));
-        match decode(value, true).filter(|_| given == name) {
+        match (given == name).then(|| decode(value, true)).flatten() {
             Some(value) if value.is_empty() => {}
             Some(value) => values.push(value),
             None => rest.push(pair),
@@ -104,6 +108,10 @@ pub fn query<T: DeserializeOwned + Send + 'static>()
 /// space, as in queries but not in paths.
 #[must_use]
 pub fn decode(text: &str, form: bool) -> Option<String> {
+    // Tokens and codes are long, and have no escapes.
+    if !text.contains('%') && !text.contains('+') {
+        return Some(text.to_owned());
+    }
     let mut bytes = text.bytes();
     let mut decoded = Vec::with_capacity(text.len());
     while let Some(byte) = bytes.next() {
@@ -127,15 +135,21 @@ pub fn all_pairs(text: &str) -> Vec<(String, String)> {
 /// Encodes parameters for a query or form.
 #[must_use]
 pub fn encode(parameters: &[(&str, &str)]) -> String {
-    let mut text = String::new();
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~');
+    let mut text =
+        String::with_capacity(parameters.iter().map(|(name, value)| name.len() + value.len() + 2).sum());
     for (name, value) in parameters {
         if !text.is_empty() {
             text.push('&');
         }
         text.push_str(name);
         text.push('=');
+        if value.bytes().all(is_plain) {
+            text.push_str(value);
+            continue;
+        }
         for byte in value.bytes() {
-            if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+            if is_plain(byte) {
                 text.push(char::from(byte));
             } else {
                 // Writing into a `String` does not fail.

@@ -233,6 +233,23 @@ fn whole_number(kind: &str) -> Option<String> {
     }
 }
 
+impl Tree {
+    /// The members of an object, or the error that names what was found instead.
+    fn entries(self, expected: &dyn de::Expected) -> Result<Entries, Fault> {
+        let found = match self {
+            Self::Map(map) => return Ok(Entries { rest: map.into_iter(), value: None }),
+            Self::Null => Unexpected::Unit,
+            Self::Bool(value) => Unexpected::Bool(value),
+            Self::Unsigned(value) => Unexpected::Unsigned(value),
+            Self::Signed(value) => Unexpected::Signed(value),
+            Self::Float(value) => Unexpected::Float(value),
+            Self::Text(_) | Self::Word(_) => Unexpected::Str(""),
+            Self::List(_) => Unexpected::Seq,
+        };
+        Err(de::Error::invalid_type(found, expected))
+    }
+}
+
 macro_rules! words {
     ($($method:ident $visit:ident $as:ty;)*) => {$(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Fault> {
@@ -322,10 +339,8 @@ impl<'de> de::Deserializer<'de> for Tree {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Fault> {
-        if let Self::List(_) = self {
-            return Err(de::Error::invalid_type(Unexpected::Seq, &visitor));
-        }
-        self.deserialize_any(visitor)
+        let entries = self.entries(&visitor)?;
+        visitor.visit_map(entries)
     }
 
     words! {
@@ -379,16 +394,23 @@ struct Entries {
     value: Option<(String, Tree)>,
 }
 
+impl Entries {
+    /// Moves to the next member. Not inlined, because hundreds of types would each get a copy.
+    #[inline(never)]
+    fn advance(&mut self) -> Option<&str> {
+        self.value = self.rest.next();
+        self.value.as_ref().map(|(key, _)| key.as_str())
+    }
+}
+
 impl<'de> MapAccess<'de> for Entries {
     type Error = Fault;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Fault> {
-        let Some((key, value)) = self.rest.next() else { return Ok(None) };
-        self.value = Some((key.clone(), value));
-        let key: StringDeserializer<Fault> = key.into_deserializer();
-        seed.deserialize(key).map(Some)
+        self.advance().map(|key| seed.deserialize(key.into_deserializer())).transpose()
     }
 
+    #[inline(never)]
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Fault> {
         let Some((key, value)) = self.value.take() else {
             return Err(de::Error::custom("a value without its key"));
