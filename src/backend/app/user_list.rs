@@ -10,7 +10,7 @@
 //!
 //! # Why there is no index of parts of names
 //! A text in many names is soon found on the way through the list. For a text in few names, the rows of all users are searched
-//! as bytes, and only possible matches are decoded: this takes a tenth of a second for a million users, and no memory.
+//! as bytes, and only possible matches are decoded: this takes some hundredths of a second for a million users, and no memory.
 
 #[cfg(test)]
 mod tests;
@@ -36,6 +36,8 @@ pub const MANY: usize = 20_000;
 /// The number of users that are read for one part of a longer list.
 const LOOKED_AT: usize = if cfg!(test) { 2 } else { 5_000 };
 const CHUNK: usize = if cfg!(test) { 2 } else { 512 };
+/// The number of users with a searched text that the other filters may refuse for one part.
+const MAX_REFUSED: usize = if cfg!(test) { 2 } else { MANY };
 
 /// The filters of a list: a user must match all of them.
 #[derive(Clone, Debug, Default)]
@@ -200,6 +202,7 @@ impl Wanted {
         now: Timestamp,
     ) -> Result<Part, Rejection> {
         let (mut users, mut last, mut looked_at) = (Vec::new(), after, 0);
+        let mut unsearched = self.search.as_deref();
         loop {
             // Without filters, these are the page and one more user, if there is one.
             let most = if looked_at == 0 { size + 1 } else { CHUNK };
@@ -220,53 +223,60 @@ impl Wanted {
             if is_last {
                 return Ok(Part { users, next: None });
             }
-            if looked_at >= LOOKED_AT {
-                let part = Part { users, next: last };
-                return match &self.search {
-                    Some(text) => self.fill((rows, account), text, part, size, now),
-                    None => Ok(part),
-                };
+            let is_enough = looked_at >= LOOKED_AT;
+            let is_rare = users.is_empty() && looked_at > CHUNK;
+            if let Some(text) = unsearched.take_if(|_| is_enough || is_rare)
+                && let Some(rest) =
+                    self.searched((rows, account), text, last.as_ref(), size - users.len(), now)?
+            {
+                users.extend(rest.users);
+                return Ok(Part { users, next: rest.next });
+            }
+            if is_enough {
+                return Ok(Part { users, next: last });
             }
         }
     }
 
-    /// Adds the next matching users, if only few names contain the text.
-    fn fill(
+    /// As [`Self::part_in`], by a search for the text in all rows. `None` if the other filters refuse too many of the users
+    /// that it finds: each costs some more reads.
+    fn searched(
         &self,
         (rows, account): (&dyn Read, AccountId),
         text: &str,
-        Part { mut users, next: after }: Part,
+        after: Option<&Place>,
         size: usize,
         now: Timestamp,
-    ) -> Result<Part, Rejection> {
-        let room = size.saturating_sub(users.len());
-        let (mut next, mut fitting) = (BTreeMap::new(), 0);
+    ) -> Result<Option<Part>, Rejection> {
+        let (mut first, mut refused) = (BTreeMap::new(), 0);
         let word = Word::of(text);
         search(rows, account, &|row| word.is_in(row), &mut |user| {
-            if fitting > MANY || !is_called(&user.value, text) {
+            if refused > MAX_REFUSED || !is_called(&user.value, text) {
                 return Ok(());
             }
-            fitting += 1;
             let place = Place::of(&user.value);
-            let is_behind = after.as_ref().is_none_or(|after| place > *after);
-            let has_room = next.len() <= room || next.last_key_value().is_some_and(|(last, _)| place < *last);
-            if is_behind && has_room && self.has(rows, account, &user.value, now)? {
-                next.insert(place, user);
-                if next.len() > room + 1 {
-                    next.pop_last();
+            let is_behind = after.is_none_or(|after| place > *after);
+            let has_room =
+                first.len() <= size || first.last_key_value().is_some_and(|(last, _)| place < *last);
+            if !is_behind || !has_room {
+                return Ok(());
+            }
+            if self.has(rows, account, &user.value, now)? {
+                first.insert(place, user);
+                if first.len() > size + 1 {
+                    first.pop_last();
                 }
+            } else {
+                refused += 1;
             }
             Ok(())
         })?;
-        // Many names contain the text, but few users match the other filters. The search continues part by part, as without a
-        // text.
-        if fitting > MANY {
-            return Ok(Part { users, next: after });
+        if refused > MAX_REFUSED {
+            return Ok(None);
         }
-        let has_more = next.len() > room && next.pop_last().is_some();
-        let last = next.last_key_value().map(|(place, _)| place.clone()).or(after);
-        users.extend(next.into_values());
-        Ok(Part { users, next: last.filter(|_| has_more) })
+        let has_more = first.len() > size && first.pop_last().is_some();
+        let last = first.last_key_value().map(|(place, _)| place).or(after).cloned();
+        Ok(Some(Part { users: first.into_values().collect(), next: last.filter(|_| has_more) }))
     }
 
     /// The first matching users after `after`, by id, at most `most`; and the id to continue from, unless this is the end. A

@@ -81,6 +81,8 @@ fn all_parts_together_have_each_user_who_is_wanted_once() {
     for (wanted, expected) in [
         (none.clone(), &["ann", "ben", "carl", "dora", "eve@x.example", "root@x.example"][..]),
         (Wanted { search: part("eve"), ..none.clone() }, &["carl", "eve@x.example"]),
+        (Wanted { search: part("r"), ..none.clone() }, &["ann", "carl", "dora", "root@x.example"]),
+        (Wanted { search: part("anna"), state: Some(State::Locked), ..none.clone() }, &[]),
         (Wanted { search: part("meyer"), ..none.clone() }, &["ann"]),
         (Wanted { search: part("anna"), state: Some(State::Disabled), ..none.clone() }, &["carl"]),
         (Wanted { state: Some(State::Waiting), ..none.clone() }, &["carl"]),
@@ -91,8 +93,9 @@ fn all_parts_together_have_each_user_who_is_wanted_once() {
             let (mut by_login, mut after) = (Vec::new(), None);
             loop {
                 let part = wanted.part_in(place, after, size, NOW).unwrap();
+                // Only other filters than the text may end a part early.
                 let is_full = part.users.len() == size || part.next.is_none();
-                assert!(is_full || wanted.search.is_none(), "{wanted:?} {size}");
+                assert!(is_full || wanted.search.is_none() || wanted.state.is_some(), "{wanted:?} {size}");
                 by_login.extend(part.users.iter().map(|row| row.value.login()));
                 after = part.next;
                 if after.is_none() {
