@@ -6,9 +6,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
-use warp::http::header::{
-    CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName, HeaderValue, LOCATION, REFERRER_POLICY,
-};
+use warp::http::header::{CONTENT_SECURITY_POLICY, ETAG, HeaderName, HeaderValue, LOCATION, REFERRER_POLICY};
 use warp::reply::Response;
 
 use super::call::REVISION;
@@ -35,10 +33,8 @@ fn page_of(
         tracing::error!(%error, "a page could not be made");
         Problem::internal()
     })?;
-    let mut response = Response::new(text.into());
-    *response.status_mut() = status;
+    let mut response = crate::http::response(status, "text/html; charset=utf-8", text.into());
     let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     headers.insert(HeaderName::from_static("x-frame-options"), HeaderValue::from_static("DENY"));
     // With `no-referrer` browsers send forms with `Origin: null`.

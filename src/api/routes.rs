@@ -232,7 +232,7 @@ fn said_outright(path: &str) -> Cow<'_, str> {
         ("/service-accounts/by-name/", "/service-accounts/by-name%2F"),
         ("/service-accounts/by-id/", "/service-accounts/by-id%2F"),
     ];
-    if !path.starts_with("/v1/accounts/") {
+    if !path.starts_with("/v1/accounts/") || !path.contains("/by-") {
         return Cow::Borrowed(path);
     }
     match OUTRIGHT.iter().find(|(segments, _)| path.contains(segments)) {
@@ -243,8 +243,7 @@ fn said_outright(path: &str) -> Cow<'_, str> {
 
 /// The name of the parameter as the pattern has it, because that text is `'static`.
 fn name_in(pattern: &'static str, name: &str) -> Option<&'static str> {
-    let names = pattern.split(['{', '}']).skip(1).step_by(2);
-    names.into_iter().find(|known| *known == name)
+    pattern.split('{').skip(1).filter_map(|rest| Some(rest.split_once('}')?.0)).find(|known| *known == name)
 }
 
 #[cfg(test)]

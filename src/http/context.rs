@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use siphasher::sip128::SipHasher24;
 use tokio::time::Instant;
+use uuid::Uuid;
 use warp::Filter;
 use warp::http::HeaderMap;
 use warp::http::header::HeaderName;
@@ -48,13 +49,13 @@ pub(crate) fn request_id(headers: &HeaderMap) -> Arc<str> {
     };
     match headers.get(&REQUEST_ID).and_then(|value| value.to_str().ok()).filter(sane) {
         Some(id) => id.into(),
-        None => own_id().into(),
+        None => own_id(),
     }
 }
 
 /// The keyed hash of a counter of this thread. It is unique and reveals as little as random bits, which would cost more
 /// than the rest of a short request.
-fn own_id() -> String {
+fn own_id() -> Arc<str> {
     thread_local!(static NEXT: Cell<(u64, SipHasher24)> = {
         let mut key = [0; 16];
         // Without randomness ids may repeat. That is harmless, because they only identify lines in the log.
@@ -63,7 +64,8 @@ fn own_id() -> String {
     });
     let (number, hash) = NEXT.get();
     NEXT.set((number.wrapping_add(1), hash));
-    format!("{:032x}", hash.hash(&number.to_le_bytes()).as_u128())
+    let id = Uuid::from_u128(hash.hash(&number.to_le_bytes()).as_u128());
+    Arc::from(&*id.simple().encode_lower(&mut Uuid::encode_buffer()))
 }
 
 #[cfg(test)]

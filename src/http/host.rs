@@ -142,7 +142,7 @@ impl AllowedHosts {
 /// The port that a browser connects to for this `Host`. Under TLS the default port differs, but there our certificate
 /// does not match the name of another site.
 fn port_of(host: &str) -> u16 {
-    host.parse::<Authority>().ok().and_then(|host| host.port_u16()).unwrap_or(80)
+    host.rsplit_once(':').and_then(|(_, port)| port.parse().ok()).unwrap_or(80)
 }
 
 /// An address, a name of one label, or a name below a domain that is reserved for private use.

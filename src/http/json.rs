@@ -137,10 +137,7 @@ fn reply_of(status: StatusCode, body: serde_json::Result<Vec<u8>>) -> Response {
         tracing::error!("a reply that cannot be written as JSON");
         return warp::Reply::into_response(Problem::internal());
     };
-    let mut response = Response::new(bytes.into());
-    *response.status_mut() = status;
-    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    response
+    super::response(status, "application/json", bytes.into())
 }
 
 /// Sets a member of an object.

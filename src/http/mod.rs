@@ -33,6 +33,7 @@ pub mod stream;
 pub mod tls;
 
 mod connections;
+mod response;
 mod service;
 mod tree;
 mod watch;
@@ -42,5 +43,6 @@ pub use context::Context;
 pub use patch::Patch;
 pub use path::Segment;
 pub use problem::Problem;
+pub use response::response;
 pub use router::{Router, Surface};
 pub use server::{Server, Settings};

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 
 use bytes::Bytes;
+use futures_util::FutureExt;
 use http_body_util::Full;
 use tower_service::Service;
 use warp::filters::BoxedFilter;
@@ -147,16 +148,18 @@ impl Surface {
         self.gate.map_or(Ok(()), |gate| gate(headers, path))
     }
 
-    /// Answers a request whose body was read.
-    pub(super) async fn call(&self, request: Request<Full<Bytes>>) -> Response {
-        let path = request.uri().path();
+    /// Refuses a slash at the end of a path, except for pages.
+    pub(super) fn check_end(&self, path: &str) -> Result<(), Problem> {
         if let Some(without) = path.strip_suffix('/').filter(|without| !self.is_page && !without.is_empty()) {
             let detail = format!("There is nothing at this path. Leave out the slash at its end: {without}");
-            return Problem::new(StatusCode::NOT_FOUND, "route_not_found", detail).into_response();
+            return Err(Problem::new(StatusCode::NOT_FOUND, "route_not_found", detail));
         }
-        match warp::service(self.filter.clone()).call(request).await {
-            Ok(response) => response,
-        }
+        Ok(())
+    }
+
+    /// Answers a request whose body was read.
+    pub(super) fn call(&self, request: Request<Full<Bytes>>) -> impl Future<Output = Response> + use<> {
+        warp::service(self.filter.clone()).call(request).map(|Ok(response)| response)
     }
 
     fn covers(&self, path: &str) -> bool {
@@ -260,7 +263,10 @@ mod tests {
             [("GET", "/here", 200), ("GET", "/here/", 404), ("GET", "/there", 404), ("POST", "/here", 405)]
         {
             let request = Request::builder().method(method).uri(path).body(Full::default()).unwrap();
-            let response = surface.call(request).await;
+            let response = match surface.check_end(path) {
+                Ok(()) => surface.call(request).await,
+                Err(problem) => problem.into_response(),
+            };
             assert_eq!(response.status(), status, "{method} {path}");
             let problem = response.extensions().get::<Problem>();
             assert_eq!(problem.is_some(), status != 200);

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -88,7 +89,9 @@ impl Edge {
         if let Some(parent) = parts.headers.get(&TRACEPARENT).and_then(|value| value.to_str().ok()) {
             trace::adopt(&span, parent);
         }
-        let handled = self.handle(ends, surface, parts, body, context).instrument(span.clone());
+        // Pinned here, because each wrapper would copy it.
+        let handled = pin!(self.handle(ends, surface, parts, body, context));
+        let handled = handled.instrument(span.clone());
         let outcome = AssertUnwindSafe(trace::of_request(id.clone(), handled))
             .catch_unwind()
             .await
@@ -174,6 +177,7 @@ impl Edge {
             context.deadline = Instant::now() + self.request_timeout;
             body
         };
+        surface.check_end(parts.uri.path())?;
         let deadline = context.deadline;
         let mut request = Request::from_parts(parts, Full::new(body));
         request.extensions_mut().insert(context);

@@ -3,8 +3,8 @@
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 use warp::http::StatusCode;
-use warp::http::header::{CACHE_CONTROL, CONTENT_TYPE, ETAG, HeaderValue, IF_NONE_MATCH};
-use warp::reply::Response;
+use warp::http::header::{CACHE_CONTROL, ETAG, HeaderValue, IF_NONE_MATCH};
+use warp::reply::Reply;
 
 use super::{not_configured, root};
 use crate::api::call::Call;
@@ -116,13 +116,11 @@ fn public(call: &Call, published: &Published) -> Answer {
     let tag = &published.tag;
     let mut known = call.headers().get_all(IF_NONE_MATCH).iter().filter_map(|value| value.to_str().ok());
     let is_known = known.any(|tags| tags.trim() == "*" || tags.contains(tag.as_str()));
-    let mut response = Response::default();
-    if is_known {
-        *response.status_mut() = StatusCode::NOT_MODIFIED;
+    let mut response = if is_known {
+        StatusCode::NOT_MODIFIED.into_response()
     } else {
-        *response.body_mut() = published.text.clone().into();
-        response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    }
+        crate::http::response(StatusCode::OK, "application/json", published.text.clone())
+    };
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=300"));
     headers

@@ -30,7 +30,7 @@ pub(in crate::api) mod visit;
 use bytes::Bytes;
 use serde_json::json;
 use warp::http::StatusCode;
-use warp::http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderValue, LOCATION};
+use warp::http::header::{CACHE_CONTROL, HeaderValue, LOCATION};
 use warp::reply::Response;
 
 use super::call::Call;
@@ -213,11 +213,8 @@ fn own_file(call: &Call, body: impl Into<Bytes>, content_type: &'static str) -> 
 
 /// A file whose address contains its release or revision, so caches may keep it.
 fn file(body: impl Into<Bytes>, content_type: &'static str) -> Response {
-    let body: Bytes = body.into();
-    let mut response = Response::new(body.into());
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=86400"));
+    let mut response = crate::http::response(StatusCode::OK, content_type, body.into());
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=86400"));
     response
 }
 

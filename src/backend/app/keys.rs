@@ -1,6 +1,7 @@
 //! Caches the decoded and decrypted keys of accounts until their rows change.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use conclave_cluster::state::View;
@@ -20,6 +21,8 @@ pub(super) struct KeyCache {
 /// The keys of one account, read from its rows.
 pub(super) struct AccountKeys {
     revisions: Vec<(Vec<u8>, u64)>,
+    /// The revision of the last view that had these rows.
+    seen_at: AtomicU64,
     rows: Vec<key::SigningKey>,
     // Number of rows that could verify tokens then. Keys only expire, so the same number means the same keys.
     verifying: usize,
@@ -50,19 +53,15 @@ impl App {
         account: AccountId,
         now: Timestamp,
     ) -> Result<Arc<AccountKeys>, Failure> {
-        let revisions = key::revisions(view, account);
-        let cached = {
-            let accounts = self.keys.accounts.read().unwrap_or_else(PoisonError::into_inner);
-            accounts.get(&account).filter(|keys| keys.revisions == revisions && keys.holds_at(now)).cloned()
-        };
-        if let Some(keys) = cached {
+        let cached = self.keys.accounts.read().unwrap_or_else(PoisonError::into_inner).get(&account).cloned();
+        if let Some(keys) = cached.filter(|keys| keys.are_in(view, account) && keys.holds_at(now)) {
             return Ok(keys);
         }
         let rows = key::list(view, account)?;
         if !rows.iter().any(|key| key.verifies(now)) {
             return Err(Rejection::NotFound(Noun::Account).into());
         }
-        let keys = Arc::new(self.open_keys(account, revisions, rows, now)?);
+        let keys = Arc::new(self.open_keys(view, account, rows, now)?);
         let mut accounts = self.keys.accounts.write().unwrap_or_else(PoisonError::into_inner);
         if accounts.len() >= MAX_ACCOUNTS {
             accounts.clear();
@@ -73,8 +72,8 @@ impl App {
 
     fn open_keys(
         &self,
+        view: &View,
         account: AccountId,
-        revisions: Vec<(Vec<u8>, u64)>,
         rows: Vec<key::SigningKey>,
         now: Timestamp,
     ) -> Result<AccountKeys, Failure> {
@@ -99,7 +98,15 @@ impl App {
         let of_rows = verifying.len();
         verifying.extend(self.shared_verifying_key().cloned());
         let set = KeySet::new(account.as_str(), verifying);
-        Ok(AccountKeys { revisions, rows, verifying: of_rows, set, issuer: self.issuer(account), signers })
+        Ok(AccountKeys {
+            revisions: key::revisions(view, account),
+            seen_at: AtomicU64::new(view.revision()),
+            rows,
+            verifying: of_rows,
+            set,
+            issuer: self.issuer(account),
+            signers,
+        })
     }
 
     /// A new key pair for the account, with an encrypted private key.
@@ -130,6 +137,18 @@ impl App {
 }
 
 impl AccountKeys {
+    /// Whether the view has the same keys. Views of one revision have the same rows, so only the first of them is read.
+    fn are_in(&self, view: &View, account: AccountId) -> bool {
+        if self.seen_at.load(Ordering::Relaxed) == view.revision() {
+            return true;
+        }
+        let is_same = self.revisions == key::revisions(view, account);
+        if is_same {
+            self.seen_at.store(view.revision(), Ordering::Relaxed);
+        }
+        is_same
+    }
+
     /// Whether the same keys verify tokens at `now` as when they were read.
     fn holds_at(&self, now: Timestamp) -> bool {
         self.rows.iter().filter(|row| row.verifies(now)).count() == self.verifying

@@ -44,8 +44,8 @@ pub(super) fn spans_are_exported() {
 }
 
 /// Runs the work of a request with the id of that request.
-pub async fn of_request<F: Future>(request: Arc<str>, work: F) -> F::Output {
-    REQUEST.scope(request, work).await
+pub fn of_request<F: Future>(request: Arc<str>, work: F) -> impl Future<Output = F::Output> {
+    REQUEST.scope(request, work)
 }
 
 /// As [`of_request`], for synchronous work.
