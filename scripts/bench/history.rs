@@ -1,10 +1,10 @@
 //! Fills an audit log for `scripts/bench.sh history`: runs a node in this process, and writes records down as fast as they
 //! leave its memory.
 //!
-//!     history --config FILE ACCOUNT RECORDS      prints the seconds until there are so many, the old ones in files
+//!     history --config FILE ACCOUNT RECORDS      prints the seconds until there are at least so many, the old ones in files
 
 use std::error::Error;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -55,6 +55,7 @@ async fn main() -> Outcome {
     // What a node remembers of the last day is the same then, however long the audit log is.
     clock.passed_s.store(DAY.as_secs(), Ordering::Relaxed);
     fill(&node, account, records).await?;
+    fill_log_file(&node, account, &config.data_dir.join("log")).await?;
     // The newest ones stay in memory, so many at most.
     shorten(&node, account, 2 * block::RECORDS).await?;
     node.stop().await;
@@ -73,6 +74,21 @@ async fn fill(node: &Node, account: AccountId, records: u64) -> Outcome {
         try_join_all(next.chunks(MAX_OBSERVATIONS).map(|some| write(node, account, some))).await?;
         shorten(node, account, MAX_WAITING).await?;
     }
+}
+
+/// Writes a few more records, until the log begins a new file. A start reads the newest file whole, however long the audit
+/// log is, and by chance it would be empty for one measurement and full for the other.
+async fn fill_log_file(node: &Node, account: AccountId, log: &Path) -> Outcome {
+    let newest = || -> Outcome<Option<PathBuf>> {
+        let files = std::fs::read_dir(log)?.flatten().map(|file| file.path());
+        Ok(files.filter(|file| file.extension().is_some_and(|end| end == "wal")).max())
+    };
+    let before = newest()?;
+    while newest()? == before {
+        let last = audit::head(&rows(node).await?, account, Trail::Acts)?.sequence;
+        fill(node, account, last + block::RECORDS).await?;
+    }
+    Ok(())
 }
 
 async fn write(node: &Node, account: AccountId, numbers: &[u64]) -> Outcome {

@@ -5,8 +5,11 @@ import functools
 import hashlib
 import http.client
 import json
+import os
 import re
+import statistics
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
 from urllib.parse import parse_qs, urlencode, urlsplit
@@ -170,7 +173,6 @@ def signatures(
     bench: Any, provider: Provider, account: seed.Account, load: Callable[..., Saw], table: Table
 ) -> None:
     """What tokens take beside their signatures: an access token and an ID token each time."""
-    es256, rs256 = map(float, run(bench.example("signatures")).split())
     old = provider.client(algorithm="RS256")
     new = provider.client()
 
@@ -178,12 +180,22 @@ def signatures(
         token = provider.tokens(client)["refresh_token"]
         return lambda: load(provider.granting(client, right, grant_type="refresh_token", refresh_token=token))
 
+    def signing() -> Saw:
+        """In each round, because the speed of the machine changes; on all cores, as the nodes sign."""
+        with ThreadPoolExecutor(os.cpu_count()) as pool:
+            said = pool.map(run, [bench.example("signatures")] * (os.cpu_count() or 1))
+        times.extend(tuple(map(float, line.split())) for line in said)
+        return Saw(0)
+
+    times: list[tuple[float, ...]] = []
     seen = rounds({
         "one write": lambda: load(writes.roles(account)),
         "code": lambda: redeeming(bench, provider, new, load),
         "ES256": refreshing(new, is_es256),
         "RS256": refreshing(old, lambda told: tokens.part(told["access_token"], 0)["alg"] == "RS256"),
+        "signatures": signing,
     })  # fmt: skip
+    es256, rs256 = map(statistics.median, zip(*times))
     cpu = {label: median(saws, "per_1000") for label, saws in seen.items()}
     table.add("a replicated write", seen["one write"])
     took = cpu["code"] / (cpu["one write"] + 2 * es256)
@@ -213,6 +225,31 @@ def sessions(bench: Any, cluster: Cluster, provider: Provider, table: Table) -> 
     old = seed.client(provider.url)
     _, before = memory(cluster, lambda: load(oauth.granting(*old)))
     table.add("memory of a session without a refresh token, to one of /api/v1", ratio=own / before, at_most=1.5)
+
+
+def train(bench: Any, url: str, account: seed.Account, seconds: float) -> None:
+    """The same requests without figures, for the profile of the release build."""
+    provider = Provider(url, account, f"/oidc/{account.id}")
+    expect(201, url, "POST", f"{account.base}/service-accounts", account.root, {"name": "job", "roles": ["deployer"]})
+    program, secret, public = provider.client(service_account="job"), provider.client(), provider.client(type="public")
+    provider.sign_in()
+    session = provider.tokens(secret)
+
+    def load(ask: Ask, sample: bool = False) -> Saw:
+        return wrk(url, ask, CONNECTIONS, seconds, sample=sample)
+
+    for request in (
+        Ask("GET", f"{provider.path}/.well-known/openid-configuration", None),
+        Ask("GET", f"{provider.path}/jwks.json", None),
+        Ask("GET", provider.form(secret), None),
+        Ask("GET", provider.request(secret, prompt="none"), None, {"cookie": provider.cookie}),
+        Ask("GET", f"{provider.path}/userinfo", None, bearer(session["access_token"])),
+        provider.granting(program, is_es256, grant_type="client_credentials"),
+        provider.granting(secret, is_es256, grant_type="refresh_token", refresh_token=session["refresh_token"]),
+        rotating(bench, provider, public),
+    ):
+        load(request)
+    redeeming(bench, provider, secret, load)
 
 
 def oidc(bench: Any) -> None:

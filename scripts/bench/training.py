@@ -5,6 +5,7 @@ import json
 import uuid
 
 import oauth
+import openid
 import permissions
 import seed
 import tokens
@@ -43,6 +44,7 @@ def training(bench):
                 say(f"  {label}: {wrk(url, ask, connections, seconds).rate:,.0f} a second")
         wrk(lead, oauth.refreshing(bench, lead, account), 32, READ_S)
         wrk(lead, new, 64, 1)
+        openid.train(bench, lead, account, READ_S)
         # A start reads what was written.
         for node in cluster.nodes:
             node.end()
