@@ -1,15 +1,16 @@
 //! Conclave: identity and access management on a replicated cluster, in one binary.
 
 pub mod api;
-pub mod cli;
-#[cfg(feature = "client")]
-pub mod client;
-pub mod dev;
 #[cfg(any(test, feature = "fuzzing"))]
 #[doc(hidden)]
 pub mod fuzzing;
-pub mod http;
 pub mod node;
+mod serve;
 
 pub use conclave_backend::{app, auth, clock, config, leader, rate, replica, secret, telemetry, tenants};
+pub use conclave_cli::{self as cli, dev};
+#[cfg(feature = "client")]
+pub use conclave_client as client;
 pub use conclave_domain as domain;
+pub use conclave_http as http;
+pub use serve::run;

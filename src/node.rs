@@ -17,7 +17,6 @@ use tokio::time::Instant;
 
 use crate::api::Api;
 use crate::api::limits::RequestLimits;
-use crate::api::record;
 use crate::app::accounts::Person;
 use crate::app::bootstrap::NotOpened;
 use crate::app::nodes::{EnrolmentHandler, NodeRequestHandler, NotDiscovered, NotEnrolled};
@@ -174,7 +173,7 @@ impl Node {
         let (told, fatal) = watch::channel(None);
         let recording = tokio::spawn(Arc::clone(&app).record());
         let mailing = tokio::spawn(Arc::clone(&app).send_mails());
-        let telling = tokio::spawn(Arc::clone(&app).send_webhooks(record::to_json));
+        let telling = tokio::spawn(Arc::clone(&app).send_webhooks());
         let (nodes, level) = (Arc::clone(&app).keep_nodes(), Arc::clone(&app).keep_level());
         let (reminding, comparing) =
             (reload::remind(sources.tls.clone()), Arc::clone(&app).compare_token_secrets());

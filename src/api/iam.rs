@@ -14,7 +14,6 @@ use super::access::{Access, Authorized};
 use super::call::{Call, bad_id, no_token};
 use super::docs::{Operation, Section, routes_of};
 use super::names::{NamePatch, given};
-use super::problems::without_factors;
 use super::reply::{self, time};
 use super::signed::{Signed, Varied, Writer, expected, signed_command};
 use super::{Answer, Api, Route, route};
@@ -28,6 +27,7 @@ use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{AccountId, Action, Email, Label, Principal, Resource, Stored, UserId, user};
 use crate::http::Patch;
+use crate::http::failures::without_factors;
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 

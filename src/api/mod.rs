@@ -17,8 +17,6 @@ pub mod native;
 pub mod openid;
 mod people;
 mod permissions;
-pub mod problems;
-pub mod record;
 pub mod reply;
 pub mod rodmena;
 pub mod routes;

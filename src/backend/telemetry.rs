@@ -107,8 +107,15 @@ pub fn start(config: &Config, runtime: &Handle) -> Telemetry {
 /// crates has a module.
 fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
     let of_modules = log_level.split(',').filter_map(|directive| directive.trim().strip_prefix("conclave::"));
-    let of_this_crate = of_modules.map(|rest| format!(",{}::{rest}", env!("CARGO_CRATE_NAME")));
-    EnvFilter::try_new(of_this_crate.fold(log_level.to_owned(), |all, more| all + &more))
+    let of_crates = of_modules.map(|rest| {
+        let inside = match rest.split([':', '=', '[']).next() {
+            Some("cli" | "http") => "",
+            Some("dev") => "cli::",
+            _ => "backend::",
+        };
+        format!(",conclave_{inside}{rest}")
+    });
+    EnvFilter::try_new(of_crates.fold(log_level.to_owned(), |all, more| all + &more))
 }
 
 fn log_panic(info: &PanicHookInfo<'_>) {
@@ -166,6 +173,13 @@ mod tests {
             let shows = || tracing::enabled!(tracing::Level::DEBUG);
             assert_eq!(tracing::subscriber::with_default(subscriber, shows), is_shown, "{log_level}");
         }
+        let shown =
+            tracing_subscriber::registry().with(filter("conclave::http=debug,conclave::dev=debug").unwrap());
+        tracing::subscriber::with_default(shown, || {
+            assert!(tracing::enabled!(target: "conclave_http::server", tracing::Level::DEBUG));
+            assert!(tracing::enabled!(target: "conclave_cli::dev", tracing::Level::DEBUG));
+            assert!(!tracing::enabled!(target: "conclave_cli::join", tracing::Level::DEBUG));
+        });
     }
 
     #[test]

@@ -10,7 +10,7 @@
 //! Records that no node has any more cannot be exported: a line in their place says so. Such a file is never complete.
 
 mod export;
-pub(crate) mod verify;
+pub(super) mod verify;
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -18,7 +18,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use super::{Failure, PlaceArgs};
-use crate::api::record::{FORMAT, FirstLine, Lost, LostLine};
+use crate::app::record::{FORMAT, FirstLine, Lost, LostLine};
 use crate::config::Config;
 
 /// What can be done with a trail.

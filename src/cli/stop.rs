@@ -95,7 +95,7 @@ fn say_ignored(signal: &str) {
 
 /// Ends the process if it has not stopped within 10 s, for example because a disk hangs. By then a majority has all
 /// acknowledged writes on disk, so nothing is lost.
-pub(super) fn end_in_time() {
+pub fn end_in_time() {
     let wait = || {
         let (never, told) = mpsc::channel::<()>();
         let _ = told.recv_timeout(LIMIT);

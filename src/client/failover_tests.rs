@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 
 use super::*;
-use crate::client::breaker;
+use crate::breaker;
 
 const SECOND: Duration = Duration::from_secs(1);
 

@@ -4,6 +4,7 @@
 //! callers can create the same name at the same time, and [`Katamari::revoke_token`] works.
 //!
 //! ```no_run
+//! # mod conclave { pub use conclave_client as client; }
 //! use conclave::client::katamari::Katamari;
 //! use conclave::client::{Client, Error, Session};
 //!

@@ -1,6 +1,7 @@
 //! Checks periodically which users can run a workflow, like the scheduler of RODMENA `auth`.
 //!
 //! ```no_run
+//! # mod conclave { pub use conclave_client as client; }
 //! use std::time::Duration;
 //!
 //! use conclave::client::rodmena::AuthClient;

@@ -3,6 +3,8 @@
 //!
 //! Only with the feature `fuzzing`, which no build of the program has.
 
+#[cfg(test)]
+mod tests;
 mod text;
 mod web;
 

@@ -4,8 +4,6 @@ use std::net::IpAddr;
 
 use super::{must, utf8};
 use crate::api::rodmena::time as naive_time;
-use crate::cli::audit::verify;
-use crate::client::workflow::Watch;
 use crate::clock::{parse_rfc3339, rfc3339};
 use crate::config::{Config, Network};
 use crate::domain::audit::search::Pattern;
@@ -86,7 +84,7 @@ pub(super) fn rate(data: &[u8]) {
 /// Times of a periodic check.
 pub(super) fn cron(data: &[u8]) {
     let Some(text) = utf8(data) else { return };
-    drop(Watch::cron(text));
+    drop(conclave_client::workflow::Watch::cron(text));
 }
 
 /// A configuration file, and an exported audit trail.
@@ -94,5 +92,5 @@ pub(super) fn settings(data: &[u8]) {
     if let Some(text) = utf8(data) {
         drop(Config::of_text(text));
     }
-    drop(verify::check(data, None));
+    crate::cli::check_export(data);
 }

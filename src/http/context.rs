@@ -42,7 +42,8 @@ pub fn context() -> impl Filter<Extract = (Context,), Error = warp::Rejection> +
 }
 
 /// The caller's id if it is 1 to 64 of `A-Z a-z 0-9 . _ -`, else 128 unique bits in hexadecimal.
-pub(crate) fn request_id(headers: &HeaderMap) -> Arc<str> {
+#[must_use]
+pub fn request_id(headers: &HeaderMap) -> Arc<str> {
     let sane = |id: &&str| {
         (1..=64).contains(&id.len())
             && id.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'_' | b'-'))

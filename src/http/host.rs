@@ -91,7 +91,10 @@ impl AllowedHosts {
 
     /// Checks that the request names exactly one host and that this host is allowed. The request may name it in its
     /// target and in its header if both are equal. `local` is our own end of the connection.
-    pub(crate) fn check(&self, uri: &Uri, headers: &HeaderMap, local: SocketAddr) -> Result<(), Problem> {
+    ///
+    /// # Errors
+    /// 400 for no host or several, 421 for one that is not allowed.
+    pub fn check(&self, uri: &Uri, headers: &HeaderMap, local: SocketAddr) -> Result<(), Problem> {
         let mut given = headers.get_all(HOST).iter();
         let header = match (given.next(), given.next()) {
             (Some(value), None) => Some(value.to_str().map_err(|_| bad_host())?),

@@ -152,7 +152,7 @@ mod tests {
     use serde::Deserialize;
 
     use super::*;
-    use crate::secret::Secret;
+    use conclave_backend::secret::Secret;
 
     #[derive(Debug, Deserialize)]
     #[serde(deny_unknown_fields)]

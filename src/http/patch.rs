@@ -76,7 +76,7 @@ impl<T> Patch<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::http::json;
+    use crate::json;
 
     #[derive(Debug, PartialEq, Eq, Deserialize)]
     struct User {

@@ -40,7 +40,8 @@ impl Proxies {
     }
 
     /// The address of the caller, for a request that came from `peer`.
-    pub(crate) fn source(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
+    #[must_use]
+    pub fn source(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut nearest = peer.to_canonical();
         if headers.contains_key(REAL_IP) && !headers.contains_key(FORWARDED_FOR) {
             self.warn_of_real_ip(nearest);
@@ -153,7 +154,7 @@ mod tests {
             let proxies = Proxies::new(vec!["10.0.0.0/8".parse().unwrap()]);
             for (peer, names) in requests {
                 let headers = names.iter().map(|&name| (HeaderName::from_static(name), value.clone()));
-                proxies.source(peer.parse().unwrap(), &headers.collect::<HeaderMap>());
+                let _ = proxies.source(peer.parse().unwrap(), &headers.collect::<HeaderMap>());
             }
         };
         // The first run has no subscriber: otherwise a test on another thread, which has none, could disable a new log line.

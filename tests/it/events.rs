@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use conclave::auth::kek::Kek;
-use conclave::client::Client as Library;
-use conclave::client::native::{Account as LibraryAccount, Event, EventQuery};
 use conclave::clock::Clock;
 use conclave::node::Node;
 use conclave::telemetry::Metrics;
+use conclave_client::Client as Library;
+use conclave_client::native::{Account as LibraryAccount, Event, EventQuery};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::TcpStream;

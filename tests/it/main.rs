@@ -26,7 +26,6 @@ mod factors;
 mod failover;
 mod folders;
 mod framing;
-mod fuzzed;
 mod harness;
 mod https;
 mod iam;

@@ -39,11 +39,14 @@ const BANNED: [(&str, Option<&str>, &str); 7] = [
 const PINNED: [&str; 4] = ["openraft", "openraft-rt", "openraft-rt-tokio", "sled"];
 
 /// The crates of this workspace. The last replaces one of the registry: see cluster/histogram.
-const OURS: [&str; 6] = [
+const OURS: [&str; 9] = [
     "conclave",
     "conclave-backend",
+    "conclave-cli",
+    "conclave-client",
     "conclave-cluster",
     "conclave-domain",
+    "conclave-http",
     "conclave-rows",
     "base2histogram",
 ];

@@ -8,11 +8,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// From the outside in.
-const LAYERS: [&str; 11] =
-    ["main", "cli", "node", "api", "http", "app", "leader", "tenants", "auth", "replica", "domain"];
+const LAYERS: [&str; 12] =
+    ["main", "serve", "cli", "node", "api", "http", "app", "leader", "tenants", "auth", "replica", "domain"];
 
-/// A command of the command line that is a folder of its own: both are one layer.
-const DEV: (&str, &str) = ("dev", "cli");
+/// Crates of their own: `crate::x` is a module of theirs, or one that their `lib.rs` imports.
+const CRATES: [&str; 4] = ["cli", "client", "domain", "http"];
 
 /// What programs of others use: it knows the wire and nothing of the server, and the server nothing of it.
 const CLIENT: &str = "client";
@@ -22,8 +22,7 @@ const CLIENT_MAY: [&str; 2] = ["clock", "secret"];
 const LEAVES: [&str; 5] = ["config", "clock", "rate", "secret", "telemetry"];
 
 /// Who may name the crate that replicates.
-const CLUSTER_USERS: [&str; 9] =
-    ["main", "node", "dev", "cli", "clock", "app", "leader", "tenants", "replica"];
+const CLUSTER_USERS: [&str; 8] = ["main", "node", "cli", "clock", "app", "leader", "tenants", "replica"];
 
 /// What of that crate is only read, and so may be named by whoever answers a caller: no command can be
 /// given with it.
@@ -153,15 +152,16 @@ fn wrong_arrows_are_seen() {
         ("src/backend/auth/mod.rs", "use conclave_cluster::Cluster;"),
         ("src/backend/tenants/mod.rs", "fn f() { crate::http::router::go() }"),
         ("src/backend/config/mod.rs", "use crate::domain::Lifetime;"),
-        ("src/http/mod.rs", "use conclave_cluster::Cluster;"),
-        ("src/node.rs", "use crate::dev::folder;"),
+        ("src/http/lib.rs", "use conclave_cluster::Cluster;"),
+        ("src/http/lib.rs", "use conclave_cli::dev;"),
+        ("src/node.rs", "use crate::cli::dev;"),
         ("src/node.rs", "use sled::Db;"),
         ("src/node.rs", "use openraft::Raft;"),
         ("src/surprise.rs", "use crate::domain::UserId;"),
-        ("src/client/native/users.rs", "use crate::domain::UserId;"),
-        ("src/client/mod.rs", "use super::config::Config;"),
-        ("src/client/mod.rs", "use conclave_cluster::LogTime;"),
-        ("src/cli/ask.rs", "use crate::client::Client;"),
+        ("src/client/native/users.rs", "use conclave_domain::UserId;"),
+        ("src/client/lib.rs", "use conclave_backend::{clock, config};"),
+        ("src/client/lib.rs", "use conclave_cluster::LogTime;"),
+        ("src/cli/ask.rs", "use conclave_client::Client;"),
         ("src/backend/secret.rs", "use crate::client::Error;"),
     ] {
         assert_eq!(faults(path, text), 1, "{path}: {text}");
@@ -171,7 +171,7 @@ fn wrong_arrows_are_seen() {
         ("src/domain/lib.rs", "mod user;\npub use user::User;\n// use tokio::time;"),
         ("src/backend/auth/mod.rs", "use conclave_cluster::LogTime;\nuse crate::secret::Secret;"),
         ("src/main.rs", "use conclave::cli;"),
-        ("src/dev/mod.rs", "use crate::cli::Stop;"),
+        ("src/cli/dev/mod.rs", "use crate::Stop;"),
         (
             "src/client/verify.rs",
             "use super::native::Account;\nuse crate::clock::Clock;\nuse crate::secret::Secret;",
@@ -213,7 +213,7 @@ fn refusal(top: &str, path: &str) -> Option<String> {
     if REPLICATION.contains(&root) {
         return Some(format!("{root} is named in cluster/ only"));
     }
-    let may_read = ["api", "auth"].contains(&top) && READ_ONLY.contains(&path);
+    let may_read = ["api", "http", "auth"].contains(&top) && READ_ONLY.contains(&path);
     if root == "conclave_cluster" && !may_read && !CLUSTER_USERS.contains(&top) {
         return Some(format!("{top} must not know {path}"));
     }
@@ -223,25 +223,25 @@ fn refusal(top: &str, path: &str) -> Option<String> {
             return Some(format!("the domain must not know {path}"));
         }
     }
-    // The domain is a crate: no path that begins there leaves it.
-    let is_ours = ["crate", "conclave"].contains(&root) && !["", top].contains(&second) && top != "domain";
-    (is_ours && !may_import(top, second)).then(|| format!("{top} must not import {second}"))
+    let other = match root {
+        "crate" if CRATES.contains(&top) => return None,
+        "crate" | "conclave" | "conclave_backend" => second,
+        _ => root.strip_prefix("conclave_").filter(|name| CRATES.contains(name))?,
+    };
+    (!["", top].contains(&other) && !may_import(top, other)).then(|| format!("{top} must not import {other}"))
 }
 
 fn may_import(top: &str, other: &str) -> bool {
     if top == CLIENT || other == CLIENT {
         return top == "lib" || CLIENT_MAY.contains(&other);
     }
-    let rank = |name: &str| {
-        let name = if name == DEV.0 { DEV.1 } else { name };
-        LAYERS.iter().position(|layer| *layer == name)
-    };
+    let rank = |name: &str| LAYERS.iter().position(|layer| *layer == name);
     match (rank(top), rank(other)) {
         // The list of modules itself.
         _ if top == "lib" => true,
         // A macro or a type of the crate's root, not a module.
         (_, None) if !LEAVES.contains(&other) => rank(top).is_some(),
-        (Some(from), Some(to)) => from < to || (from == to && top != other),
+        (Some(from), Some(to)) => from < to,
         (Some(_), None) => true,
         (None, Some(_)) => false,
         (None, None) => LEAVES.contains(&top),
@@ -295,7 +295,7 @@ fn paths(code: &str, module: &[String]) -> Vec<String> {
     });
     let mut found: Vec<String> = found.iter().map(|path| absolute(path, module)).collect();
     let ends = |c: char| !(c.is_alphanumeric() || c == '_' || c == ':');
-    let roots = ["crate::", "conclave::", "conclave_cluster::", "std::", "tokio::", "sled::", "openraft::"];
+    let roots = ["crate::", "conclave::", "conclave_", "std::", "tokio::", "sled::", "openraft::"];
     found.extend(
         rest.split(ends).filter(|word| roots.iter().any(|root| word.starts_with(root))).map(str::to_owned),
     );

@@ -12,7 +12,7 @@ use super::time::Moment;
 use super::undo::{must_hold, rows_for, seen};
 use super::webhook_form::words_of;
 use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api, Route, record, route};
+use crate::api::{Answer, Api, Route, route};
 use crate::app::Permit;
 use crate::app::console::webhooks::Behind;
 use crate::app::permit::ReadWebhooks;
@@ -239,7 +239,7 @@ fn words(behind: Behind) -> String {
 async fn test(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let id = named(call)?;
     let request = signed.request(call)?;
-    let tried = api.app.try_webhook(&signed.caller, id, record::to_json, &request).await;
+    let tried = api.app.try_webhook(&signed.caller, id, &request).await;
     let (tried, _) = tried.map_err(|failure| signed.refused(call, failure))?;
     let answer = quoted(tried.answer.as_str());
     let said = if tried.is_taken {

@@ -147,3 +147,31 @@ fn routes_that_pages_name_exist() {
 }
 
 const METHODS: [&str; 5] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
+
+/// The headers that handlers read, by the API document and the names below.
+#[test]
+fn pages_may_send_each_header_that_is_read() {
+    use crate::api::call::{CONSISTENCY, IDEMPOTENCY_KEY};
+    let document: serde_json::Value = serde_json::from_slice(crate::api::docs::document()).unwrap();
+    let parameters = document["components"]["parameters"].as_object().unwrap().values();
+    let headers = parameters.filter(|parameter| parameter["in"] == "header");
+    let mut read: Vec<String> =
+        headers.map(|parameter| parameter["name"].as_str().unwrap().to_lowercase()).collect();
+    assert!(read.len() >= 3, "{read:?}");
+    let names = [
+        CONSISTENCY,
+        IDEMPOTENCY_KEY,
+        crate::http::context::REQUEST_ID,
+        crate::telemetry::trace::TRACEPARENT,
+    ];
+    read.extend(names.map(|name| name.to_string()));
+    // Read by the OpenID Provider, which is not in the document (RFC 9449).
+    read.push("dpop".to_owned());
+    // Read by event feeds; the document mentions it only in a text.
+    read.push("last-event-id".to_owned());
+    // Swagger UI cannot redeem a code without it.
+    read.push("x-requested-with".to_owned());
+    for name in read {
+        assert!(crate::http::cors::READ.split(", ").any(|granted| granted == name), "{name}");
+    }
+}

@@ -9,12 +9,12 @@ use warp::http::header::{HeaderValue, WWW_AUTHENTICATE};
 use warp::reply::Response;
 
 use crate::api::Api;
-use crate::api::problems::{PASSWORD_RULES, without_factors};
 use crate::api::reply::time;
 use crate::app::Failure;
 use crate::app::caller::BadToken;
 use crate::clock::rfc3339;
 use crate::domain::{Noun, Rejection};
+use crate::http::failures::{PASSWORD_RULES, without_factors};
 use crate::http::problem::{Asked, Problem};
 
 /// The member of a problem that has one text for each fault.

@@ -9,10 +9,10 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, not_named, route};
-use crate::api::record::{HeadView, RecordView, TrailName};
 use crate::api::reply::{self, Page, PageQuery};
 use crate::api::signed::Reader;
 use crate::app::permit::ReadAudit;
+use crate::app::record::{HeadView, RecordView, TrailName};
 use crate::clock::{DATE_LENGTH, parse_rfc3339};
 use crate::domain::audit::search::{Order, Pattern, Wanted, page};
 use crate::domain::audit::{self, Chain, Observation};

@@ -84,7 +84,7 @@ async fn restore(api: &Api, call: &Call, account: &str) -> Answer {
         return Err(Problem::bad_request("no_backup", "The body is a backup."));
     };
     let Restored { backup_revision, backup_created, rows, revision } =
-        api.app.restore_account(account, upload.into_parts(), call.origin()).await?;
+        api.app.restore_account(account, upload.into_parts(), call.origin()).await.map_err(not_restored)?;
     let body = RestoredView {
         account: account.to_string(),
         backup_revision,
@@ -95,17 +95,15 @@ async fn restore(api: &Api, call: &Call, account: &str) -> Answer {
     Ok(reply::at(revision, StatusCode::OK, &body))
 }
 
-impl From<NotRestored> for Problem {
-    fn from(error: NotRestored) -> Self {
-        let detail = format!("{error}. The account is as it was.");
-        match error {
-            NotRestored::Unusable(_) => Self::bad_request("backup_unusable", detail),
-            NotRestored::OtherAccount(_) => Self::bad_request("backup_of_another_account", detail),
-            NotRestored::Absent => Self::bad_request("account_not_in_backup", detail),
-            NotRestored::TooLarge => Self::bad_request("account_too_large", detail),
-            NotRestored::SealedOtherwise { .. } => Self::conflict("backup_sealed_with_another_key", detail),
-            NotRestored::NotStored => Self::unavailable("records_not_stored", detail, 5),
-            NotRestored::Failed(failure) => failure.into(),
-        }
+fn not_restored(error: NotRestored) -> Problem {
+    let detail = format!("{error}. The account is as it was.");
+    match error {
+        NotRestored::Unusable(_) => Problem::bad_request("backup_unusable", detail),
+        NotRestored::OtherAccount(_) => Problem::bad_request("backup_of_another_account", detail),
+        NotRestored::Absent => Problem::bad_request("account_not_in_backup", detail),
+        NotRestored::TooLarge => Problem::bad_request("account_too_large", detail),
+        NotRestored::SealedOtherwise { .. } => Problem::conflict("backup_sealed_with_another_key", detail),
+        NotRestored::NotStored => Problem::unavailable("records_not_stored", detail, 5),
+        NotRestored::Failed(failure) => failure.into(),
     }
 }

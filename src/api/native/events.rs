@@ -9,10 +9,10 @@ use warp::http::header::{HeaderName, HeaderValue};
 use super::audit::Filters;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::call::REVISION;
-use crate::api::record::RecordView;
 use crate::api::signed::Reader;
 use crate::app::console::feed::{End, Event, Listener, NotOpened, Position, Subscription};
 use crate::app::permit::ReadAudit;
+use crate::app::record::RecordView;
 use crate::domain::audit::Observation;
 use crate::domain::{AccountId, Actor, Timestamp};
 use crate::http::problem::Problem;
@@ -108,7 +108,7 @@ pub(in crate::api) async fn open(api: &Api, call: &Call, account: AccountId, lis
     };
     let wanted = filters.wanted(&rows, account, caller)?;
     let subscription = Subscription { account, listener, wanted, after, until: query.until };
-    let texts = api.app.follow(&rows, subscription, text, call.context.deadline).await?;
+    let texts = api.app.follow(&rows, subscription, text, call.context.deadline).await.map_err(not_opened)?;
     let seen = call.seen(by, "audit.read", "acts".to_owned(), true);
     api.app.observe(account, Observation { detail: detail.to_owned(), ..seen });
     let mut response = stream::reply(FORMAT, texts);
@@ -152,15 +152,13 @@ fn text(event: Event) -> String {
     }
 }
 
-impl From<NotOpened> for Problem {
-    fn from(error: NotOpened) -> Self {
-        let detail = format!("{error}. Close one, or try another node.");
-        match error {
-            NotOpened::Full => Self::unavailable("too_many_feeds", detail, 5),
-            NotOpened::TooMany => {
-                Self::new(StatusCode::TOO_MANY_REQUESTS, "too_many_feeds", detail).retry_after(5)
-            }
-            NotOpened::Failed(failure) => failure.into(),
+fn not_opened(error: NotOpened) -> Problem {
+    let detail = format!("{error}. Close one, or try another node.");
+    match error {
+        NotOpened::Full => Problem::unavailable("too_many_feeds", detail, 5),
+        NotOpened::TooMany => {
+            Problem::new(StatusCode::TOO_MANY_REQUESTS, "too_many_feeds", detail).retry_after(5)
         }
+        NotOpened::Failed(failure) => failure.into(),
     }
 }

@@ -96,18 +96,17 @@ async fn status(api: &Api, _: &Call) -> Answer {
 }
 
 async fn reload(api: &Api, call: &Call) -> Answer {
-    let Reloaded { data_keys, secrets, report } = api.app.reload_keys(call.context.deadline).await?;
+    let Reloaded { data_keys, secrets, report } =
+        api.app.reload_keys(call.context.deadline).await.map_err(not_reloaded)?;
     let body = ReloadedView { data_keys, secrets, now: KeysView::new(&report) };
     Ok(reply::at(report.revision, StatusCode::OK, &body))
 }
 
-impl From<NotReloaded> for Problem {
-    fn from(error: NotReloaded) -> Self {
-        match error {
-            // The error names the file, never its content.
-            NotReloaded::Unreadable(error) => Self::conflict("key_file_unusable", format!("{error}.")),
-            NotReloaded::StillNeeded { .. } => Self::conflict("key_still_needed", format!("{error}.")),
-            NotReloaded::Failed(failure) => failure.into(),
-        }
+fn not_reloaded(error: NotReloaded) -> Problem {
+    match error {
+        // The error names the file, never its content.
+        NotReloaded::Unreadable(error) => Problem::conflict("key_file_unusable", format!("{error}.")),
+        NotReloaded::StillNeeded { .. } => Problem::conflict("key_still_needed", format!("{error}.")),
+        NotReloaded::Failed(failure) => failure.into(),
     }
 }

@@ -6,7 +6,6 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, PASSWORDS, route};
-use crate::api::problems::without_factors;
 use crate::api::reply;
 use crate::api::signed::Signed;
 use crate::app::passwords::{WantedPassword, names_of, password_policy};
@@ -18,6 +17,7 @@ use crate::auth::policy::Breach;
 use crate::domain::policy::{CharacterClasses, PasswordPolicy};
 use crate::domain::settings::PasswordRule;
 use crate::domain::{AccountId, Lifetime, Principal, user};
+use crate::http::failures::without_factors;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::secret::Secret;

@@ -7,7 +7,6 @@ use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
 use crate::api::call::bad_id;
-use crate::api::record;
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteWebhooks, Writer, signed_command};
 use crate::app::permit::ReadWebhooks;
@@ -283,7 +282,7 @@ async fn replace_secret(api: &Api, _: &Call, by: &Writer<WriteWebhooks>, webhook
 
 async fn test(api: &Api, _: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {
     let Writer { caller, request, .. } = by;
-    let (tried, done) = api.app.try_webhook(caller, id(webhook)?, record::to_json, request).await?;
+    let (tried, done) = api.app.try_webhook(caller, id(webhook)?, request).await?;
     let body = TriedView { delivered: tried.is_taken, answer: tried.answer.to_string() };
     Ok(reply::at(done.revision, StatusCode::OK, &body))
 }

@@ -34,6 +34,7 @@ mod outbound;
 pub mod passkeys;
 pub mod passwords;
 pub mod permit;
+pub mod record;
 pub mod refresh;
 pub mod registration;
 pub mod rotation;

@@ -12,12 +12,11 @@ use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
 use super::{ExportArgs, FORMAT, FirstLine, Lost, LostLine};
-use crate::api::record::{HeadView, RecordView};
-use crate::api::reply::Page;
-use crate::cli::ask::{Answer, ask_with_token};
-use crate::cli::{Failure, TOKEN_VARIABLE, operator};
+use crate::app::record::{HeadView, RecordView};
+use crate::ask::{Answer, ask_with_token};
 use crate::config::{Config, text};
 use crate::secret::Secret;
+use crate::{Failure, TOKEN_VARIABLE, operator};
 
 /// Maximum number of attempts for a request, if the node answers to try again later.
 const TRIES: u32 = 60;
@@ -149,7 +148,7 @@ impl<'c> Source<'c> {
         if let Some(lost) = lost(&answer) {
             return Ok(Part::Lost(lost));
         }
-        let page: Page<RecordView> = self.read(&answer)?;
+        let page: Page = self.read(&answer)?;
         Ok(Part::Records(page.items))
     }
 
@@ -198,6 +197,11 @@ fn lost(answer: &Answer) -> Option<Lost> {
     let refusal = Some(&answer.body).filter(|_| answer.status == 410)?;
     let Refusal { code, first, last } = serde_json::from_str(refusal).ok()?;
     (code == "records_lost").then_some(Lost { first, last })
+}
+
+#[derive(Deserialize)]
+struct Page {
+    items: Vec<RecordView>,
 }
 
 fn line(out: &mut impl Write, value: &impl serde::Serialize) -> Result<(), Failure> {

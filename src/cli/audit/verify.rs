@@ -10,8 +10,8 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 
 use super::{FORMAT, FirstLine, Lost, LostLine};
-use crate::api::record::{HeadView, RecordView};
-use crate::cli::Failure;
+use crate::Failure;
+use crate::app::record::{HeadView, RecordView};
 use crate::domain::AccountId;
 use crate::domain::audit::Chain;
 

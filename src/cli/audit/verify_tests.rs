@@ -51,10 +51,10 @@ fn records(first: u64, count: u64) -> (AuditHead, Vec<AuditRecord>) {
 }
 
 /// The lines of an exported file.
-pub(in crate::cli::audit) fn lines(first: u64, count: u64) -> Vec<Value> {
+pub(in crate::audit) fn lines(first: u64, count: u64) -> Vec<Value> {
     let (head, records) = records(first, count);
     let chain = Chain { account: account(), trail: Trail::Acts };
-    let head = HeadView::new(account(), crate::api::record::TrailName::Acts, &head);
+    let head = HeadView::new(account(), crate::app::record::TrailName::Acts, &head);
     let first = json!(FirstLine { format: FORMAT.to_owned(), head });
     let records = records.into_iter().map(|record| json!(RecordView::whole(chain, record)));
     std::iter::once(first).chain(records).collect()
@@ -261,7 +261,7 @@ fn a_chain_made_anew_is_found_by_a_hash_kept_elsewhere() {
         previous = record.hash;
     }
     head.hash = previous;
-    let head = HeadView::new(account(), crate::api::record::TrailName::Acts, &head);
+    let head = HeadView::new(account(), crate::app::record::TrailName::Acts, &head);
     let mut lines = vec![json!(FirstLine { format: FORMAT.to_owned(), head })];
     lines.extend(forged.into_iter().map(|record| json!(RecordView::whole(chain, record))));
     assert!(verdict(&lines, None).is_ok());
@@ -277,7 +277,7 @@ fn time_does_not_run_backwards() {
         action.clone_into(&mut records[1].action);
         records[1].hash = chain.hash_of(&records[1]);
         head.hash = records[1].hash;
-        let head = HeadView::new(account(), crate::api::record::TrailName::Acts, &head);
+        let head = HeadView::new(account(), crate::app::record::TrailName::Acts, &head);
         let mut lines = vec![json!(FirstLine { format: FORMAT.to_owned(), head })];
         lines.extend(records.into_iter().map(|record| json!(RecordView::whole(chain, record))));
         verdict(&lines, None)

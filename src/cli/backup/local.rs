@@ -15,10 +15,10 @@ use conclave_cluster::{Blobs, Clock, LogTime, Member, SystemClock};
 use serde_json::json;
 
 use super::{Report, records_in};
+use crate::Failure;
 use crate::app::KeyRing;
 use crate::auth::key_file::KeySource;
 use crate::auth::seal::{Sealer, key_of};
-use crate::cli::Failure;
 use crate::config::Config;
 use crate::domain::audit::{Block, Trail};
 use crate::domain::restore::{self, Dropped, MovedTrail, Renewal};

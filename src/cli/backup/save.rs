@@ -6,10 +6,10 @@ use std::path::Path;
 use tokio::time::{Duration, Instant};
 
 use super::{Report, in_path, off_runtime, transfer, writing};
+use crate::Failure;
 use crate::app::KeyRing;
 use crate::app::backups::aside::Aside;
 use crate::auth::key_file::KeySource;
-use crate::cli::Failure;
 use crate::config::Config;
 
 pub(super) async fn run(config: &Config, file: &Path, account: Option<&str>) -> Result<Report, Failure> {

@@ -118,7 +118,7 @@ impl Account {
         self.get(self.at())
     }
 
-    /// The public keys that verify the account's access tokens. [`crate::client::verify::Verifier`] caches them.
+    /// The public keys that verify the account's access tokens. [`crate::verify::Verifier`] caches them.
     pub fn jwks(&self) -> Call<Answer<Jwks>, Read> {
         self.get(self.below("jwks.json"))
     }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use serde::{Deserialize, Serialize};
 
 use super::{Account, Answer, Call, PrincipalView, Read};
-use crate::client::Error;
+use crate::Error;
 
 /// The permission checks of an account.
 #[derive(Clone, Debug)]

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 use super::super::call::answer;
 use super::super::path::Target;
 use super::{Account, Answer, Call, Read};
-use crate::client::Error;
+use crate::Error;
 
 /// One page of a list.
 #[derive(Clone, Debug, Deserialize)]

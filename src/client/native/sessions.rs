@@ -85,7 +85,7 @@ impl Sessions {
     }
 
     /// Ends the caller's own session. If the call is repeated, it is refused with 401, because the session has ended;
-    /// [`crate::client::Session::sign_out`] treats this as success.
+    /// [`crate::Session::sign_out`] treats this as success.
     pub fn end_own(&self) -> Call<Answer<()>, Write> {
         self.end("me")
     }

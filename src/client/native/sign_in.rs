@@ -50,7 +50,7 @@ pub struct SignInOptions {
 pub enum AssuranceLevel {
     /// One factor.
     Aal1,
-    /// Two factors. Users with only one can still sign in: [`crate::client::verify::Claims::acr`] shows the actual level.
+    /// Two factors. Users with only one can still sign in: [`crate::verify::Claims::acr`] shows the actual level.
     Aal2,
 }
 
@@ -75,7 +75,7 @@ pub struct Tokens {
     pub device: Option<Secret<String>>,
     /// When the tokens were received.
     #[serde(skip, default = "Instant::now")]
-    pub(in crate::client) received_at: Instant,
+    pub(crate) received_at: Instant,
 }
 
 /// A sign-in that waits for the code in a mail.
@@ -155,7 +155,7 @@ impl Account {
     }
 
     /// Signs a user in by name or e-mail address. For any wrong credentials, the refusal is `bad_credentials`. A user
-    /// with a second factor needs one more step: see [`crate::client::Error::second_factor`].
+    /// with a second factor needs one more step: see [`crate::Error::second_factor`].
     pub fn sign_in(&self, login: &str, password: impl Into<String>) -> Call<Answer<Tokens>, Write> {
         self.sign_in_with_style(login, password, RefreshStyle::Rotating)
     }
@@ -182,7 +182,7 @@ impl Account {
     }
 
     /// Completes a sign-in with a code of an authenticator app, or with a recovery code. `flow` is that of
-    /// [`crate::client::native::SecondFactor`].
+    /// [`crate::native::SecondFactor`].
     pub fn sign_in_with_factor(
         &self,
         flow: impl Into<Secret<String>>,

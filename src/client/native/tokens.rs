@@ -67,7 +67,7 @@ struct RefreshToken {
 }
 
 impl TokenCalls {
-    /// Returns a new access token, and the next refresh token if they rotate. [`crate::client::Session`] does this
+    /// Returns a new access token, and the next refresh token if they rotate. [`crate::Session`] does this
     /// automatically.
     pub fn refresh(&self, refresh_token: impl Into<Secret<String>>) -> Call<Answer<Tokens>, Write> {
         let body = RefreshToken { refresh_token: refresh_token.into() };

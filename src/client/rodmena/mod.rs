@@ -4,6 +4,7 @@
 //! node has its own circuit breaker, which ignores 4xx answers; if a node fails, the client uses the next one.
 //!
 //! ```no_run
+//! # mod conclave { pub use conclave_client as client; }
 //! use conclave::client::rodmena::AuthClient;
 //!
 //! # async fn run() -> Result<(), conclave::client::Error> {

@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use super::super::call::success;
 use super::super::transport::Raw;
 use super::super::wire::parse;
-use crate::client::Error;
+use crate::Error;
 
 #[derive(Deserialize)]
 struct Bare<T> {

@@ -11,13 +11,13 @@ use jsonwebtoken::DecodingKey;
 use reqwest::Method;
 use tokio::time::Instant;
 
-use crate::client::call::success;
-use crate::client::flight::Flight;
-use crate::client::native::{Account, Jwk, Jwks};
-use crate::client::path::Target;
-use crate::client::proof::Proof;
-use crate::client::transport::Raw;
-use crate::client::{Call, Error, LONGEST, wire};
+use crate::call::success;
+use crate::flight::Flight;
+use crate::native::{Account, Jwk, Jwks};
+use crate::path::Target;
+use crate::proof::Proof;
+use crate::transport::Raw;
+use crate::{Call, Error, LONGEST, wire};
 
 /// The supported signature algorithm.
 pub(super) const ALGORITHM: &str = "EdDSA";

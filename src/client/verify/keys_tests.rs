@@ -46,7 +46,7 @@ impl Cluster {
 
 impl Keys {
     /// Keys that never change.
-    pub(in crate::client::verify) fn published(jwks: &serde_json::Value) -> Self {
+    pub(in crate::verify) fn published(jwks: &serde_json::Value) -> Self {
         let jwks: Jwks = serde_json::from_value(jwks.clone()).unwrap();
         Self::fetched_by(Arc::new(move || {
             let jwks = jwks.clone();

@@ -4,10 +4,10 @@ use jsonwebtoken::EncodingKey;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::auth::keys::KeyAlgorithm;
-use crate::auth::signer::SigningKey;
-use crate::client::Client;
+use crate::Client;
 use crate::clock::LogTime;
+use conclave_backend::auth::keys::KeyAlgorithm;
+use conclave_backend::auth::signer::SigningKey;
 
 const NOW: u64 = 1_800_000_000;
 const ACCOUNT: &str = "123456789012";

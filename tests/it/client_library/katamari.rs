@@ -1,7 +1,7 @@
 //! KatamariIAM's own example, verb for verb, and what its originals got wrong.
 
-use conclave::client::katamari::Katamari;
-use conclave::client::{Client, Error};
+use conclave_client::katamari::Katamari;
+use conclave_client::{Client, Error};
 use futures_util::future::join_all;
 
 use super::{account_of, urls};

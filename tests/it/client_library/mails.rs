@@ -1,8 +1,8 @@
 //! What mails say, as the library changes it, and what is done with those that users get.
 
-use conclave::client::native::{Mails, NewInvitations, NewMailText, NewPerson};
-use conclave::client::{Client, Session};
 use conclave::secret::Secret;
+use conclave_client::native::{Mails, NewInvitations, NewMailText, NewPerson};
+use conclave_client::{Client, Session};
 
 use crate::harness::{NEW_PASSWORD, PASSWORD};
 

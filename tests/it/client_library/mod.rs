@@ -1,4 +1,4 @@
-//! Stories of `conclave::client`: against the three nodes of the harness, through relays that lose answers and
+//! Stories of `conclave_client`: against the three nodes of the harness, through relays that lose answers and
 //! go away, and against a small server that speaks as RODMENA `auth` does.
 
 mod katamari;
@@ -11,8 +11,8 @@ mod tokens;
 mod trouble;
 mod webhooks;
 
-use conclave::client::native::Account;
-use conclave::client::{Client, Session};
+use conclave_client::native::Account;
+use conclave_client::{Client, Session};
 
 use crate::harness::{self, PASSWORD, World};
 

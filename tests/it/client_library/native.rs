@@ -5,7 +5,7 @@ use std::time::Duration;
 use conclave::api::Api;
 use conclave::auth::authenticator::Authenticator;
 use conclave::auth::kek::Kek;
-use conclave::client::native::{
+use conclave_client::native::{
     Account, AccountState, ApiKeyStatus, ApplicationChanges, ApplicationKind, AssuranceLevel, AuditQuery,
     FactorKind, Factors, GroupChanges, JoinTokenState, LockoutRule, NewAccount, NewAdmin, NewApiKey,
     NewApplication, NewApplicationSecret, NewGroup, NewJoinToken, NewMailServer, NewRole, NewServiceAccount,
@@ -14,7 +14,7 @@ use conclave::client::native::{
     SignInMethod, SignInOptions, StatisticsPeriod, Step, Trail, Transaction, UserChanges, UserStatus,
     WorkflowQuestion,
 };
-use conclave::client::{Client, Consistency, Error, Session};
+use conclave_client::{Client, Consistency, Error, Session};
 use uuid::Uuid;
 
 use super::relay::Relay;
@@ -101,7 +101,7 @@ async fn every_operation_has_a_method_that_works() {
         .filter(|route| !asked.iter().any(|asked| fits(asked, route.method, route.pattern)))
         .map(|route| route.name)
         .collect();
-    assert!(missing.is_empty(), "operations without a method in conclave::client: {missing:#?}");
+    assert!(missing.is_empty(), "operations without a method in conclave_client: {missing:#?}");
 }
 
 async fn of_operators(client: &Client) {

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use conclave::client::rodmena::{AuthClient, NewApiKey};
-use conclave::client::workflow::{Row, Watch};
-use conclave::client::{Client, Error};
 use conclave::secret::Secret;
+use conclave_client::rodmena::{AuthClient, NewApiKey};
+use conclave_client::workflow::{Row, Watch};
+use conclave_client::{Client, Error};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};

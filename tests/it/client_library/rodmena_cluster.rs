@@ -1,8 +1,8 @@
 //! RODMENA's verbs against the three nodes: what the library writes through one node it reads through the others.
 
 use conclave::auth::mint::Mint;
-use conclave::client::rodmena::{AuthClient, NewApiKey};
-use conclave::client::{Client, Consistency};
+use conclave_client::rodmena::{AuthClient, NewApiKey};
+use conclave_client::{Client, Consistency};
 
 use super::urls;
 

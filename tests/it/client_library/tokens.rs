@@ -3,9 +3,9 @@
 use std::fs;
 use std::time::Duration;
 
-use conclave::client::native::{KeyForm, NewServiceAccount, NewUser};
-use conclave::client::verify::{Kind, TokenError, Verifier};
-use conclave::client::{Client, Error, Session};
+use conclave_client::native::{KeyForm, NewServiceAccount, NewUser};
+use conclave_client::verify::{Kind, TokenError, Verifier};
+use conclave_client::{Client, Error, Session};
 
 use super::{account_of, urls};
 use crate::harness::PASSWORD;
@@ -27,7 +27,7 @@ async fn tokens_are_checked_by_published_keys_and_revocation_is_asked_for() {
     let (_, other) = account_of(&client).await;
     let strange = Verifier::new(&other, other.show().await.unwrap().value.issuer);
     assert!(matches!(strange.verify(&text).await, Err(TokenError::UnknownKey)));
-    let caching = conclave::client::verify::Caching { pause: Duration::ZERO, ..Default::default() };
+    let caching = conclave_client::verify::Caching { pause: Duration::ZERO, ..Default::default() };
     let eager = verifier.clone().caching(caching);
     eager.verify(&text).await.unwrap();
     assert_eq!(account.rotate_signing_key().await.unwrap().keys.len(), 2);
@@ -72,7 +72,7 @@ async fn under_tls_a_node_is_who_the_given_authority_says() {
     fs::write(folder.path().join("tls.key"), issued.signing_key.serialize_pem()).unwrap();
     let server = crate::tls::serve(folder.path()).await;
     let url = |host: &str| format!("https://{host}:{}", server.local_addr().port());
-    let ask = async |builder: conclave::client::Builder| {
+    let ask = async |builder: conclave_client::Builder| {
         let client = builder.build()?;
         client.account("123456789012").jwks().await.map(drop)
     };

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use conclave::client::native::{NewRole, NewServiceAccount, NewUser, Question};
-use conclave::client::{Client, Error, Session};
+use conclave_client::native::{NewRole, NewServiceAccount, NewUser, Question};
+use conclave_client::{Client, Error, Session};
 use futures_util::future::join_all;
 
 use super::account_of;

@@ -2,8 +2,8 @@
 
 use std::net::TcpListener;
 
-use conclave::client::Session;
-use conclave::client::native::{NewWebhook, WebhookChanges, WebhookState};
+use conclave_client::Session;
+use conclave_client::native::{NewWebhook, WebhookChanges, WebhookState};
 
 pub(super) async fn all(root: &Session) {
     let receiver = TcpListener::bind("127.0.0.1:0").unwrap();

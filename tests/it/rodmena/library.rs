@@ -1,7 +1,7 @@
 //! The verbs of the client library against real nodes.
 
-use conclave::client::Client;
-use conclave::client::rodmena::{AuthClient, NewApiKey};
+use conclave_client::Client;
+use conclave_client::rodmena::{AuthClient, NewApiKey};
 
 use super::{in_days, new_key};
 use crate::harness::World;

@@ -13,10 +13,10 @@ use crate::api::call::Call;
 use crate::api::console::cluster_words::grouped;
 use crate::api::console::frame::{Frame, Section, show};
 use crate::api::console::signed_in::SignedIn;
-use crate::api::record::{TrailName, hex};
 use crate::api::{Answer, Api, reply};
 use crate::app::Failure;
 use crate::app::permit::ReadAudit;
+use crate::app::record::{TrailName, hex};
 use crate::domain::audit::search::{NotHere, Records};
 use crate::domain::audit::{self, AuditHead, Chain};
 

@@ -6,7 +6,6 @@ mod lead;
 mod sending;
 
 use conclave_cluster::state::View;
-use serde_json::Value;
 use tokio::time::{Duration, Instant};
 
 use crate::app::outbound::Line;
@@ -14,7 +13,7 @@ use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::seal::AssociatedData;
 use crate::domain::audit::search::{Order, Wanted, page};
-use crate::domain::audit::{self, AuditRecord, Trail};
+use crate::domain::audit::{self, Trail};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::console::webhooks::{self, NewWebhook, Webhook, WebhookCommand, WebhookUrl};
 use crate::domain::{AccountId, Action, Label, Noun, Rejection, Sealed, WebhookId};
@@ -22,9 +21,6 @@ use crate::secret::Secret;
 use endpoint::Answer;
 use event::Event;
 pub(in crate::app) use lead::Sending;
-
-/// Formats a record as the API does.
-pub type Shown = fn(AuditRecord) -> Value;
 
 /// The result of a webhook test.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,7 +87,6 @@ impl App {
         &self,
         caller: &Caller,
         webhook: WebhookId,
-        shown: Shown,
         request: &Request,
     ) -> Result<(Tried, Done), Failure> {
         let done = self.order_webhook(caller, WebhookCommand::Test { webhook }, request).await?;
@@ -101,7 +96,7 @@ impl App {
         let record = audit::get(rows, account, Trail::Acts, last)?;
         let record = record.filter(|record| record.revision == done.revision);
         let record = record.ok_or(Failure::Internal("a command has left no record"))?;
-        let event = Event::of_record(account, record, shown);
+        let event = Event::of_record(account, record);
         let message = self.webhook_message(rows, account, &found.value, &event)?;
         let within = request.deadline.saturating_duration_since(Instant::now() + REST).min(ANSWER_TIMEOUT);
         let answer = self.outbound.post_json(&mut Line::default(), message, within).await;

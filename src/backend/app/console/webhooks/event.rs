@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
-use super::{Shown, associated_data};
+use super::associated_data;
 use crate::app::console::feed::Position;
 use crate::app::outbound::Message;
 use crate::app::{App, Failure};
@@ -25,9 +25,9 @@ pub(super) struct Event {
 }
 
 impl Event {
-    pub(super) fn of_record(account: AccountId, record: AuditRecord, shown: Shown) -> Self {
+    pub(super) fn of_record(account: AccountId, record: AuditRecord) -> Self {
         let (id, kind, at) = (Position::of(&record).to_string(), record.action.clone(), record.at);
-        Self::new(account, &id, &kind, at, &shown(record))
+        Self::new(account, &id, &kind, at, &crate::app::record::to_json(record))
     }
 
     /// The log no longer has the records between these two numbers.

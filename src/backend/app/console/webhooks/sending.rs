@@ -20,10 +20,10 @@ use tokio::sync::Semaphore;
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::{Duration, Instant, sleep, timeout, timeout_at};
 
+use super::ANSWER_TIMEOUT;
 use super::endpoint::{Answer, Endpoint, Next, Place, Source};
 use super::event::Event;
 use super::lead::{Busy, Key, Lead};
-use super::{ANSWER_TIMEOUT, Shown};
 use crate::app::mail::one_line;
 use crate::app::outbound::Line;
 use crate::app::{App, Failure, Request};
@@ -74,11 +74,11 @@ const HELD_FOR: Duration = Duration::from_secs(3);
 
 impl App {
     /// Sends events while this node is the leader, until the node stops. Waits for the events that are being sent then.
-    pub async fn send_webhooks(self: Arc<Self>, shown: Shown) {
-        tokio::join!(Arc::clone(&self).find_receivers(shown), self.write_down_regularly());
+    pub async fn send_webhooks(self: Arc<Self>) {
+        tokio::join!(Arc::clone(&self).find_receivers(), self.write_down_regularly());
     }
 
-    async fn find_receivers(self: Arc<Self>, shown: Shown) {
+    async fn find_receivers(self: Arc<Self>) {
         let (mut progress, mut running) = (self.cluster.progress(), JoinSet::new());
         let places = Arc::new(Semaphore::new(AT_ONCE));
         while !self.is_stopping.load(Ordering::Relaxed) {
@@ -89,7 +89,7 @@ impl App {
                 looked = took;
                 for key in due {
                     let run = Run::new(Busy::new(&self.webhooks, term, key));
-                    running.spawn(Arc::clone(&self).send_to(run, Arc::clone(&places), shown));
+                    running.spawn(Arc::clone(&self).send_to(run, Arc::clone(&places)));
                 }
             }
             sleep(PAUSE.max(looked * SHARE)).await;
@@ -156,13 +156,13 @@ impl App {
     }
 
     /// Sends events to a receiver until it has all of them, a pause is due, or other receivers wait for a permit.
-    async fn send_to(self: Arc<Self>, mut run: Run, places: Arc<Semaphore>, shown: Shown) {
+    async fn send_to(self: Arc<Self>, mut run: Run, places: Arc<Semaphore>) {
         // The semaphore is fair: the receiver that has waited longest is next.
         let Ok(_place) = places.acquire().await else { return };
         let (begun, (account, webhook)) = (Instant::now(), run.receiver.key);
         loop {
             // Boxed, because thousands of these futures may wait for a permit.
-            let goes_on = match Box::pin(self.send_next(&mut run, shown)).await {
+            let goes_on = match Box::pin(self.send_next(&mut run)).await {
                 Ok(goes_on) => goes_on,
                 Err(failure) => {
                     tracing::info!(%account, %webhook, %failure, "the events of a webhook wait");
@@ -178,7 +178,7 @@ impl App {
     }
 
     /// Sends the next event. Returns whether another one may follow at once.
-    async fn send_next(&self, run: &mut Run, shown: Shown) -> Result<bool, Failure> {
+    async fn send_next(&self, run: &mut Run) -> Result<bool, Failure> {
         let (account, id) = run.receiver.key;
         let rows = self.cluster.view();
         let found = (webhooks::find(&rows, account, id)?, webhooks::state(&rows, account, id)?);
@@ -186,7 +186,7 @@ impl App {
         if state.status != WebhookStatus::Active {
             return Ok(false);
         }
-        let Some(next) = self.next_event(&rows, run, &webhook.value, &state, shown).await? else {
+        let Some(next) = self.next_event(&rows, run, &webhook.value, &state).await? else {
             return Ok(false);
         };
         let message = self.webhook_message(&rows, account, &webhook.value, &next.event)?;
@@ -221,7 +221,6 @@ impl App {
         run: &mut Run,
         webhook: &Webhook,
         state: &WebhookState,
-        shown: Shown,
     ) -> Result<Option<Next>, Failure> {
         let account = run.receiver.key.0;
         let place = run.receiver.with(|endpoint| {
@@ -243,7 +242,7 @@ impl App {
                 match self.next_record(rows, account, ahead, after).await? {
                     Found::Record(record) if record.sequence > last => break,
                     Found::Record(record) if webhook.takes(&record.action) => {
-                        return Next::of_record(account, source, *record, shown).map(Some);
+                        return Next::of_record(account, source, *record).map(Some);
                     }
                     Found::Record(record) => after = record.sequence,
                     Found::Gap { oldest } => {
@@ -325,13 +324,8 @@ impl Run {
 }
 
 impl Next {
-    fn of_record(
-        account: AccountId,
-        source: Source,
-        record: AuditRecord,
-        shown: Shown,
-    ) -> Result<Self, Failure> {
+    fn of_record(account: AccountId, source: Source, record: AuditRecord) -> Result<Self, Failure> {
         let (upto, letter) = (record.sequence, (record.hash, one_line(&record.action)?));
-        Ok(Self { event: Event::of_record(account, record, shown), source, upto, letter })
+        Ok(Self { event: Event::of_record(account, record), source, upto, letter })
     }
 }

@@ -1,15 +1,21 @@
-//! `conclave start` and `conclave join`: runs the node of this machine.
+//! Gives the command line the node that `conclave start` and `conclave join` run.
 
+use std::process::ExitCode;
 use std::sync::Arc;
 
-use super::stop::end_in_time;
-use super::{Failure, Stop};
+use crate::cli::{self, Failure, Stop, end_in_time};
 use crate::config::Config;
 use crate::node::Node;
 use crate::telemetry::Metrics;
 
+/// Runs the command of the process's arguments.
+#[must_use]
+pub fn run() -> ExitCode {
+    cli::run(|config, stop| Box::pin(serve(config, stop)))
+}
+
 /// Runs a node until a stop signal or a fatal error.
-pub(super) async fn serve(config: Config, mut stop: Stop) -> Result<(), Failure> {
+async fn serve(config: Config, mut stop: Stop) -> Result<(), Failure> {
     // A start may wait a long time for other nodes, so a stop signal must end it too.
     let node = tokio::select! {
         node = Node::start(&config, Arc::new(Metrics::new())) => node?,

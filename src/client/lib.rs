@@ -16,6 +16,7 @@
 //! validates access tokens offline. [`workflow`] checks periodically who can run a workflow.
 //!
 //! ```no_run
+//! # mod conclave { pub use conclave_client as client; }
 //! use std::time::Duration;
 //!
 //! use conclave::client::native::{NewRole, NewUser, Question};
@@ -67,6 +68,7 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use conclave_backend::{clock, secret};
 use tokio::time::Instant;
 
 pub use builder::Builder;

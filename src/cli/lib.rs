@@ -1,6 +1,6 @@
 //! The command line: arguments, signals and exit codes.
 //!
-//! This module must not know how a node is built: the caller passes that in, see [`run`].
+//! This crate must not know how a node is built: the caller passes that in, see [`run`].
 //!
 //! # Why
 //! - Exit code 2 means that the operator must change arguments or settings; 1 is for all other failures.
@@ -9,8 +9,9 @@
 mod account;
 mod admin;
 pub mod ask;
-pub(crate) mod audit;
+mod audit;
 mod backup;
+pub mod dev;
 mod doctor;
 mod health;
 mod join;
@@ -25,7 +26,6 @@ mod passwords;
 mod pinned;
 mod recover;
 mod secrets;
-mod serve;
 mod settings;
 mod setup;
 mod stop;
@@ -41,17 +41,19 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
+use conclave_backend::{app, auth, clock, config, replica, secret, telemetry};
+use conclave_domain as domain;
+use conclave_http as http;
+use futures_util::future::LocalBoxFuture;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::runtime::Runtime;
 
-use crate::config::{self, Config, ConfigError, Flags};
-use crate::dev;
-use crate::telemetry::{self, Telemetry};
+use crate::config::{Config, ConfigError, Flags};
+use crate::telemetry::Telemetry;
 use backup::BackupCommand;
-use serve::serve;
 
 pub use openid::set_issuers;
-pub use stop::Stop;
+pub use stop::{Stop, end_in_time};
 
 /// Conclave, an identity and access management server that runs as a cluster.
 #[derive(Debug, Parser)]
@@ -229,9 +231,18 @@ const TOKEN_VARIABLE: &str = "CONCLAVE_TOKEN";
 /// Why a command failed; its text is for the operator.
 pub type Failure = Box<dyn Error + Send + Sync>;
 
+/// Runs a node until it is told to stop, or fails.
+pub type Serve = fn(Config, Stop) -> LocalBoxFuture<'static, Result<(), Failure>>;
+
+/// A target of fuzzing: the check of an exported audit log.
+#[doc(hidden)]
+pub fn check_export(bytes: &[u8]) {
+    drop(audit::verify::check(bytes, None));
+}
+
 /// Runs the command of the process's arguments.
 #[must_use]
-pub fn run() -> ExitCode {
+pub fn run(serve: Serve) -> ExitCode {
     // For invalid arguments, this prints an error and exits with code 2.
     let cli = Cli::parse();
     allow_open_files();
@@ -242,9 +253,9 @@ pub fn run() -> ExitCode {
         Err(error) => return failed(&error, 1),
     };
     let outcome = if let Command::Start(args) = &cli.command {
-        start(args, &runtime)
+        start(args, &runtime, serve)
     } else if let Command::Join(args) = &cli.command {
-        join(args, &runtime)
+        join(args, &runtime, serve)
     } else {
         runtime.block_on(carry_out(cli.command))
     };
@@ -276,7 +287,7 @@ fn exit_code(error: &(dyn Error + Send + Sync + 'static)) -> u8 {
 }
 
 /// Runs the node on this machine until it is told to stop.
-fn start(args: &StartArgs, runtime: &Runtime) -> Result<(), Failure> {
+fn start(args: &StartArgs, runtime: &Runtime, serve: Serve) -> Result<(), Failure> {
     let config = load(&args.place, args.flags())?;
     let telemetry = start_telemetry(&config, runtime);
     let ended = runtime.block_on(async {
@@ -290,7 +301,7 @@ fn start(args: &StartArgs, runtime: &Runtime) -> Result<(), Failure> {
 }
 
 /// Joins a cluster with this machine, and runs its node.
-fn join(args: &JoinArgs, runtime: &Runtime) -> Result<(), Failure> {
+fn join(args: &JoinArgs, runtime: &Runtime, serve: Serve) -> Result<(), Failure> {
     let token = join::token(args.token.as_deref())?;
     let config = load(&args.start.place, args.start.flags())?;
     let telemetry = start_telemetry(&config, runtime);

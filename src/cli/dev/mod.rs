@@ -29,12 +29,12 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use clap::Args;
 use serde_json::{Value, json};
 
+use crate::ask::{Answer, ask, ask_as};
 use crate::auth::kek::Kek;
-use crate::cli::ask::{Answer, ask, ask_as};
-use crate::cli::{self, Stop, say};
 use crate::clock::SystemClock;
 use crate::config::{Config, Flags};
 use crate::secret::Secret;
+use crate::{Stop, say};
 
 use application::Application;
 use folder::Folder;
@@ -199,7 +199,7 @@ async fn show(
     let issuers = format!("http://localhost:{}", first.port());
     let config = Config::load(Flags::default(), Some(&nodes.first()?.settings), Vec::new()).ok();
     let are_issuers_set = match &config {
-        Some(config) => cli::set_issuers(config, &issuers).await.is_ok(),
+        Some(config) => crate::set_issuers(config, &issuers).await.is_ok(),
         None => false,
     };
     let Some(config) = config.filter(|_| are_issuers_set) else {

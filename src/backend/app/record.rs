@@ -1,4 +1,4 @@
-//! Audit records as JSON, for the API and for the lines of an exported audit log.
+//! Audit records as JSON, for the API, for webhooks and for the lines of an exported audit log.
 
 use std::fmt::Write as _;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use super::reply::time;
+use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::{AuditHead, AuditRecord, Chain, Trail};
 use crate::domain::{AccountId, Actor};
 
@@ -117,7 +117,7 @@ impl RecordView {
         };
         Self {
             sequence: record.sequence,
-            at: time(record.at),
+            at: rfc3339(LogTime(record.at.0)),
             revision: record.revision,
             by,
             session,
@@ -192,7 +192,8 @@ impl From<TrailName> for Trail {
     }
 }
 
-pub(super) fn hex(bytes: &[u8]) -> String {
+#[must_use]
+pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::with_capacity(64), |mut text, byte| {
         // Writing into a string does not fail.
         let _ = write!(text, "{byte:02x}");

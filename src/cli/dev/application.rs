@@ -25,7 +25,7 @@ use warp::{Filter, Reply};
 use super::inbox::Inbox;
 use super::parsed_mail::ParsedMail;
 use super::{good, random_password};
-use crate::cli::ask::{ask, ask_as, ask_by_form};
+use crate::ask::{ask, ask_as, ask_by_form};
 use crate::http::query::{decode, encode};
 use crate::secret::Secret;
 
@@ -118,7 +118,7 @@ struct Visitor {
 const MAX_VISITORS: usize = 1_000;
 
 #[derive(Template)]
-#[template(path = "application.html", config = "src/dev/pages/askama.toml")]
+#[template(path = "application.html", config = "dev/pages/askama.toml")]
 struct Page<'p> {
     error: Option<&'p str>,
     name: &'p str,
@@ -128,13 +128,13 @@ struct Page<'p> {
 }
 
 #[derive(Template)]
-#[template(path = "mails.html", config = "src/dev/pages/askama.toml")]
+#[template(path = "mails.html", config = "dev/pages/askama.toml")]
 struct Mails {
     mails: Vec<(u64, ParsedMail)>,
 }
 
 #[derive(Template)]
-#[template(path = "mail.html", config = "src/dev/pages/askama.toml")]
+#[template(path = "mail.html", config = "dev/pages/askama.toml")]
 struct Mail {
     mail: ParsedMail,
 }
@@ -177,7 +177,7 @@ impl Site {
         match path {
             "/" => self.show(visitor.and_then(|id| self.visitors().get(&id).cloned())),
             "/ui.css" => {
-                let mut response = Response::new(include_str!("../api/openid/pages/ui.css").into());
+                let mut response = Response::new(include_str!("../../api/openid/pages/ui.css").into());
                 response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/css"));
                 response
             }

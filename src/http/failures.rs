@@ -1,19 +1,21 @@
 //! Maps failures to HTTP problems: one table of status codes, without a default arm.
+//!
+//! The only file of this crate that knows the use cases: Rust allows `From` only in a crate of one of its two types.
 
 use serde_json::json;
 use warp::http::StatusCode;
 use warp::http::header::{HeaderValue, WWW_AUTHENTICATE};
 
-use super::reply::time;
-use crate::app::Failure;
-use crate::app::factors::{Challenge, Offer};
-use crate::auth::password::Password;
-use crate::auth::policy::Breach;
-use crate::domain::Rejection;
-use crate::http::limit;
-use crate::http::problem::Problem;
+use crate::clock::{LogTime, rfc3339};
+use crate::limit;
+use crate::problem::Problem;
+use conclave_backend::app::Failure;
+use conclave_backend::app::factors::{Challenge, Offer};
+use conclave_backend::auth::password::Password;
+use conclave_backend::auth::policy::Breach;
 use conclave_cluster::Unavailable;
 use conclave_cluster::state::AsOfError;
+use conclave_domain::Rejection;
 
 impl From<Failure> for Problem {
     fn from(failure: Failure) -> Self {
@@ -147,7 +149,8 @@ fn no_factor(page: Option<&str>) -> String {
 
 /// A failure of a request that cannot ask for a second factor. If the user needs one, the problem has the `code` that the
 /// clients know, and names the page to open.
-pub(super) fn without_factors(failure: Failure, code: &'static str, page: &str) -> Problem {
+#[must_use]
+pub fn without_factors(failure: Failure, code: &'static str, page: &str) -> Problem {
     let Failure::FactorNeeded(challenge) = &failure else { return failure.into() };
     let page = page_of(challenge, page);
     if challenge.must_enrol {
@@ -166,7 +169,7 @@ fn sign_in_again(challenge: &'static str, detail: &str) -> Problem {
 }
 
 /// Says where the rules for new passwords are set.
-pub(super) const PASSWORD_RULES: &str =
+pub const PASSWORD_RULES: &str =
     "An administrator can change these rules: `passwords` in PATCH /v1/accounts/{account}/settings.";
 
 /// Lists all breaches, also in the detail, because some surfaces show nothing else.
@@ -250,7 +253,7 @@ impl From<Rejection> for Problem {
                 "The user's e-mail address was changed recently, and somebody else may have done that. Until `until`, a first \
                  second factor takes a sign-in with a passkey. The link in the mail to the former address gives it back.",
             )
-            .with("until", time(until)),
+            .with("until", rfc3339(LogTime(until.0))),
             Rejection::AccountIdTaken
             | Rejection::EmailTaken
             | Rejection::NameTaken
@@ -291,8 +294,8 @@ fn sentence(rejection: &Rejection) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::openid::Base;
-    use crate::domain::{AccountId, FactorId, Label};
+    use conclave_domain::openid::Base;
+    use conclave_domain::{AccountId, FactorId, Label};
 
     #[test]
     fn whoever_needs_a_second_factor_is_told_where_to_show_or_get_one() {

@@ -21,8 +21,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::good;
 use super::parsed_mail::ParsedMail;
+use crate::ask::ask_as;
 use crate::auth::kek::Kek;
-use crate::cli::ask::ask_as;
 use crate::config::Config;
 
 /// The mails from the cluster, in a folder.

@@ -14,9 +14,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::folder::Folder;
 use super::{DevError, Ports};
-use crate::cli::ask::ask;
-use crate::cli::say;
+use crate::ask::ask;
 use crate::config;
+use crate::say;
 
 /// A node whose process was started.
 #[derive(Clone, Debug)]

@@ -4,7 +4,7 @@
 //! line. `scripts/fuzz.sh` runs the same guided by coverage, for hours if wanted; what it finds becomes a seed.
 //! `FUZZ_SEED=<number>` runs the mutations of another seed, `FUZZ_TIMES=<number>` so many times as many,
 //! `FUZZ_TARGET=<name>` one target only. An input at which the process dies (a stack that is used up) is the content
-//! of `target/tmp/fuzzed.last`.
+//! of `target/debug/deps/fuzzed.last`.
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{env, fs};
 
-use conclave::fuzzing::targets;
+use super::targets;
 
 /// Mutations of each target.
 const MUTATIONS: u64 = 1_500;
@@ -89,7 +89,7 @@ fn a_surprise_is_seen() {
 
 /// What the target says to these bytes, if it does not like them.
 fn fault(target: fn(&[u8]), bytes: &[u8]) -> Option<String> {
-    fs::write(Path::new(env!("CARGO_TARGET_TMPDIR")).join("fuzzed.last"), escaped(bytes)).unwrap();
+    fs::write(env::current_exe().unwrap().with_file_name("fuzzed.last"), escaped(bytes)).unwrap();
     let panicked = catch_unwind(AssertUnwindSafe(|| target(bytes))).err()?;
     let said = panicked.downcast_ref::<String>().cloned();
     let said = said.or_else(|| panicked.downcast_ref::<&str>().map(|said| (*said).to_owned()));

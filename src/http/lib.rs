@@ -1,7 +1,7 @@
 //! The parts that every HTTP surface needs: connections and their limits, strict reading of requests, one error format
 //! per surface, and headers for all replies.
 //!
-//! This module must not know accounts, users, tokens or the cluster. `api` builds on it and adds those.
+//! This crate must not know routes, or who may do what. `api` builds on it and adds those.
 //!
 //! # The path of a request
 //! [`server`] accepts and counts the connection, `watch` times its bytes, `service` checks host, path and length and
@@ -17,6 +17,7 @@
 
 pub mod context;
 pub mod cors;
+pub mod failures;
 pub mod form;
 pub mod host;
 pub mod json;
@@ -37,6 +38,8 @@ mod response;
 mod service;
 mod tree;
 mod watch;
+
+use conclave_backend::{clock, config, rate, telemetry};
 
 pub use connections::OWN_FILES;
 pub use context::Context;
