@@ -54,8 +54,25 @@ pub struct BlockHead {
     filter: Filter,
 }
 
+/// A verified block whose records are still encoded. A search for an actor passes most records, and need not decode them.
+pub struct Unpacked {
+    /// The number of the first record, and the hash of the record before it.
+    first: u64,
+    before: [u8; 32],
+    plain: Vec<u8>,
+    entries: Vec<Entry>,
+}
+
+/// One record of an unpacked block.
+struct Entry {
+    /// The offset of its fields.
+    start: usize,
+    by: Actor,
+    hash: [u8; 32],
+}
+
 /// The encoded fields of a record: time, revision, actor, origin, action, target, success, detail, count.
-type Said = (Timestamp, u64, Actor, Origin, String, String, bool, String, u32);
+type Fields<Text> = (Timestamp, u64, Actor, (Option<Text>, Option<Text>), Text, Text, bool, Text, u32);
 
 /// The number of the block that contains a record.
 #[must_use]
@@ -101,10 +118,10 @@ impl Block {
         let mut plain = Vec::new();
         for record in &self.records {
             let AuditRecord { at, revision, by, origin, action, target, success, detail, count, .. } = record;
-            let said = (at, revision, by, origin, action, target, success, detail, count);
+            let fields = (at, revision, by, origin, action, target, success, detail, count);
             // Every record was already encoded as a row. If the encoding fails here, the block cannot be decoded later, so
             // the error is noticed.
-            plain = postcard::to_extend(&said, plain).unwrap_or_default();
+            plain = postcard::to_extend(&fields, plain).unwrap_or_default();
         }
         let (first, last) = (self.first(), self.last());
         let count = u32::try_from(self.records.len()).unwrap_or_default();
@@ -127,32 +144,67 @@ impl Block {
     /// Decodes a block of this trail; `None` if the bytes are no such block, or were changed.
     #[must_use]
     pub fn decode(chain: Chain, bytes: &[u8]) -> Option<Self> {
+        let unpacked = Unpacked::of(chain, bytes)?;
+        let records =
+            (unpacked.first..).take(unpacked.entries.len()).map(|sequence| unpacked.record(sequence));
+        Some(Self { records: records.collect::<Option<_>>()? })
+    }
+}
+
+impl Unpacked {
+    /// Inflates and verifies a block of this trail; `None` if the bytes are no such block, or were changed.
+    #[must_use]
+    pub fn of(chain: Chain, bytes: &[u8]) -> Option<Self> {
         let head = BlockHead::read(bytes)?;
         let plain = inflated(bytes.get(HEAD_BYTES..)?)?;
-        let (mut rest, mut previous) = (plain.as_slice(), head.before);
-        let mut records = Vec::new();
+        let (mut rest, mut hash) = (plain.as_slice(), head.before);
+        let mut entries = Vec::with_capacity(usize::try_from(head.last - head.first + 1).ok()?);
         for sequence in head.first..=head.last {
-            let (said, behind): (Said, &[u8]) = postcard::take_from_bytes(rest).ok()?;
-            let (at, revision, by, origin, action, target, success, detail, count) = said;
-            let mut record = AuditRecord {
-                sequence,
-                at,
-                revision,
-                by,
-                origin,
-                action,
-                target,
-                success,
-                detail,
-                count,
-                previous,
-                hash: [0; 32],
-            };
-            record.hash = chain.hash_of(&record);
-            (rest, previous) = (behind, record.hash);
-            records.push(record);
+            let ((_, _, by, ..), behind) = postcard::take_from_bytes::<Fields<&[u8]>>(rest).ok()?;
+            hash = chain.hash_of_fields(sequence, rest.get(..rest.len() - behind.len())?, &hash);
+            entries.push(Entry { start: plain.len() - rest.len(), by, hash });
+            rest = behind;
         }
-        (rest.is_empty() && previous == head.hash).then_some(Self { records })
+        let is_whole = rest.is_empty() && hash == head.hash;
+        is_whole.then_some(Self { first: head.first, before: head.before, plain, entries })
+    }
+
+    /// The number of the block.
+    #[must_use]
+    pub const fn number(&self) -> u64 {
+        number_of(self.first)
+    }
+
+    /// The actor of a record; `None` if the block does not contain that record.
+    #[must_use]
+    pub fn actor(&self, sequence: u64) -> Option<&Actor> {
+        self.entry(sequence).map(|entry| &entry.by)
+    }
+
+    /// Decodes a record; `None` if the block does not contain it.
+    #[must_use]
+    pub fn record(&self, sequence: u64) -> Option<AuditRecord> {
+        let entry = self.entry(sequence)?;
+        let fields: Fields<String> = postcard::from_bytes(self.plain.get(entry.start..)?).ok()?;
+        let (at, revision, by, (address, agent), action, target, success, detail, count) = fields;
+        Some(AuditRecord {
+            sequence,
+            at,
+            revision,
+            by,
+            origin: Origin { address, agent },
+            action,
+            target,
+            success,
+            detail,
+            count,
+            previous: self.entry(sequence - 1).map_or(self.before, |previous| previous.hash),
+            hash: entry.hash,
+        })
+    }
+
+    fn entry(&self, sequence: u64) -> Option<&Entry> {
+        self.entries.get(usize::try_from(sequence.checked_sub(self.first)?).ok()?)
     }
 }
 
@@ -238,7 +290,7 @@ fn deflated(plain: &[u8]) -> Vec<u8> {
 
 fn inflated(packed: &[u8]) -> Option<Vec<u8>> {
     let mut inflate = Decompress::new(false);
-    let mut plain = Vec::with_capacity(packed.len() * 4 + LEAST_ROOM);
+    let mut plain = Vec::with_capacity(packed.len() * 6 + LEAST_ROOM);
     loop {
         let rest = packed.get(usize::try_from(inflate.total_in()).ok()?..)?;
         match inflate.decompress_vec(rest, &mut plain, FlushDecompress::None).ok()? {

@@ -28,8 +28,7 @@ impl Chain {
     pub fn hashed(self, record: &AuditRecord) -> Vec<u8> {
         // If the encoding failed, the result would differ from every stored hash, and the error would be noticed.
         let encoded = |plain: &AuditRecord| postcard::to_extend(plain, self.head()).unwrap_or_default();
-        // Records that were just read from a file have no hash yet. There are many of them, so this avoids a
-        // copy.
+        // New records have no hash yet, and need no copy.
         if record.hash == [0; 32] {
             encoded(record)
         } else {
@@ -41,6 +40,17 @@ impl Chain {
     #[must_use]
     pub fn hash_of(self, record: &AuditRecord) -> [u8; 32] {
         Sha256::digest(self.hashed(record)).into()
+    }
+
+    /// The same hash, without encoding the record again. `fields` are its encoded fields from the time to the count.
+    pub(super) fn hash_of_fields(self, sequence: u64, fields: &[u8], previous: &[u8; 32]) -> [u8; 32] {
+        let mut room = [0; 10];
+        let sequence = postcard::to_slice(&sequence, &mut room).unwrap_or_default();
+        let mut hash = Sha256::new_with_prefix(self.account.as_bytes());
+        for part in [&self.trail.key()[..], &*sequence, fields, previous, &[0; 32]] {
+            hash.update(part);
+        }
+        hash.finalize().into()
     }
 
     /// Decodes the output of [`Chain::hashed`] and adds its hash; `None` if the bytes are no record of this

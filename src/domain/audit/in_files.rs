@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use super::block::{BlockHead, name_of, number_of};
+use super::block::{BlockHead, Unpacked, name_of, number_of};
 use super::released::MAX_RELEASED;
 use super::search::{InRows, NotHere, Records, Wanted};
 use super::{AuditRecord, Block, Chain, TrailCommand, get, list, released};
@@ -21,7 +21,7 @@ pub(crate) struct InBoth<'r> {
     rows: InRows<'r>,
     files: &'r Files,
     /// The blocks that had to be read whole, by number.
-    pub(crate) read: BTreeMap<u64, Block>,
+    pub(crate) read: BTreeMap<u64, Unpacked>,
 }
 
 /// A trail command from the leader.
@@ -97,10 +97,16 @@ impl Records for InBoth<'_> {
         let (files, chain) = (self.files, self.chain());
         let block = match self.read.entry(number) {
             Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(new) => new.insert(files.read(chain, number).ok_or(NotHere::Block(number))?),
+            Entry::Vacant(new) => {
+                let bytes = files.bytes(chain, number).ok_or(NotHere::Block(number))?;
+                new.insert(Unpacked::of(chain, bytes).unwrap())
+            }
         };
-        let found = block.records.iter().find(|record| record.sequence == sequence);
-        found.cloned().ok_or(NotHere::Block(number))
+        block.record(sequence).ok_or(NotHere::Block(number))
+    }
+
+    fn actor(&self, sequence: u64) -> Option<&Actor> {
+        self.read.get(&number_of(sequence))?.actor(sequence)
     }
 
     fn skips(&mut self, sequence: u64, wanted: &Wanted) -> Option<u64> {

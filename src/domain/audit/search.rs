@@ -35,6 +35,11 @@ pub trait Records {
         None
     }
 
+    /// The actor of a record, if it is known without reading the record.
+    fn actor(&self, _sequence: u64) -> Option<&Actor> {
+        None
+    }
+
     /// Whether the record with this number is older than `moment`. Implementations that have the heads of the blocks need not
     /// read each block.
     ///
@@ -167,7 +172,8 @@ pub fn page(
         };
         let skipped = records.skips(lowest, wanted).filter(|end| *end >= sequence);
         room = room.saturating_sub(if skipped.is_some() { SKIPPED } else { 1 });
-        if skipped.is_none() {
+        let is_by_other = |by: &By| records.actor(sequence).is_some_and(|actor| !by.is(actor));
+        if skipped.is_none() && !wanted.by.as_ref().is_some_and(is_by_other) {
             match records.at(sequence) {
                 Ok(record) if wanted.takes(&record) => found.records.push(record),
                 Ok(_) => {}

@@ -148,6 +148,10 @@ impl Records for Newest<'_> {
         self.0.skips(sequence, wanted)
     }
 
+    fn actor(&self, sequence: u64) -> Option<&Actor> {
+        self.0.actor(sequence)
+    }
+
     fn is_before(&mut self, sequence: u64, moment: Timestamp) -> Result<bool, NotHere> {
         self.0.is_before(sequence, moment)
     }

@@ -17,10 +17,10 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::files::{TrailFiles, has_record};
 use super::known::AGAIN_AFTER;
 use super::{App, Failure};
-use crate::domain::audit::block::{BlockHead, RECORDS, number_of};
+use crate::domain::audit::block::{BlockHead, RECORDS, Unpacked, number_of};
 use crate::domain::audit::search::{InRows, NotHere, Records, Wanted};
-use crate::domain::audit::{self, AuditRecord, Block, Chain, Trail};
-use crate::domain::{AccountId, Rejection, Timestamp};
+use crate::domain::audit::{self, AuditRecord, Chain, Trail};
+use crate::domain::{AccountId, Actor, Rejection, Timestamp};
 
 /// The records of one trail.
 struct Anywhere {
@@ -36,7 +36,7 @@ struct Anywhere {
     sent: BTreeMap<u64, Bytes>,
     opened: BTreeSet<u64>,
     /// The block that was opened last: usually it contains the next record too.
-    last: Option<Block>,
+    last: Option<Unpacked>,
     /// The last requested record that was not available.
     wanted: u64,
     /// Blocks that were lost when the reading began.
@@ -218,6 +218,12 @@ impl Anywhere {
         }
     }
 
+    /// The block that was opened last, unless the record is in the rows. A file may end with records from which the cluster
+    /// has diverged.
+    fn last_for(&self, sequence: u64) -> Option<&Unpacked> {
+        self.last.as_ref().filter(|_| sequence <= self.last_in_files)
+    }
+
     /// The error for a lost record. It names the whole range of lost records around it, within its block.
     fn lost_with(&self, sequence: u64) -> NotHere {
         let number = number_of(sequence);
@@ -253,10 +259,7 @@ impl Anywhere {
 impl Records for Anywhere {
     fn at(&mut self, sequence: u64) -> Result<AuditRecord, NotHere> {
         let chain @ Chain { account, trail } = self.files.chain();
-        // A file may end with records from which the cluster has diverged. So the rows count where they have the record.
-        if sequence <= self.last_in_files
-            && let Some(record) = self.last.as_ref().and_then(|block| record_in(block, sequence))
-        {
+        if let Some(record) = self.last_for(sequence).and_then(|block| block.record(sequence)) {
             return Ok(record);
         }
         if let Some(record) = audit::get(&self.rows, account, trail, sequence)? {
@@ -266,8 +269,8 @@ impl Records for Anywhere {
             return Err(Rejection::Damaged.into());
         }
         let number = number_of(sequence);
-        let block = self.bytes(sequence).and_then(|bytes| Block::decode(chain, &bytes));
-        let Some(record) = block.as_ref().and_then(|block| record_in(block, sequence)) else {
+        let block = self.bytes(sequence).and_then(|bytes| Unpacked::of(chain, &bytes));
+        let Some(record) = block.as_ref().and_then(|block| block.record(sequence)) else {
             self.wanted = sequence;
             let is_lost = self.lost.contains(&number);
             return Err(if is_lost { self.lost_with(sequence) } else { NotHere::Block(number) });
@@ -284,7 +287,7 @@ impl Records for Anywhere {
     fn skips(&mut self, sequence: u64, wanted: &Wanted) -> Option<u64> {
         // The block was opened because it may contain wanted records.
         let number = number_of(sequence);
-        if self.last.as_ref().is_some_and(|block| number_of(block.first().sequence) == number) {
+        if self.last.as_ref().is_some_and(|block| block.number() == number) {
             return None;
         }
         let last = self.told(sequence, |head| head.skips(sequence, wanted))?;
@@ -293,6 +296,10 @@ impl Records for Anywhere {
             self.sent.remove(&number);
         }
         Some(last)
+    }
+
+    fn actor(&self, sequence: u64) -> Option<&Actor> {
+        self.last_for(sequence)?.actor(sequence)
     }
 
     fn is_before(&mut self, sequence: u64, moment: Timestamp) -> Result<bool, NotHere> {
@@ -313,11 +320,6 @@ impl Records for Anywhere {
 
 /// The maximum number of records that one page reads: those of about fifty files.
 const IN_FILES: u64 = 50_000;
-
-fn record_in(block: &Block, sequence: u64) -> Option<AuditRecord> {
-    let place = usize::try_from(sequence.checked_sub(block.first().sequence)?).ok()?;
-    block.records.get(place).cloned()
-}
 
 #[cfg(test)]
 mod tests {
@@ -362,6 +364,7 @@ mod tests {
         let mut records = Anywhere::new(now.clone(), &now, files, BTreeSet::new()).unwrap();
         for sequence in 1_100..=1_400 {
             assert_eq!(records.at(sequence).unwrap(), record(sequence));
+            assert_eq!(records.actor(sequence).is_some(), sequence <= 1_200);
         }
     }
 }
