@@ -164,12 +164,7 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
 
     /// The number of rows whose rest starts with `prefix`, counted up to `limit`. Does not decode them.
     pub(super) fn count(&self, rows: &dyn Read, account: AccountId, prefix: &[u8], limit: usize) -> usize {
-        let mut count = 0;
-        rows.scan(&self.key(account, prefix), None, &mut |_, _| {
-            count += 1;
-            if count < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        count
+        rows.count(&self.key(account, prefix), limit)
     }
 
     /// The rest and revision of each row, without decoding. They are equal as long as no row has changed.

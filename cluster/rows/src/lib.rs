@@ -24,7 +24,17 @@ pub trait Read {
         visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
     );
 
-    /// The same, but may skip rows whose bytes do not pass `_may_have`.
+    /// The number of rows whose key starts with `prefix`, counted up to `most`.
+    fn count(&self, prefix: &[u8], most: usize) -> usize {
+        let mut count = 0;
+        self.scan(prefix, None, &mut |_, _| {
+            count += 1;
+            if count < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+        });
+        count.min(most)
+    }
+
+    /// Like [`Read::scan`], but may skip rows whose bytes do not pass `_may_have`.
     fn search(
         &self,
         prefix: &[u8],

@@ -37,6 +37,10 @@ impl Read for View {
         visit_each(Self::scan(self, prefix, after), visit);
     }
 
+    fn count(&self, prefix: &[u8], most: usize) -> usize {
+        Self::count(self, prefix, most)
+    }
+
     fn search(
         &self,
         prefix: &[u8],

@@ -131,11 +131,32 @@ impl Rows {
         prefix: &[u8],
         may_have: &dyn Fn(&[u8]) -> bool,
     ) -> impl Iterator<Item = RowRef<'r>> {
-        let first = self.leaves.get_prev(prefix).map_or(prefix, |(from, _)| from);
-        let leaves = self.leaves.range::<_, [u8]>((Bound::Included(first), Bound::Unbounded));
-        let leaves = leaves.take_while(move |(from, _)| from.starts_with(prefix) || ***from <= *prefix);
-        let leaves = leaves.map(|(_, leaf)| leaf).filter(move |leaf| may_have(leaf.as_bytes()));
+        let leaves = self.leaves_with(prefix).filter(move |leaf| may_have(leaf.as_bytes()));
         leaves.flat_map(Leaf::all).filter(move |row| row.key().starts_with(prefix))
+    }
+
+    /// The number of rows whose keys start with `prefix`, counted up to `most`.
+    pub(super) fn count(&self, prefix: &[u8], most: usize) -> usize {
+        let has_prefix = |row: &RowRef<'_>| row.key().starts_with(prefix);
+        let mut count = 0;
+        for leaf in self.leaves_with(prefix) {
+            let ends = [leaf.get(0), leaf.get(leaf.len().saturating_sub(1))];
+            let is_inside = ends.iter().flatten().all(has_prefix);
+            count += if is_inside { leaf.len() } else { leaf.all().filter(has_prefix).count() };
+            if count >= most {
+                return most;
+            }
+        }
+        count
+    }
+
+    /// The leaves that may contain keys with this prefix.
+    fn leaves_with<'r>(&'r self, prefix: &[u8]) -> impl Iterator<Item = &'r Leaf> {
+        let first = self.leaves.get_prev(prefix).map_or(prefix, |(from, _)| from);
+        // With an end, the keys of the leaves in between are not read. Each would be a cache miss.
+        let end = first_after(prefix);
+        let end = end.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
+        self.leaves.range::<_, [u8]>((Bound::Included(first), end)).map(|(_, leaf)| leaf)
     }
 
     /// The differences from earlier rows, by key: the current row, or `None` if it was deleted.
@@ -182,6 +203,14 @@ impl Rows {
             self.leaves.insert(first.key().into(), leaf);
         }
     }
+}
+
+/// The lowest key above all keys with this prefix, if there is one.
+fn first_after(prefix: &[u8]) -> Option<Vec<u8>> {
+    let last = prefix.iter().rposition(|byte| *byte < u8::MAX)?;
+    let mut key = prefix.get(..=last)?.to_vec();
+    *key.last_mut()? += 1;
+    Some(key)
 }
 
 /// Maximum length of a leaf's rows, so that the whole leaf takes 4 kB; a longer row has a leaf of its own. By

@@ -71,6 +71,15 @@ impl View {
         }
     }
 
+    /// The number of rows whose keys start with `prefix`, counted up to `most`. Much faster than a scan.
+    #[must_use]
+    pub fn count(&self, prefix: &[u8], most: usize) -> usize {
+        match self.as_of {
+            None => self.state.rows.count(prefix, most),
+            Some(_) => self.scan(prefix, None).take(most).count(),
+        }
+    }
+
     /// Calls `visit` for the rows whose keys start with `prefix`, in key order, until it breaks. Skips most rows that
     /// do not match: `may_have` gets the bytes of many rows at once, and tells whether one of them may match.
     pub fn search(

@@ -69,6 +69,17 @@ proptest! {
     }
 
     #[test]
+    fn a_count_by_leaves_is_that_of_a_scan(
+        keys in prop::collection::btree_set((252..=u8::MAX, 230..=u8::MAX), 0..80),
+        prefix in prop::collection::vec(251..=u8::MAX, 0..3),
+        most in 0..90_usize,
+    ) {
+        let rows = Rows::from_sorted(keys.iter().map(|&key| Row::new(0, &<[u8; 2]>::from(key), b"")));
+        let scanned = rows.iter().filter(|row| row.key().starts_with(&prefix));
+        prop_assert_eq!(rows.count(&prefix, most), scanned.take(most).count());
+    }
+
+    #[test]
     fn rows_that_are_deleted_together_are_those_that_are_deleted_one_by_one(
         begun in prop::collection::btree_set(0..60_u8, 0..60),
         keys in prop::collection::btree_set(0..60_u8, 0..60),

@@ -251,7 +251,9 @@ impl App {
         let (account, now) = (permit.account(), self.now(permit.rows()));
         let (parts, counter) = (period.parts(now), self.statistics.of(account, period));
         let until = deadline.min(Instant::now() + ANSWER_TIMEOUT);
-        if let Ok(turn) = timeout_at(until, Arc::clone(&counter.turn).lock_owned()).await {
+        // A long count is in progress. Waiting for it would slow every page, and seldom see its end.
+        let is_busy = counter.counted().is_behind && counter.turn.try_lock().is_err();
+        if !is_busy && let Ok(turn) = timeout_at(until, Arc::clone(&counter.turn).lock_owned()).await {
             let since = parts.values().min().copied().unwrap_or(now);
             let (app, counter) = (Arc::clone(self), Arc::clone(&counter));
             let counting = tokio::spawn(async move {
