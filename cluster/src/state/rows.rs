@@ -131,7 +131,13 @@ impl Rows {
         prefix: &[u8],
         may_have: &dyn Fn(&[u8]) -> bool,
     ) -> impl Iterator<Item = RowRef<'r>> {
-        let leaves = self.leaves_with(prefix).filter(move |leaf| may_have(leaf.as_bytes()));
+        let mut leaves = self.leaves_with(prefix);
+        let groups = from_fn(move || {
+            let group: Vec<&Leaf> = leaves.by_ref().take(PREFETCHED).collect();
+            Leaf::prefetch(&group);
+            (!group.is_empty()).then_some(group)
+        });
+        let leaves = groups.flatten().filter(move |leaf| may_have(leaf.as_bytes()));
         leaves.flat_map(Leaf::all).filter(move |row| row.key().starts_with(prefix))
     }
 
@@ -212,6 +218,9 @@ fn first_after(prefix: &[u8]) -> Option<Vec<u8>> {
     *key.last_mut()? += 1;
     Some(key)
 }
+
+/// The number of leaves that a search loads together.
+const PREFETCHED: usize = 16;
 
 /// Maximum length of a leaf's rows, so that the whole leaf takes 4 kB; a longer row has a leaf of its own. By
 /// calculation, twice as much would save 2 % of the memory, and each change would copy twice as much. Small in tests,
