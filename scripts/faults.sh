@@ -24,7 +24,7 @@ if [ -z "$program" ] && [ -x target/release/conclave ]; then program=$PWD/target
 [ -n "$program" ] || { cargo build --bin conclave; program=$PWD/target/debug/conclave; }
 
 # The last line names the binary that was built.
-built=$(cargo test --test faults --no-run --message-format=json-render-diagnostics |
+built=$(cargo test --workspace --test faults --no-run --message-format=json-render-diagnostics |
   sed -n 's/.*"kind":\["test"\].*"executable":"\([^"]*\)".*/\1/p' | tail -n 1)
 [ -n "$built" ] || { echo "tests/faults was not built" >&2; exit 1; }
 # A load that is smaller shows nothing. What is not optimised is slower.
