@@ -46,8 +46,8 @@ impl Leaf {
         Self(joined(&[&[head, row.unwrap_or_default(), tail, starts.as_flattened(), &to_u16(starts.len())]]))
     }
 
-    /// Loads these leaves into the processor's cache. Leaves are scattered in memory, so reading one after the other waits
-    /// for each. Read in turns, they are waited for together, which halves the time of a long search.
+    /// Loads these leaves into the processor's cache. Leaves are scattered in memory, so each causes cache misses.
+    /// Interleaved reads let these misses overlap.
     pub(super) fn prefetch(leaves: &[&Self]) {
         const CACHE_LINE: usize = 64;
         let longest = leaves.iter().map(|leaf| leaf.0.len()).max().unwrap_or_default();
