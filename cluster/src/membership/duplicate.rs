@@ -8,16 +8,19 @@
 //! processes that start at the same moment do not find each other; the other members notice, and the later one stops.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
+use openraft::EntryPayload;
 use tokio::time::{self, Instant};
 
 use crate::core::Core;
 use crate::fence::Fence;
 use crate::identity::NodeId;
+use crate::log::LogDevice;
 use crate::network::{Channel, Peer, Transport};
-use crate::raft::convert;
+use crate::raft::{Membership, convert};
 use crate::start_error::StartError;
 use crate::state::Store;
 use crate::wire::{NodeReport, Request, Response, RunId, RunningNode};
@@ -27,12 +30,12 @@ pub(crate) async fn check(
     transport: &dyn Transport,
     node: NodeId,
     run: RunId,
-    store: &Store,
+    (store, log): (&Store, &dyn LogDevice),
     fence: &Fence,
     names: &[String],
 ) -> Result<(), StartError> {
-    let membership = convert::decode_membership(&store.view().meta().membership)
-        .map_err(|error| StartError::State(error.to_string()))?;
+    let membership =
+        last_membership(store, log).await.map_err(|error| StartError::State(error.to_string()))?;
     // After a long stop of the whole cluster, the certificates of members may have expired, and are still accepted.
     if let Some(roster) = store.roster() {
         fence.follow(roster, &membership.nodes().map(|(id, _)| NodeId(*id)).collect());
@@ -44,6 +47,25 @@ pub(crate) async fn check(
         Some(RunningNode { peer_addr, since, .. }) => Err(StartError::Twice { node, peer_addr, since }),
         None => Ok(()),
     }
+}
+
+/// The membership that Raft will start with. After a crash, the state may be behind the log, and may not even know the
+/// address of this node.
+async fn last_membership(store: &Store, log: &dyn LogDevice) -> io::Result<Membership> {
+    let view = store.view();
+    let mut last = convert::decode_membership(&view.meta().membership)?.membership().clone();
+    let mut next = view.applied().map_or(0, |applied| applied.index + 1);
+    let end = log.state().await?.last.map_or(0, |last| last.index + 1);
+    while next < end {
+        let entries = log.read(next..end, Some(READ_BYTES)).await?;
+        next = entries.last().map_or(end, |entry| entry.position.index + 1);
+        for entry in &entries {
+            if let EntryPayload::Membership(membership) = convert::decode_entry(entry)?.payload {
+                last = membership;
+            }
+        }
+    }
+    Ok(last)
 }
 
 /// Stops this node when a member reports another process that runs as the same node, and that process still answers and
@@ -128,3 +150,5 @@ async fn find(
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(1);
 /// The part of it in which a member asks another node.
 const STEP: Duration = Duration::from_millis(700);
+/// The most that is read from the log at once.
+const READ_BYTES: usize = 1024 * 1024;

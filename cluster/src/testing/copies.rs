@@ -67,6 +67,23 @@ fn a_copy_of_a_running_node_is_refused_and_nothing_is_lost() {
     }
 }
 
+/// The state reaches the disk later than the log, so after a crash only the log may know the members.
+#[test]
+fn a_copy_whose_state_knows_no_members_yet_is_refused() {
+    let tell = async |random: Random| {
+        let bug = Bug::None;
+        let world = World::found(&random, Setup::of(3), Arc::new(NamesLayer { bug })).await;
+        time::sleep(random.millis(400, 1_000)).await;
+        let copied = *random.pick(&world.ids());
+        let copy = world.copy(copied);
+        copy.lose_state();
+        let refusal = world.start_copy(&copy).await.err().ok_or("a copy runs beside its original")?;
+        assert!(refusal.contains(&format!("another process runs as node {copied}")), "{refusal}");
+        Ok(())
+    };
+    run(1, tell).unwrap_or_else(|reason: String| panic!("{reason}"));
+}
+
 /// Two processes that ask at the same moment do not find each other, so this copy does not ask at all.
 #[test]
 fn of_two_that_started_at_the_same_moment_the_later_one_stops() {

@@ -343,13 +343,14 @@ impl World {
         let names = node.names.lock().unwrap().clone();
         let fence = Fence::new();
         let run = RunId(u128::from(self.0.starts.fetch_add(1, Ordering::Relaxed)).to_be_bytes());
+        let log = Arc::new(node.log.open());
         if self.0.setup.bug != Bug::UnnoticedCopy {
-            let alone = duplicate::check(&transport, id, run, &store, &fence, &names).await;
+            let alone = duplicate::check(&transport, id, run, (&store, &*log), &fence, &names).await;
             alone.map_err(|error| error.to_string())?;
         }
         let parts = Parts {
             transport: Arc::new(transport.clone()),
-            log: Arc::new(node.log.open()),
+            log,
             store,
             blobs: node.files.open(),
             clock: node.clock.clone(),
@@ -411,6 +412,14 @@ impl World {
 /// A copy of a node's disks, and the process that runs on it, if one does.
 #[cfg(test)]
 pub(crate) struct DiskCopy(SimNode);
+
+#[cfg(test)]
+impl DiskCopy {
+    /// Leaves only the log, as after a crash before the state was first written.
+    pub(crate) fn lose_state(&self) {
+        self.0.state.empty();
+    }
+}
 
 /// Machines with copies have higher numbers than this.
 #[cfg(test)]

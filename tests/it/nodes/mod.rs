@@ -19,7 +19,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::time::{Duration, Instant, interval};
@@ -188,9 +191,18 @@ impl Crew {
         command
     }
 
-    /// Runs a command on a machine to its end.
+    /// Runs a command on a machine to its end. A `start` that is wrongly accepted has none, and is killed.
     fn run(&self, machine: usize, arguments: &[&str]) -> Output {
-        self.command(machine, arguments).output().unwrap()
+        let mut command = self.command(machine, arguments);
+        let child =
+            command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        let (pid, (_running, ended)) = (Pid::from_child(&child), mpsc::channel::<()>());
+        thread::spawn(move || {
+            if ended.recv_timeout(TEST_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
+                kill_process(pid, Signal::KILL).unwrap();
+            }
+        });
+        child.wait_with_output().unwrap()
     }
 
     /// The same, which must work; gives what it prints.
