@@ -100,16 +100,21 @@ fn table(members: &Members) -> String {
     lines.push(format!("\n{}", members.summary()));
     for member in &members.all {
         if let Some(files @ 1..) = member.missing_files {
-            lines.push(format!("node {} still copies {files} files of old audit records", member.node));
+            lines.push(format!("node {} still copies {}", member.node, old_files(files)));
         }
     }
     if let files @ 1.. = members.lost_files() {
-        lines.push(format!("{files} files of old audit records are lost: see `conclave doctor`"));
+        lines.push(format!("the cluster has lost {}: see `conclave doctor`", old_files(files)));
     }
     if let Some(refused) = &members.refused {
         lines.push(format!("the others refuse this node: {refused}"));
     }
     lines.join("\n") + "\n"
+}
+
+/// Names a number of files with old audit records.
+pub(super) fn old_files(count: u64) -> String {
+    format!("{count} {} of old audit records", if count == 1 { "file" } else { "files" })
 }
 
 fn row([node, role, healthy, lag, contact, version, peers]: [&str; 7], http: &str) -> String {
@@ -151,7 +156,7 @@ NODE  ROLE      HEALTHY  LAG     CONTACT   VERSION    PEERS                   HT
 
 2 voters, and only 1 of them healthy: nothing is written or read until 2 are
 node 3 still copies 2 files of old audit records
-3 files of old audit records are lost: see `conclave doctor`
+the cluster has lost 3 files of old audit records: see `conclave doctor`
 ";
         assert_eq!(table(&all), expected);
         let members = vec![member(1, true), member(2, true)];

@@ -113,14 +113,14 @@ fn membership(members: &Members) -> Vec<Check> {
             (Health::Warn, format!("node {} has {lag} log entries to catch up", member.node), remedy)
         } else if let Some(files @ 1..) = member.missing_files {
             let remedy = "it copies them from the others: remove none of these until it has all";
-            (Health::Warn, format!("node {} lacks {files} files of old audit records", member.node), remedy)
+            (Health::Warn, format!("node {} lacks {}", member.node, members::old_files(files)), remedy)
         } else {
             continue;
         };
         checks.push(Check::is(NAME, health, figure, remedy));
     }
     if let files @ 1.. = members.lost_files() {
-        let figure = format!("{files} files of old audit records are on no node any more");
+        let figure = format!("no node has {} any more", members::old_files(files));
         let remedy = "start a node that has them, or put its disk back: the others copy them. If there is none, restore a \
                       backup into a new cluster. All other records can still be read";
         checks.push(Check::is("audit log", Health::Warn, figure, remedy));
@@ -416,7 +416,7 @@ mod tests {
             let members = json!({"node": 1, "voters": 2, "members": [member(1, 0), member(2, lost)]});
             let checks = membership(&serde_json::from_value(members).unwrap());
             let lines = checks.iter().filter(|check| check.name == "audit log");
-            assert_eq!(lines.filter(|check| check.figure.starts_with("3 files")).count(), told, "{checks:?}");
+            assert_eq!(lines.filter(|check| check.figure.contains(" 3 files")).count(), told, "{checks:?}");
         }
     }
 
