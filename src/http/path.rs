@@ -21,12 +21,9 @@ pub fn is_canonical(path: &str) -> bool {
 }
 
 fn is_canonical_segment(segment: &str) -> bool {
-    if segment.is_empty() {
-        return false;
-    }
     // Most segments need no decoding.
-    if !segment.contains(['%', '.']) {
-        return segment.chars().all(|c| !c.is_control());
+    if segment.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'%') {
+        return !["", ".", ".."].contains(&segment);
     }
     decode(segment, false).is_some_and(|plain| {
         plain.split('/').all(|part| !["", ".", ".."].contains(&part))

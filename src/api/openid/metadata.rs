@@ -17,7 +17,7 @@ use crate::app::openid::published::{Document, Published};
 use crate::app::openid::request::{PROMPTS, SCOPES};
 use crate::app::openid::{IssuerUrls, SIGNED_WITH};
 use crate::domain::AccountId;
-use crate::domain::openid::{key, settings};
+use crate::domain::openid::settings;
 use crate::http::json::set;
 use crate::http::problem::Problem;
 use crate::replica::{Consistency, MAX_STALENESS};
@@ -36,18 +36,15 @@ pub(super) async fn jwks(api: &Api, call: &Call, account: &str) -> Answer {
     publish(api, call, account, Document::Keys).await
 }
 
-/// Returns a document. Rows that are a second old are enough, because clients cache the document for some minutes anyway.
-/// But only the newest rows can show that something is missing: applications may ask right after a change.
+/// Returns a document. To confirm the cached one, rows that are a second old are enough, because clients cache it for some
+/// minutes anyway. But only the newest rows can show that something is missing: applications may ask right after a change.
 async fn publish(api: &Api, call: &Call, account: &str, document: Document) -> Answer {
     let (account, deadline) = (account_id(account)?, call.context.deadline);
-    let mut view = api.app.view(Consistency::Bounded(MAX_STALENESS), deadline).await?;
-    let has_keys = document == Document::Metadata || !key::revisions(&view, account).is_empty();
-    if !has_keys || api.app.openid_place(&view, account)?.is_none() {
-        view = api.app.view(Consistency::Linearizable, deadline).await?;
-    }
+    let view = api.app.view(Consistency::Bounded(MAX_STALENESS), deadline).await?;
     if let Some(published) = api.app.published(&view, account, document) {
         return public(call, &published);
     }
+    let view = api.app.view(Consistency::Linearizable, deadline).await?;
     let urls = api.app.openid_place(&view, account)?.ok_or_else(not_configured)?;
     let value = match document {
         Document::Metadata => metadata(&view, account, &urls)?,

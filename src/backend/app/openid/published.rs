@@ -47,7 +47,7 @@ impl App {
         (is_new && found.revisions == openid::revisions(view, account)).then(|| Arc::clone(found))
     }
 
-    /// Caches the current document.
+    /// Caches the current document, unless it is an empty key set.
     pub fn publish(
         &self,
         view: &View,
@@ -62,6 +62,10 @@ impl App {
             revisions: openid::revisions(view, account),
             made_at: self.now(view),
         });
+        // The first keys must be found at once, also on a node that has not applied them yet.
+        if document == Document::Keys && openid::key::revisions(view, account).is_empty() {
+            return published;
+        }
         let mut known = self.openid.published.0.write().unwrap_or_else(PoisonError::into_inner);
         if known.len() >= MOST {
             known.clear();
