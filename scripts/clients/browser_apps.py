@@ -10,7 +10,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from pages import key_hash
+from pages import chromium
 from playwright.sync_api import Page, sync_playwright
 
 from cluster import HERE, Cluster, expect
@@ -135,8 +135,7 @@ with Cluster() as cluster, sync_playwright() as playwright:
     user = cluster.user("ada", PASSWORD, first_name="Ada", last_name="Lovelace")["id"]
     uris = [f"http://localhost/{page}" for page in ("callback", "oauth2-redirect.html")]
     cluster.client(id="notes", type="public", redirect_uris=uris, logout_uris=["http://localhost/"])
-    certificate = f"--ignore-certificate-errors-spki-list={key_hash(cluster.folder / 'site.crt')}"
-    browser = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=[certificate])
+    browser = chromium(playwright, cluster)
     site, page = Site(), browser.new_page(locale="en-GB")
     guide(cluster, site, page)
     swagger_ui(cluster, site, page, user)

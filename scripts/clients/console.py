@@ -2,8 +2,8 @@
 """An administrator and a user without rights walk through the console in Chromium, and do the tasks of every day: by mouse,
 and those that need every kind of control also by keyboard alone and without JavaScript.
 
-`console.py FOLDER` saves a picture of each page, light and dark, for a desk and a telephone. Debian's `chromium` is enough;
-Playwright downloads no other.
+`console.py FOLDER` saves a picture of each page, light and dark, for a desk and a telephone. Debian's `chromium-headless-shell`
+is enough: Chromium without its windows, which needs a quarter less time. Playwright downloads no other.
 """
 
 import functools
@@ -15,7 +15,7 @@ from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from pages import DESK, PHONE, code_of, key_hash
+from pages import DESK, PHONE, chromium, code_of
 from playwright.sync_api import Browser, sync_playwright
 from visitor import Visitor, Way
 
@@ -452,8 +452,7 @@ def main(pictures: Path | None) -> None:
     with Cluster() as cluster, sync_playwright() as playwright:
         furnish(cluster)
         fill_lists(cluster)
-        certificate = f"--ignore-certificate-errors-spki-list={key_hash(cluster.folder / 'site.crt')}"
-        browser = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=[certificate])
+        browser = chromium(playwright, cluster, "chromium-headless-shell")
         administrator = Visitor(browser, cluster, EMAIL, cluster.password, pictures=pictures)
         administrator.sign_in()
         sections = walk(administrator)

@@ -22,7 +22,7 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any, Literal
 
-from playwright.sync_api import Browser, ConsoleMessage, ViewportSize, sync_playwright
+from playwright.sync_api import Browser, ConsoleMessage, Playwright, ViewportSize, sync_playwright
 
 from cluster import HERE, Cluster, expect, run
 
@@ -37,8 +37,10 @@ PHONE: ViewportSize = {"width": 390, "height": 844}
 MAX_BYTES = 30_000
 FILES = re.compile(r'(?:href|src)="/oidc/([a-z.]+)\?')
 AXE = files("axe_playwright_python").joinpath("axe.min.js").read_text(encoding="utf-8")
-FAULTS_BY_AXE = """async () => (await axe.run({rules: {'target-size': {enabled: true}}, resultTypes: ['violations']})).violations
+RUN_AXE = """async () => (await axe.run({%s, resultTypes: ['violations']})).violations
     .flatMap(({id, nodes}) => nodes.map(({html, failureSummary}) => `${id}: ${html} ${failureSummary}`))"""
+FAULTS_BY_AXE = RUN_AXE % "rules: {'target-size': {enabled: true}}"
+FAULTS_OF_COLOURS = RUN_AXE % "runOnly: ['color-contrast', 'link-in-text-block']"
 SMALL_TARGETS = """() => [...document.querySelectorAll('a, button, summary, label.check, input:not([type=hidden], [type=checkbox])')]
     .filter(one => one.checkVisibility() && one.getBoundingClientRect().height < 44).map(one => 'small: ' + one.outerHTML)"""
 IS_TOO_WIDE = "() => document.documentElement.scrollWidth > 320"
@@ -397,11 +399,10 @@ def main(pictures: Path | None) -> None:
         cluster.ask("PATCH", f"/v1/accounts/{cluster.account}/openid", {"registration": "open"})
         about = {"client_name": ODD_NAME, "redirect_uris": [REDIRECT_URI], "token_endpoint_auth_method": "none"}
         registered = cluster.ask("POST", f"/oidc/{cluster.account}/register", about)
-        certificate = f"--ignore-certificate-errors-spki-list={key_hash(cluster.folder / 'site.crt')}"
 
         def visit(at_desk: bool) -> None:
             with sync_playwright() as playwright:
-                browser = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=[certificate])
+                browser = chromium(playwright, cluster)
                 visitor = Visitor(browser, cluster, pictures, at_desk)
                 sign_in(visitor, orders["id"])
                 consent(visitor, reports["id"], registered["client_id"])
@@ -415,6 +416,12 @@ def main(pictures: Path | None) -> None:
 
         with ThreadPoolExecutor() as people:
             list(people.map(visit, (True, False)))
+
+
+def chromium(playwright: Playwright, cluster: Cluster, program: str = "chromium") -> Browser:
+    """A browser that trusts the certificate of the cluster."""
+    trusted = f"--ignore-certificate-errors-spki-list={key_hash(cluster.folder / 'site.crt')}"
+    return playwright.chromium.launch(executable_path=f"/usr/bin/{program}", args=[trusted])
 
 
 def key_hash(certificate: Path) -> str:

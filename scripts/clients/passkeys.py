@@ -10,7 +10,7 @@ import urllib.parse
 from pathlib import Path
 from typing import Any
 
-from pages import REDIRECT_URI, Visitor, key_hash
+from pages import REDIRECT_URI, Visitor, chromium
 from playwright.sync_api import sync_playwright
 
 from cluster import Cluster, expect
@@ -212,8 +212,7 @@ def main(pictures: Path | None) -> None:
         pictures.mkdir(parents=True, exist_ok=True)
     with Cluster() as cluster, sync_playwright() as playwright:
         client = cluster.client(name="Orders", redirect_uris=[REDIRECT_URI])["id"]
-        certificate = f"--ignore-certificate-errors-spki-list={key_hash(cluster.folder / 'site.crt')}"
-        browser = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=[certificate])
+        browser = chromium(playwright, cluster)
         owner = Owner(browser, cluster, pictures, at_desk=True)
         security_key(owner, client)
         device = Device(owner)

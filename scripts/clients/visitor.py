@@ -7,7 +7,7 @@ from enum import Enum
 from pathlib import Path
 from typing import Any
 
-from pages import AXE, DESK, FAULTS_BY_AXE, PHONE
+from pages import AXE, DESK, FAULTS_BY_AXE, FAULTS_OF_COLOURS, PHONE
 from playwright.sync_api import Browser, ConsoleMessage, Locator, Request
 
 from cluster import Cluster, Failed, expect
@@ -247,7 +247,9 @@ class Visitor:
                 kind = f"{scheme}-{size['width']}"
                 if self.pictures:
                     self.page.screenshot(path=self.pictures / f"{name}-{kind}.png", full_page=True)
-                faults += [f"{kind}: {fault}" for fault in self.page.evaluate(FAULTS_BY_AXE) + self.page.evaluate(FAULTS)]
+                # The dark scheme changes nothing but colours.
+                checks = (FAULTS_BY_AXE, FAULTS) if scheme == "light" else (FAULTS_OF_COLOURS,)
+                faults += [f"{kind}: {fault}" for check in checks for fault in self.page.evaluate(check)]
         self.page.set_viewport_size(DESK)
         self.page.emulate_media(color_scheme="light")
         expect(not faults, f"{self.login} at {name}, {self.page.url}:\n" + "\n".join(faults))
