@@ -225,11 +225,11 @@ async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     } else if wanted.by == Some(By::Principals(Vec::new())) {
         Some("Nobody here has that name.")
     } else if found.next.is_some() {
-        Some("None of the records looked at so far fits.")
+        Some("No match among the records searched so far.")
     } else if asked.pairs().is_empty() {
         Some("Nothing has been written down yet.")
     } else {
-        Some("No record fits all of this. Leave out a filter.")
+        Some("No record matches all filters. Remove one.")
     };
     // The API and the feed take ids.
     let exact = Asked { about: wanted.about, ..asked.clone() };
@@ -336,7 +336,7 @@ impl Links<'_> {
             Actor::SignedIn { principal, .. } => {
                 self.part(self.names.of(principal)?.name, "by", &principal.to_string())
             }
-            Actor::Anonymous => self.part("Nobody signed in", "by", "anonymous"),
+            Actor::Anonymous => self.part("Anonymous", "by", "anonymous"),
             Actor::System => self.part("The cluster", "by", "system"),
             Actor::KeyHolder(_) => self.part("The client key", "by", "key-holder"),
         })

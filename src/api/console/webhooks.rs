@@ -273,7 +273,7 @@ async fn set_active(api: &Api, call: &Call, signed: &SignedIn, is_active: bool) 
     // Pausing or resuming does not change the row of the webhook itself, so the revision of that row does not show it.
     let state = webhooks::state(&rows, signed.account, webhook)?;
     if state.zip(revision).is_some_and(|(state, seen)| state.ordered > seen) {
-        let why = "Somebody else has resumed or changed this webhook since. Nothing was taken back.";
+        let why = "Somebody else has resumed or changed this webhook since. Nothing was undone.";
         return Err(Problem::precondition_failed(why));
     }
     let changed = carry_out(api, call, signed, Vec::new(), order(command)).await?;

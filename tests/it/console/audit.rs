@@ -22,7 +22,7 @@ async fn what_was_done_is_found_by_whom_to_whom_and_what_and_shown_as_it_was() {
     let page = ada.get("/audit?about=ann&trail=").await.says("Profile changed");
     assert!(!page.text.contains("Account opened"), "{}", page.text);
     ada.get("/audit?by=user/nobody").await.says("Nobody here has that name");
-    ada.get("/audit?action=webhook.*").await.says("No record fits all of this");
+    ada.get("/audit?action=webhook.*").await.says("No record matches all filters");
     // Whoever follows the log goes on with that when they choose a filter.
     let page = ada.get("/audit?live=true").await.says("data-live=\"/console/").says("&#38;live=true\"");
     page.says("name=\"live\" value=\"true\"");

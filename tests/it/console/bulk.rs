@@ -88,13 +88,13 @@ async fn who_is_deleted_comes_back_as_before() {
     let preview = visitor.post("/bulk", &all).await.says("Delete 3 users?").says("You can undo this.");
     let done = finish(&mut visitor, preview).await.says("3 users deleted");
     visitor.get("/users?state=leaving").await.says("1 to 3 of 3").says(">Deleted<");
-    visitor.get("/users?state=disabled").await.says("No user fits all of this");
+    visitor.get("/users?state=disabled").await.says("No user matches all filters");
 
     let restored = finish(&mut visitor, done).await.says("3 users restored");
     for (user, before) in [("many-0000", "active"), ("many-0001", "disabled"), ("many-0002", "active")] {
         assert_eq!(status(&world, &account, user).await, before, "{user}");
     }
-    visitor.get("/users?state=leaving").await.says("No user fits all of this");
+    visitor.get("/users?state=leaving").await.says("No user matches all filters");
     finish(&mut visitor, restored).await.says("3 users deleted");
     // Also without "Undo", and whoever opens that page again is led to the list.
     visitor.get("/bulk/run").await.says("<h1>Users</h1>").says(">Restore<");
@@ -214,8 +214,8 @@ async fn a_change_goes_on_when_the_leader_stops() {
     let (done, ()) = tokio::join!(finish(&mut visitor, preview), async {
         stopping.stop().await;
     });
-    visitor.get("/users?q=many-&state=active").await.says("No user fits all of this");
+    visitor.get("/users?q=many-&state=active").await.says("No user matches all filters");
     finish(&mut visitor, done.says("users disabled")).await.says("users enabled");
-    visitor.get("/users?q=many-&state=disabled").await.says("No user fits all of this");
+    visitor.get("/users?q=many-&state=disabled").await.says("No user matches all filters");
     visitor.get("/users?q=many-").await.says("1 to 50 of 1,000");
 }

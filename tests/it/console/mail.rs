@@ -23,7 +23,7 @@ async fn a_mail_that_nobody_takes_is_seen_and_sent_again() {
     send_mails_to(&own.nodes[0], &format!("smtp+plain://{}", free_address())).await;
     let account = Account::open(&own).await;
     let mut ada = Visitor::enter(&own, &account, &account.email).await;
-    ada.get("/mail").await.says("No mails lately");
+    ada.get("/mail").await.says("No recent mails");
     ada.post("/mail/test", &[]).await.says("A mail is on its way to you");
     let waiting = eventually("a mail that waits", async || {
         let page = ada.get("/mail?missing=true").await;

@@ -25,7 +25,7 @@ async fn a_user_is_found_by_any_part_of_a_name_and_by_what_logs_say() {
     visitor.get(&format!("/search?q=user/{ben}")).await.says("Everything about");
     let from = visitor.get("/search?q=198.51.100.7").await.says("Everything from 198.51.100.7");
     assert!(from.text.contains("/audit?address=198.51.100.7"), "{}", from.text);
-    visitor.get("/search?q=nobody").await.says("Nothing fits");
+    visitor.get("/search?q=nobody").await.says("No results");
     account.send(&world, 1, "POST", "/groups", json!({"name": "Payroll"})).await.is(201);
     let client = json!({"name": "Pay slips", "redirect_uris": ["https://pay.example.com/back"]});
     let client = account.send(&world, 2, "POST", "/clients", client).await.is(201).text("id");
@@ -45,7 +45,7 @@ async fn a_user_is_found_by_any_part_of_a_name_and_by_what_logs_say() {
         let has = |id: &str| page.text.contains(&format!("href=\"users/{id}\""));
         assert_eq!((has(&ann.id), has(&ben)), (has_ann, has_ben), "{filter}");
     }
-    let none = visitor.get("/users?q=ann&state=locked").await.says("No user fits all of this");
+    let none = visitor.get("/users?q=ann&state=locked").await.says("No user matches all filters");
     // Without her name there is still nobody.
     assert_eq!(none.says(">Without Locked: 1<").text.matches(">Without ").count(), 1);
     visitor.get("/users.csv?role=writer").await.says("\"ben.novak@example.com\"").says("\"writer\"");

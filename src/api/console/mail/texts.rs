@@ -245,7 +245,7 @@ pub(super) async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer
     let rows = rows_for(api, signed, &signed.request(call)?);
     // A text that was reset has no revision.
     if ![0, change.revision].contains(&named.revision(&rows)) {
-        let why = "Somebody else has changed this text since. Nothing was taken back.";
+        let why = "Somebody else has changed this text since. Nothing was undone.";
         return Err(Problem::precondition_failed(why));
     }
     let (kind, language) = (named.kind, named.language.clone());
