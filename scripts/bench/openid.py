@@ -132,12 +132,21 @@ def redeeming(bench: Any, provider: Provider, client: dict[str, str], load: Call
     return load(asked, sample=False)
 
 
-def memory(cluster: Cluster, run: Callable[[], Saw]) -> tuple[Saw, float]:
-    """What a run saw, and the KB that the leader has kept of each request."""
+def memory(cluster: Cluster, loads: dict[str, Callable[[], Saw]]) -> dict[str, float]:
+    """The KB that the leader keeps of each request of these loads."""
     pid = cluster.leader().pid
-    before = rss_mb(pid)
-    saw = run()
-    return saw, 1024 * (rss_mb(pid) - before) / saw.requests
+    grown = dict.fromkeys(loads, 0.0)
+
+    def measured(label: str) -> Saw:
+        before = rss_mb(pid)
+        saw = loads[label]()
+        grown[label] += rss_mb(pid) - before
+        return saw
+
+    # The first requests also fill caches, and meanwhile the memory of password hashes is freed.
+    rounds(loads, 2)
+    seen = rounds({label: functools.partial(measured, label) for label in loads})
+    return {label: 1024 * grown[label] / sum(saw.requests for saw in saws) for label, saws in seen.items()}
 
 
 def last_entry(url: str) -> int:
@@ -221,10 +230,13 @@ def sessions(bench: Any, cluster: Cluster, provider: Provider, table: Table) -> 
     table.add("POST /sign-in", seen["ours"], ratio(seen["ours"], seen["bare"]), at_least=0.95)
     # Sessions of /api/v1 for programs have no refresh token either.
     client = provider.client(grant_types=["authorization_code"])
-    _, own = memory(cluster, lambda: redeeming(bench, provider, client, load))
     old = seed.client(provider.url)
-    _, before = memory(cluster, lambda: load(oauth.granting(*old)))
-    table.add("memory of a session without a refresh token, to one of /api/v1", ratio=own / before, at_most=1.5)
+    kept = memory(cluster, {
+        "ours": lambda: redeeming(bench, provider, client, load),
+        "old": lambda: load(oauth.granting(*old)),
+    })  # fmt: skip
+    table.add("memory of a session of /api/v1", ratio=kept["old"], unit="KB")
+    table.add("memory of a session without a refresh token, to that", ratio=kept["ours"] / kept["old"], at_most=1.5)
 
 
 def train(bench: Any, url: str, account: seed.Account, seconds: float) -> None:
