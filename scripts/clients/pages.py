@@ -22,7 +22,13 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any, Literal
 
-from playwright.sync_api import Browser, ConsoleMessage, Playwright, ViewportSize, sync_playwright
+from playwright.sync_api import (
+    Browser,
+    ConsoleMessage,
+    Playwright,
+    ViewportSize,
+    sync_playwright,
+)
 
 from cluster import HERE, Cluster, expect, run
 
