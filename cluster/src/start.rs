@@ -74,7 +74,7 @@ impl Cluster {
             Tls::new(identity, &certificate, fence.clone(), Arc::clone(&clock)).map_err(StartError::Tls)?;
         let transport = Arc::new(TlsTransport::new(tls.clone()));
         config.names.extend(join.iter().cloned());
-        duplicate::check(&*transport, identity.node, run, (&store, &*log), &fence, &config.names).await?;
+        duplicate::check(&*transport, identity.node, run, &store, &*log, &fence, &config.names).await?;
         let listening = |source| StartError::Listen { address: config.listen, source };
         let listener = TcpListener::bind(config.listen).await.map_err(listening)?;
         let peer_address = listener.local_addr().map_err(listening)?;

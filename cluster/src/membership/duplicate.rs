@@ -30,7 +30,8 @@ pub(crate) async fn check(
     transport: &dyn Transport,
     node: NodeId,
     run: RunId,
-    (store, log): (&Store, &dyn LogDevice),
+    store: &Store,
+    log: &dyn LogDevice,
     fence: &Fence,
     names: &[String],
 ) -> Result<(), StartError> {

@@ -345,7 +345,7 @@ impl World {
         let run = RunId(u128::from(self.0.starts.fetch_add(1, Ordering::Relaxed)).to_be_bytes());
         let log = Arc::new(node.log.open());
         if self.0.setup.bug != Bug::UnnoticedCopy {
-            let alone = duplicate::check(&transport, id, run, (&store, &*log), &fence, &names).await;
+            let alone = duplicate::check(&transport, id, run, &store, &*log, &fence, &names).await;
             alone.map_err(|error| error.to_string())?;
         }
         let parts = Parts {
