@@ -89,7 +89,7 @@ fn guarded(command: &Command) -> Result<(), Rejection> {
 /// Whether a transaction may contain this action. A transaction would lose the reply that opens a session. And if a
 /// later action were refused, the transaction would undo that a reused token ended its session, or that a wrong password
 /// was counted.
-fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
+pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
     const SESSION: &str = "a session is opened or refreshed by a command of its own";
     let why_not = match action {
         Action::OpenSession(_)
@@ -170,10 +170,20 @@ fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejectio
     let before = audit::facts(context, action)?;
     let taken_over = operators::taken_over(context, action)?;
     let reply = dispatch(context, action)?;
-    // `Observe` writes its own records, a restore is recorded when it finishes, and a refresh records itself if it
-    // differs from the one before. Trail commands are not recorded, because that would only lengthen the trail; nor is
-    // the deletion of leftovers that ended long ago.
-    let is_silent = matches!(
+    if reply != Reply::Changed(false) && !is_silent(action) {
+        audit::append_change(context, action, &reply, &before)?;
+    }
+    if let Some(user) = taken_over.filter(|_| reply != Reply::Changed(false)) {
+        operators::disarm(context, user)?;
+    }
+    Ok(reply)
+}
+
+/// Whether the action leaves no audit record. `Observe` writes its own records, a restore is recorded when it finishes, and
+/// a refresh records itself if it differs from the one before. Trail commands are not recorded, because that would only
+/// lengthen the trail; nor is the deletion of leftovers that ended long ago.
+pub(super) fn is_silent(action: &Action) -> bool {
+    matches!(
         action,
         Action::Observe(_)
             | Action::ContinueSession(_)
@@ -182,14 +192,7 @@ fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejectio
             | Action::AbandonRestore { .. }
             | Action::Trail(_)
             | Action::ClearUp(_)
-    ) || matches!(action, Action::Console(command) if command.is_silent());
-    if reply != Reply::Changed(false) && !is_silent {
-        audit::append_change(context, action, &reply, &before)?;
-    }
-    if let Some(user) = taken_over.filter(|_| reply != Reply::Changed(false)) {
-        operators::disarm(context, user)?;
-    }
-    Ok(reply)
+    ) || matches!(action, Action::Console(command) if command.is_silent())
 }
 
 fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {

@@ -6,6 +6,7 @@
 //! such an addition, run `CONCLAVE_GOLDEN=write cargo test golden` and check the difference: it must contain new
 //! lines, but no changed ones.
 
+mod commands;
 mod console;
 mod factors;
 mod mails;
@@ -77,17 +78,7 @@ fn blocks_are_read_as_they_were_written() {
 #[test]
 fn the_page_on_the_audit_log_lists_all_actions() {
     let page = include_str!("../../docs/operate/audit-log.md");
-    let actions = [
-        sample::actions(),
-        sample::node_commands().into_iter().map(Action::Node).collect(),
-        sample::group_commands().into_iter().map(Action::Group).collect(),
-        openid::commands().into_iter().map(Action::OpenId).collect(),
-        factors::commands().into_iter().map(Action::Factor).collect(),
-        mails::mail_commands().into_iter().map(Action::Mail).collect(),
-        mails::link_commands().into_iter().map(Action::Link).collect(),
-        console::actions(),
-    ];
-    for action in actions.concat() {
+    for action in all_actions() {
         let (name, _) = described(&action, &Reply::Done);
         // Names without a dot belong to actions that contain other actions with records of their own.
         assert!(!name.contains('.') || page.contains(&format!("`{name}`")), "{name}");
@@ -119,6 +110,40 @@ fn what_is_added_inside_a_command_is_given_a_level() {
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
     }
+}
+
+/// A sample of each command, also of those inside an enum of their own.
+fn all_actions() -> Vec<Action> {
+    let actions = [
+        sample::actions(),
+        sample::node_commands().into_iter().map(Action::Node).collect(),
+        sample::group_commands().into_iter().map(Action::Group).collect(),
+        openid::commands().into_iter().map(Action::OpenId).collect(),
+        factors::commands().into_iter().map(Action::Factor).collect(),
+        mails::mail_commands().into_iter().map(Action::Mail).collect(),
+        mails::link_commands().into_iter().map(Action::Link).collect(),
+        console::actions(),
+    ];
+    actions.concat()
+}
+
+/// Compares `actual` with the file of this name, or writes the file if `CONCLAVE_GOLDEN` is set.
+pub(super) fn compare(name: &str, actual: &str) {
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(name);
+    if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
+        std::fs::write(path, actual).unwrap();
+        return;
+    }
+    let golden = std::fs::read_to_string(path).unwrap();
+    let only_in = |one: &str, other: &str| -> Vec<String> {
+        one.lines().filter(|line| !other.lines().any(|same| same == *line)).map(str::to_owned).collect()
+    };
+    assert!(
+        golden == actual,
+        "{name} differs. If that is intended: CONCLAVE_GOLDEN=write cargo test golden\nwas {:#?}\nis {:#?}",
+        only_in(&golden, actual),
+        only_in(actual, &golden),
+    );
 }
 
 fn lines() -> String {

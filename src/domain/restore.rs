@@ -39,6 +39,8 @@
 //! - **One account arrives in parts and changes in one command.** The parts are staged under the account's id, outside its
 //!   tables, until all have arrived. The keys in them do not contain the account, so a part cannot change another account.
 
+#[cfg(test)]
+mod golden;
 mod merge;
 mod present;
 #[cfg(test)]

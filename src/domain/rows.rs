@@ -183,9 +183,9 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
 /// A table without its value type.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Kind {
-    tag: u8,
+    pub(super) tag: u8,
     /// The feature level that introduced the table.
-    since: u32,
+    pub(super) since: u32,
     /// Whether a cluster of that feature level can read the value.
     decodes: fn(&[u8], u32) -> bool,
 }

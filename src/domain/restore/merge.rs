@@ -323,7 +323,7 @@ fn root_email(rows: &dyn Read, account: AccountId) -> Result<Option<String>, Rej
 }
 
 /// Credentials: these tables are not restored from the backup alone. [`DROPPED_TAGS`] lists further ones.
-const CREDENTIAL_TAGS: [u8; 9] = [
+pub(super) const CREDENTIAL_TAGS: [u8; 9] = [
     tables::FACTOR.tag(),
     tables::FAILED_CODES.tag(),
     tables::CLIENT_SECRET.tag(),
@@ -336,7 +336,7 @@ const CREDENTIAL_TAGS: [u8; 9] = [
 ];
 
 /// Tables that keep the rows of the cluster.
-const CLUSTER_TAGS: [u8; 10] = [
+pub(super) const CLUSTER_TAGS: [u8; 10] = [
     tables::DELETION.tag(),
     tables::WEBHOOK.tag(),
     tables::WEBHOOK_STATE.tag(),

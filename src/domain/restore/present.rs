@@ -3,7 +3,7 @@
 //! A new cluster starts at the present time. Later times in the rows move back by the difference between the clocks. So
 //! expired data stays expired, valid data stays valid for the intended duration, and recent data has no time in the future.
 
-mod times;
+pub(super) mod times;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -56,7 +56,7 @@ pub fn move_back(rows: &mut dyn Rows, was: Timestamp, present: Timestamp) -> Res
 
 /// Moves times later than `present` back by `by_ms`.
 #[derive(Clone, Copy, Debug)]
-struct Back {
+pub(super) struct Back {
     present: Timestamp,
     by_ms: u64,
 }

@@ -5,7 +5,7 @@ use super::super::super::{AccountId, Rejection, Rows};
 use super::{Back, move_trails};
 
 /// The treatment of the times in a table.
-pub(super) enum Times {
+pub(in crate::restore) enum Times {
     /// The table contains no times.
     None,
     /// [`super::super::renew`] deletes these rows in a new cluster.
@@ -14,7 +14,7 @@ pub(super) enum Times {
 }
 
 /// All tables.
-pub(super) const TABLES: [(&str, Times); 72] = [
+pub(in crate::restore) const TABLES: [(&str, Times); 72] = [
     ("ACCOUNT", Times::Move(|rows, account, back| back.table(&tables::ACCOUNT, rows, account))),
     ("HOLDER", Times::None),
     ("SETTINGS", Times::None),

@@ -1,0 +1,49 @@
+//! Compares what holds for each command with `commands.golden`, where a reviewer sees it at a glance.
+
+use std::fmt::Write as _;
+
+use super::{all_actions, compare, samples};
+use crate::apply::{is_silent, stands_in_transaction};
+use crate::authority::{Caller, may};
+use crate::testing::MemoryRows;
+use crate::{Action, Rejection};
+
+#[test]
+fn each_command_keeps_its_level_callers_and_audit() {
+    let mut text = format!("{:48} level callers       transaction audited\n", "command");
+    let yes = |is: bool| if is { "yes" } else { "no" };
+    for action in all_actions() {
+        let (name, level, callers) = (name_of(&action), action.level(), callers_of(&action));
+        let (fits, is_audited) = (yes(stands_in_transaction(&action).is_ok()), yes(!is_silent(&action)));
+        let line = format!("{name:48} {level:<5} {callers:13} {fits:11} {is_audited}");
+        // The samples of `Action` contain one command of each nested enum.
+        if !text.lines().any(|known| known == line) {
+            writeln!(text, "{line}").unwrap();
+        }
+    }
+    compare("commands.golden", &text);
+}
+
+/// The variant, and the variants of the command enums inside it: `Console Webhooks Create`.
+fn name_of(action: &Action) -> String {
+    let shown = format!("{action:?}");
+    let depth = match shown.split('(').next() {
+        Some("Console") => 3,
+        Some("Node" | "Group" | "OpenId" | "Trail" | "Factor" | "Mail" | "Link") => 2,
+        _ => 1,
+    };
+    shown.split(['(', ')', ' ']).take(depth).collect::<Vec<_>>().join(" ")
+}
+
+fn callers_of(action: &Action) -> &'static str {
+    let rows = MemoryRows::default();
+    let check = |caller| may(&rows, samples::account(), &caller, action);
+    let holder = check(Caller::KeyHolder(samples::secret()));
+    match (check(Caller::Anonymous), check(Caller::System)) {
+        (Ok(()), _) => "anyone",
+        (Err(Rejection::Forbidden(_)), _) => "system",
+        (_, Err(Rejection::Forbidden(_))) => "key",
+        _ if holder.is_ok() => "signed-in,key",
+        _ => "signed-in",
+    }
+}
