@@ -27,7 +27,7 @@ use super::rows::tables;
 use super::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
 
 /// The highest level that this release supports.
-pub const LEVEL: u32 = 5;
+pub const LEVEL: u32 = 6;
 
 /// The version of this release, as it is reported to others.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
@@ -55,6 +55,18 @@ pub const MAILS: u32 = 5;
 pub const DATES: u32 = 5;
 /// Operators who sign in, webhooks, and scheduled deletions, which can be cancelled.
 pub const CONSOLE: u32 = 5;
+/// Step-up authentication for every change of a user's factors, and for settings that widen access.
+pub const STEP_UP: u32 = 6;
+/// Email links and confirmations that end with what they depend on; limits on what users change themselves.
+pub const ADDRESSES: u32 = 6;
+/// Invitations that outlive their expiry, meet registration, and lose deleted roles.
+pub const INVITATIONS: u32 = 6;
+/// Back-channel logout for long sessions, single-use client assertions, and groups in claims.
+pub const CLIENT_SESSIONS: u32 = 6;
+/// A stored language for each user, and email links that remember their application.
+pub const HOSTED_FLOWS: u32 = 6;
+/// A `user.*` audit record for every change of a user.
+pub const USER_EVENTS: u32 = 6;
 
 /// The feature level of the cluster.
 ///

@@ -15,4 +15,4 @@ resources:
 images:
   - name: conclave
     newName: registry.example.com/conclave
-    newTag: "0.3.0"
+    newTag: "0.4.0"
