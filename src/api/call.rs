@@ -84,6 +84,19 @@ impl Call {
         json::parse(&self.body)
     }
 
+    /// The body of a `PUT` that changes only the members that it has. Typed clients send `null` for members that they
+    /// leave alone, so `null` removes a value only in a merge patch, and in the members that `nullable` names.
+    ///
+    /// # Errors
+    /// As [`Call::json`].
+    pub fn json_changes<T: DeserializeOwned>(&self, nullable: &[&str]) -> Result<T, Problem> {
+        json::check_content_type(&self.headers)?;
+        if json::is_merge_patch(&self.headers) {
+            return json::parse(&self.body);
+        }
+        json::parse_without_nulls(&self.body, nullable)
+    }
+
     /// The body, or the default where it is empty.
     ///
     /// # Errors

@@ -267,7 +267,8 @@ async fn get_user(_: &Api, _: &Call, signed: &Signed, id: &str) -> Answer {
     Ok(reply::tagged(rows.revision(), stored.revision, StatusCode::OK, &body))
 }
 
-/// The changes; `null` removes a member. A password cannot be removed, nor can the address of a user without a name.
+/// The changes. `null` changes nothing; with `application/merge-patch+json` it removes the value. A password cannot be
+/// removed, nor can the email address of a user without a name.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = IamUserChanges)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -282,14 +283,14 @@ struct Changes {
     #[schema(value_type = Option<String>)]
     email: Patch<String>,
     #[serde(default)]
-    #[schema(value_type = String, format = Password)]
+    #[schema(value_type = Option<String>, format = Password)]
     password: Patch<Secret<String>>,
 }
 
 async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answer {
     let Writer { caller, request, .. } = by;
     let id = reachable(caller, id)?;
-    let body: Changes = call.json()?;
+    let body: Changes = call.json_changes(&[])?;
     let names = NamePatch {
         name: Patch::Keep,
         email: body.email.as_deref(),

@@ -82,6 +82,29 @@ pub fn parse_like_form<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     typed(tree).or_else(|problem| parse(body).map_err(|_| problem))
 }
 
+/// As [`parse`], but a member that is `null` counts as missing, unless `nullable` names it.
+///
+/// # Errors
+/// As [`parse`].
+pub fn parse_without_nulls<T: DeserializeOwned>(body: &[u8], nullable: &[&str]) -> Result<T, Problem> {
+    // An unknown member is an error even if it is `null`.
+    parse::<T>(body)?;
+    let mut tree = checked(body)?;
+    if let Tree::Map(members) = &mut tree {
+        members.retain(|name, member| !matches!(member, Tree::Null) || nullable.contains(&name.as_str()));
+    }
+    typed(tree)
+}
+
+/// Whether the body is declared as a merge patch (RFC 7396).
+#[must_use]
+pub fn is_merge_patch(headers: &HeaderMap) -> bool {
+    headers.get(CONTENT_TYPE).and_then(essence).is_some_and(|essence| essence == MERGE_PATCH)
+}
+
+/// The media type of a merge patch.
+const MERGE_PATCH: &str = "application/merge-patch+json";
+
 /// Checks the declared type of the body. A missing `Content-Type` is accepted, because some clients send JSON without it.
 ///
 /// # Errors
@@ -110,9 +133,13 @@ pub fn check_encoding(headers: &HeaderMap) -> Result<(), Problem> {
 }
 
 fn is_json(value: &HeaderValue) -> bool {
-    let Ok(value) = value.to_str() else { return false };
-    let essence = value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+    let Some(essence) = essence(value) else { return false };
     essence == "application/json" || (essence.starts_with("application/") && essence.ends_with("+json"))
+}
+
+/// A media type without its parameters, in lower case.
+fn essence(value: &HeaderValue) -> Option<String> {
+    Some(value.to_str().ok()?.split(';').next()?.trim().to_ascii_lowercase())
 }
 
 /// The body as a `T`. The filter never rejects: the handler gets the problem and replies with it, because after a

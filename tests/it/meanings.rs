@@ -2,9 +2,42 @@
 
 use serde_json::{Value, json};
 
+use crate::client::Ask;
 use crate::harness::{PASSWORD, World, unique};
 use crate::keystone::Desk;
 use crate::raw;
+
+fn merge_patch(ask: Ask, body: &Value) -> Ask {
+    ask.header("content-type", "Application/Merge-Patch+JSON; charset=utf-8").body(body.to_string())
+}
+
+/// Typed clients send `null` for every member that they leave alone.
+#[tokio::test]
+async fn null_in_a_put_changes_nothing() {
+    let world = World::new();
+    let account = world.account().await;
+    let desk = Desk::make(&world, &account).await;
+    let (id, email) = (&desk.user.id, format!("ada-{}@stories.test", unique()));
+    let names = json!({"email": email, "last_name": "King"});
+    account.send(&world, 0, "PATCH", &format!("/users/{id}"), names).await.is(200);
+    for (path, token, more) in [
+        (format!("/iam/v1/users/{id}"), &account.token, &["password"][..]),
+        (format!("/api/v1/admin/users/{id}"), &desk.admin.access, &["roles", "enabled"]),
+        ("/api/v1/users/profile".to_owned(), &desk.user.access, &[]),
+    ] {
+        let first_name = format!("Ada {}", unique());
+        let mut body = json!({"firstName": first_name, "lastName": null, "email": null});
+        for member in more {
+            body[member] = Value::Null;
+        }
+        let shown = world.put(1, &path).by(token).json(&body).await.is(200);
+        let names = ["firstName", "lastName", "email"].map(|member| shown.text(member));
+        assert_eq!(names, [first_name.as_str(), "King", email.as_str()], "{path}");
+        account.sign_in(&world, 2, &email, PASSWORD).await.is(200);
+    }
+    let unknown = world.put(0, format!("/iam/v1/users/{id}")).by(&account.token);
+    unknown.json(&json!({"surname": null})).await.is(400);
+}
 
 /// A person with all names, and what each surface says to a patch of them.
 #[tokio::test]
@@ -23,7 +56,8 @@ async fn null_takes_away_and_what_must_stay_is_refused_by_name() {
         let person = json!({"name": name, "email": email, "last_name": "King", "password": PASSWORD});
         let id = account.send(&world, node, "POST", "/users", person).await.is(201).text("id");
         let patch = async |body: Value| {
-            world.ask(node + 1, method, format!("{path}/{id}")).by(token).json(&body).await
+            let ask = world.ask(node + 1, method, format!("{path}/{id}")).by(token);
+            if method == "PUT" { merge_patch(ask, &body) } else { ask.json(&body) }.await
         };
         let shown = patch(json!({last_name: null})).await.is(200).json;
         assert!(shown[last_name].is_null() && shown["email"] == email, "{path}: {shown}");
@@ -32,14 +66,15 @@ async fn null_takes_away_and_what_must_stay_is_refused_by_name() {
         account.sign_in(&world, node, &email, PASSWORD).await.is(401);
         account.sign_in(&world, node, &name, PASSWORD).await.is(200);
     }
-    let profile = world.put(1, "/api/v1/users/profile").by(&desk.user.access).json(&json!({"email": null}));
+    let profile = world.put(1, "/api/v1/users/profile").by(&desk.user.access);
+    let profile = merge_patch(profile, &json!({"email": null}));
     assert!(profile.await.is(200).json["email"].is_null());
     let root = json!({"email": null});
     let refused = account.send(&world, 0, "PATCH", "/users/me", root).await.is(400);
     assert_eq!(refused.json["field"], "email");
     let body = json!({"password": null});
     let refused =
-        world.put(1, format!("/iam/v1/users/{}", account.root)).by(&account.token).json(&body).await;
+        merge_patch(world.put(1, format!("/iam/v1/users/{}", account.root)).by(&account.token), &body).await;
     assert!(refused.is(400).text("detail").contains("password"));
     account
         .send(&world, 2, "PATCH", "/settings", json!({"lockout": {"failures": 7, "lock_for_s": 60}}))

@@ -221,12 +221,12 @@ async fn show(_: &Api, _: &Call, Scoped { signed, .. }: &Scoped<AdminClients>, i
     Ok(reply::tagged(signed.rows.revision(), tag, StatusCode::OK, &body))
 }
 
-/// What to change. Lists are all that the client is to have.
+/// What to change. Lists are all that the client is to have. `null` changes nothing, except in `tokenLifetime`.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneClientChanges)]
 #[serde(rename_all = "camelCase")]
 struct Changes {
-    /// What people call it; null, as an empty one, is its id again.
+    /// The display name. An empty one resets it to the id, and so does `null` with `application/merge-patch+json`.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     name: Patch<String>,
@@ -234,7 +234,7 @@ struct Changes {
     audiences: Option<Vec<String>>,
     roles: Option<Vec<String>>,
     #[serde(default)]
-    #[schema(value_type = bool)]
+    #[schema(value_type = Option<bool>)]
     enabled: Patch<bool>,
     /// Seconds, 60 to 86400; null leaves it to the nodes again.
     #[serde(alias = "token_lifetime", default)]
@@ -267,7 +267,7 @@ impl Changes {
 
 async fn change(api: &Api, call: &Call, by: &Scoped<AdminClients>, id: &str) -> Answer {
     let caller = &by.signed.caller;
-    let changes = call.json::<Changes>()?.parse()?;
+    let changes = call.json_changes::<Changes>(&["tokenLifetime", "token_lifetime"])?.parse()?;
     let id = service_id(id)?;
     let request = named(call, caller)?;
     let seen = call.if_match()?;

@@ -144,8 +144,8 @@ async fn show(api: &Api, _: &Call, Scoped { signed, .. }: &Scoped<AdminUsers>, i
     Ok(reply::tagged(signed.rows.revision(), tag, StatusCode::OK, &body))
 }
 
-/// What to change. `null` takes a name or an address away, an empty first or last name too. `roles` are all that the
-/// user is to have.
+/// What to change. An empty first or last name removes it. `null` changes nothing; with `application/merge-patch+json` it
+/// removes a name or the email address. `roles` are all that the user is to have.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneUserChanges)]
 #[serde(rename_all = "camelCase")]
@@ -161,7 +161,7 @@ struct Changes {
     email: Patch<String>,
     roles: Option<Vec<String>>,
     #[serde(default)]
-    #[schema(value_type = bool)]
+    #[schema(value_type = Option<bool>)]
     enabled: Patch<bool>,
 }
 
@@ -192,7 +192,7 @@ impl Changes {
 
 async fn change(api: &Api, call: &Call, by: &Scoped<AdminUsers>, id: &str) -> Answer {
     let caller = &by.signed.caller;
-    let body: Changes = call.json()?;
+    let body: Changes = call.json_changes(&[])?;
     let id = user_id(id)?;
     let (names, others) = body.parse(id)?;
     let request = named(call, caller)?;

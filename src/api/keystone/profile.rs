@@ -64,7 +64,8 @@ async fn show(_: &Api, _: &Call, by: &Scoped<ReadProfile>) -> Answer {
     shown(&signed.rows, &signed.caller, id, signed.rows.revision())
 }
 
-/// What to change. `null` takes a member away, an empty first or last name too.
+/// What to change. An empty first or last name removes it. `null` changes nothing; with `application/merge-patch+json` it
+/// removes the value.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneProfileChanges)]
 #[serde(rename_all = "camelCase")]
@@ -82,7 +83,7 @@ struct Changes {
 
 async fn change(api: &Api, call: &Call, by: &Scoped<WriteProfile>) -> Answer {
     let caller = &by.signed.caller;
-    let body: Changes = call.json()?;
+    let body: Changes = call.json_changes(&[])?;
     let mut fields = Fields::default();
     let changes = fields.names(&body.email, &body.first_name, &body.last_name);
     fields.done()?;

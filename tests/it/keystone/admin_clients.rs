@@ -62,11 +62,16 @@ async fn a_client_is_made_shown_changed_and_deleted() {
     let same = service.send(2, "PUT", &path, json!({"enabled": true})).await.is(200);
     assert_eq!((&same.json["scopes"], &same.json["tokenLifetime"]), (&changed.json["scopes"], &json!(600)));
     // Without a name it is called by its id, as one that was made without.
-    for (title, shown) in [(json!(null), &*name), (json!("Data"), "Data"), (json!(""), &*name)] {
+    for (title, shown) in [(json!("Data"), "Data"), (json!(null), "Data"), (json!(""), &*name)] {
         let changed = service.send(0, "PUT", &path, json!({"name": title})).await.is(200);
         assert_eq!(changed.json["name"], shown);
     }
-    refused(service.send(1, "PUT", &path, json!({"enabled": null})).await, 400, "validation_failed");
+    let nulls = json!({"enabled": null, "scopes": null, "tokenLifetime": null});
+    let kept = service.send(1, "PUT", &path, nulls).await.is(200).json;
+    assert_eq!((&kept["enabled"], &kept["scopes"]), (&json!(true), &changed.json["scopes"]));
+    assert!(kept["tokenLifetime"].is_null(), "every release resets it");
+    let patch = service.ask(1, "PUT", &path).header("content-type", "application/merge-patch+json");
+    refused(patch.body(r#"{"enabled": null}"#).await, 400, "validation_failed");
     service.ask(0, "DELETE", &path).await.is(204);
     for node in 0..3 {
         for method in ["GET", "PUT", "DELETE"] {

@@ -55,7 +55,8 @@ async fn an_administrator_makes_changes_and_deletes_users() {
     let reply = refused(service.send(2, "PUT", &path, body).await, 400, "validation_failed");
     assert_eq!(details(&reply).len(), 1);
     let body = json!({"lastName": "Never", "enabled": null});
-    refused(service.send(0, "PUT", &path, body).await, 400, "validation_failed");
+    let patch = service.ask(0, "PUT", &path).header("content-type", "application/merge-patch+json");
+    refused(patch.body(body.to_string()).await, 400, "validation_failed");
     assert_eq!(service.ask(0, "GET", &path).await.is(200).json["lastName"], "Smith");
     // A change that somebody overtook, for clients that ask.
     let stale = service.ask(0, "PUT", &path).header("if-match", &made.tag()).json(&json!({"lastName": "X"}));
