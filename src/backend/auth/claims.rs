@@ -109,6 +109,10 @@ pub const GOOD_EARLIER_SECONDS: u64 = 30;
 /// The desired maximum length of a token, in bytes: proxies refuse requests with long headers.
 pub const TOKEN_AIM_BYTES: usize = 2 * 1024;
 
+/// How many roles a token names even beyond [`TOKEN_AIM_BYTES`]: services that validate offline take a missing role as
+/// one that the user does not have.
+const PROMISED_ROLES: usize = 100;
+
 /// The bytes of a token besides the measured claims: the header with the longest key id, the signature, two dots, and
 /// the names of the claims that are added.
 const AROUND_CLAIMS_BYTES: usize = 320;
@@ -148,13 +152,14 @@ impl Claims {
     /// Adds the names of roles and scopes, each list from its beginning, as far as there is room:
     /// - scopes in the request, up to the longest token that nodes accept, because the token allows nothing else;
     /// - roles, up to [`TOKEN_AIM_BYTES`]; they leave half of the room to scopes that were not requested;
-    /// - scopes that were not requested, up to [`TOKEN_AIM_BYTES`].
+    /// - scopes that were not requested, up to [`TOKEN_AIM_BYTES`];
+    /// - the rest of the first 100 roles, up to the longest token that nodes accept.
     pub fn name(&mut self, roles: Option<Vec<String>>, scopes: Option<Vec<String>>) {
         let (asked, all) = if self.all_scopes { (None, scopes) } else { (scopes, None) };
         if let Some(asked) = asked {
             (self.scopes, self.scopes_omitted) = fitting(asked, self.room(Verifier::MAX_TOKEN_BYTES));
         }
-        if let Some(roles) = roles {
+        if let Some(roles) = roles.clone() {
             let room = self.room(TOKEN_AIM_BYTES);
             let share = if all.is_some() { room / 2 } else { room };
             (self.roles, self.roles_omitted) = fitting(roles, share);
@@ -166,6 +171,15 @@ impl Claims {
                 all.sort_by_key(|name| !(name.starts_with("admin:") || PROFILE.contains(&name.as_str())));
             }
             (self.scopes, self.scopes_omitted) = fitting(all, room);
+        }
+        let named = self.roles.as_ref().map_or(0, Vec::len);
+        if let Some(roles) = roles.filter(|_| self.roles_omitted) {
+            let total = roles.len();
+            let more = roles.into_iter().take(PROMISED_ROLES).skip(named).collect();
+            let (more, _) = fitting(more, self.room(Verifier::MAX_TOKEN_BYTES));
+            let roles = self.roles.get_or_insert_default();
+            roles.extend(more.into_iter().flatten());
+            self.roles_omitted = roles.len() < total;
         }
     }
 
@@ -297,8 +311,8 @@ mod tests {
         let kept = |list: &Option<Vec<String>>| list.as_ref().map(Vec::len);
         for letters in [2, 8, 56, 128] {
             for (all_scopes, roles, scopes, limit) in [
-                (false, names(letters), None, TOKEN_AIM_BYTES),
-                (true, names(letters), names(letters), TOKEN_AIM_BYTES),
+                (false, names(letters), None, Verifier::MAX_TOKEN_BYTES),
+                (true, names(letters), names(letters), Verifier::MAX_TOKEN_BYTES),
                 (true, None, names(letters), TOKEN_AIM_BYTES),
                 (false, names(letters), names(letters), Verifier::MAX_TOKEN_BYTES),
             ] {
@@ -315,8 +329,9 @@ mod tests {
                         given.iter().flatten().zip(list.iter().flatten()).all(|(given, kept)| given == kept)
                     );
                 }
+                assert!(letters > 8 || !claims.roles_omitted);
                 if claims.roles_omitted || claims.scopes_omitted {
-                    let limit = if claims.scopes_omitted { limit } else { TOKEN_AIM_BYTES };
+                    let limit = if all_scopes && !claims.roles_omitted { TOKEN_AIM_BYTES } else { limit };
                     assert!(limit < bytes + 800, "room for more: {bytes}");
                 }
             }
@@ -329,11 +344,8 @@ mod tests {
         assert_eq!(all.scopes.unwrap()[0], "write:profile", "clients look for it");
         let mut narrow = claims(1, 1, 900);
         narrow.name(names(128), names(30));
-        assert_eq!(
-            (kept(&narrow.scopes), kept(&narrow.roles)),
-            (Some(100), Some(0)),
-            "what was asked for comes first"
-        );
+        assert_eq!(kept(&narrow.scopes), Some(100), "what was asked for comes first");
+        assert!(narrow.roles_omitted);
         assert!(narrow.is_for(&narrow.scopes.clone().unwrap()[99]) && !narrow.is_for("other"));
         assert!(Claims { all_scopes: true, ..narrow }.is_for("other"));
     }

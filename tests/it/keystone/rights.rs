@@ -8,8 +8,10 @@ use super::{AT, Desk, Program, claims, refused};
 use crate::client::{Ask, Reply};
 use crate::harness::{Account, PASSWORD, World, unique};
 
-/// The longest token that is given where no scope was asked for.
+/// The longest token that is given to a user with few roles who asks for no scope.
 const AIM: usize = 2_048;
+/// The longest token of all.
+const LONGEST: usize = 8_192;
 
 /// Roles of the account, each with permissions.
 async fn make_roles(world: &World, account: &Account, roles: impl Iterator<Item = (String, Vec<String>)>) {
@@ -79,6 +81,28 @@ async fn one_more_role_takes_nothing_away() {
     assert_eq!(refreshed.text("scope"), "read:profile");
 }
 
+/// A service that validates offline denies what a missing role would allow.
+#[tokio::test]
+async fn a_token_names_the_first_100_roles_and_more_if_they_are_short() {
+    let world = World::new();
+    let account = world.account().await;
+    Desk::make(&world, &account).await;
+    for (count, letters, named) in [(40, 20, 40), (100, 30, 100), (101, 31, 100), (120, 3, 120)] {
+        let roles: Vec<String> = (0..count).map(|number| format!("{number:0letters$}")).collect();
+        for some in roles.chunks(100) {
+            make_roles(&world, &account, some.iter().map(|name| (name.clone(), Vec::new()))).await;
+        }
+        let name = format!("many-{}", unique());
+        let user = account.user(&world, &name, &roles.iter().map(String::as_str).collect::<Vec<_>>()).await;
+        let of_keystone = Desk::sign_in(&world, &account, &name).await.text("access_token");
+        let said = claims(&user.token);
+        assert_eq!(said["roles"], json!(roles[..named]));
+        assert_eq!(said["roles_omitted"].as_bool(), (named < count).then_some(true));
+        let first = claims(&of_keystone)["roles"].as_array().unwrap().clone();
+        assert!(first.len() >= count.min(100) && json!(first) == json!(roles[..first.len()]), "{first:?}");
+    }
+}
+
 #[tokio::test]
 async fn every_token_that_is_given_is_taken() {
     let world = World::new();
@@ -94,7 +118,7 @@ async fn every_token_that_is_given_is_taken() {
         (0, &user.token, account.at(&format!("/users/{}", user.id))),
         (1, &of_service, format!("{AT}/users/profile")),
     ] {
-        assert!(token.len() <= AIM, "{}", token.len());
+        assert!((LONGEST - 400..LONGEST).contains(&token.len()), "{}", token.len());
         assert_eq!(claims(token)["roles_omitted"], true);
         world.get(node, &path).by(token).await.is(200);
     }
