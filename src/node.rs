@@ -372,6 +372,7 @@ fn app_settings(
         refresh_token: Lifetime(millis(config.refresh_token_lifetime)),
         api_key: Lifetime(millis(config.api_key_lifetime)),
         jwt_secret: config.jwt_secret.clone(),
+        untrimmed_jwt_secret: config.untrimmed_jwt_secret.clone(),
         breached_passwords,
         keystone: config.keystone.clone(),
         sign_ups: config.sign_ups,

@@ -305,6 +305,7 @@ fn values_mean_the_same_however_they_were_saved() {
     assert_eq!((config.log_level.as_str(), config.sign_ups.sign_up), ("warn", false));
     assert_eq!(config.join, ["a:1", "b:2"]);
     assert_eq!(config.jwt_secret.unwrap().expose(), secret);
+    assert_eq!(config.untrimmed_jwt_secret.unwrap().expose(), &with_line_end);
     let admin = config.keystone.admin.unwrap();
     assert_eq!((admin.username.as_str(), admin.password.expose().as_str()), ("admin", "\"hunter2\" "));
 
@@ -327,6 +328,7 @@ fn what_is_taken_and_does_something_else_than_it_seems_is_said() {
         ("", ("CONCLAV_DATA_DIR", "x"), "the setting is CONCLAVE_DATA_DIR"),
         ("", ("PEER_ADVERTISE", "x"), "the setting is CONCLAVE_ADVERTISE_ADDRESS"),
         ("peer_listen = '0.0.0.0:9080'", ("", ""), "advertise_address is not set"),
+        ("", ("JWT_SECRET_KEY", "0123456789abcdef0123456789abcdef\n"), "was removed from jwt_secret"),
         (
             "",
             ("CONCLAVE_JWT_SECRET", "'0123456789abcdef0123456789abcdef'"),

@@ -15,12 +15,13 @@ use conclave::node::Node;
 use conclave::replica::Rules;
 use conclave::telemetry::Metrics;
 use conclave_cluster::Cluster;
+use jsonwebtoken::{Algorithm, EncodingKey};
 use serde_json::json;
 use tempfile::TempDir;
 use tokio::time::Instant;
 
 use crate::client::Client;
-use crate::harness::{Own, eventually, free_address};
+use crate::harness::{Account, Own, eventually, free_address};
 
 /// What `conclave members --json` printed last.
 const REVISION: u64 = 107;
@@ -150,6 +151,26 @@ async fn a_node_goes_on_with_what_the_first_release_wrote() {
     assert!(!fs::read(written.data().join("node.key")).unwrap().starts_with(b"-----BEGIN"));
     client.post(0, &sign_in).json(&bob).await.is(200);
     node.stop().await;
+}
+
+/// Release 0.2.0 signs with the line ending that `echo` leaves in a secret; later releases sign without it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tokens_are_accepted_with_and_without_the_line_ending_of_the_secret() {
+    const SECRET: &str = "0123456789abcdef0123456789abcdef";
+    let own = Own::start(1, &format!("jwt_secret = \"{SECRET}\\n\"\n")).await;
+    let account = Account::open(&own).await;
+    let (message, _) = account.token.rsplit_once('.').unwrap();
+    let signed = |ending: &str| {
+        let key = EncodingKey::from_secret(format!("{SECRET}{ending}").as_bytes());
+        format!(
+            "{message}.{}",
+            jsonwebtoken::crypto::sign(message.as_bytes(), &key, Algorithm::HS256).unwrap()
+        )
+    };
+    assert_eq!(account.token, signed(""));
+    for (ending, status) in [("", 200), ("\n", 200), ("\r\n", 401), (" ", 401)] {
+        own.get(0, account.at("/users/me")).by(&signed(ending)).await.is(status);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -96,7 +96,7 @@ impl App {
         }
         signers.sort_by_key(|signer| std::cmp::Reverse((signer.ends_at, signer.published_at)));
         let of_rows = verifying.len();
-        verifying.extend(self.shared_verifying_key().cloned());
+        verifying.extend(self.shared_verifying_key());
         let set = KeySet::new(account.as_str(), verifying);
         Ok(AccountKeys {
             revisions: key::revisions(view, account),

@@ -88,6 +88,8 @@ pub struct Settings {
     pub api_key: Lifetime,
     /// If set, tokens are signed with HS256 and this secret (at least 32 bytes) instead of the account's own key.
     pub jwt_secret: Option<Secret<String>>,
+    /// The same secret with its line ending. Tokens that are signed with it are accepted too.
+    pub untrimmed_jwt_secret: Option<Secret<String>>,
     /// Passwords that are known from breaches. Users cannot choose one of these.
     pub breached_passwords: Option<Arc<BreachedPasswords>>,
     /// Settings for the clients of `/api/v1`.
@@ -340,8 +342,12 @@ impl App {
     }
 
     /// The shared HS256 key, for the verification of tokens.
-    pub(crate) fn shared_verifying_key(&self) -> Option<&VerifyingKey> {
-        self.shared_key.as_ref().map(SigningKey::verifying)
+    pub(crate) fn shared_verifying_key(&self) -> Option<VerifyingKey> {
+        let key = self.shared_key.as_ref()?.verifying().clone();
+        Some(match &self.settings.untrimmed_jwt_secret {
+            Some(secret) => key.or_secret(secret.expose().as_bytes()),
+            None => key,
+        })
     }
 }
 

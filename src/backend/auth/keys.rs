@@ -69,7 +69,8 @@ pub enum KeyError {
 pub struct VerifyingKey {
     kid: Arc<str>,
     algorithm: KeyAlgorithm,
-    decoding: DecodingKey,
+    /// One key, or each form of a shared secret.
+    decoding: Vec<DecodingKey>,
     /// Distinguishes keys that have the same kid.
     identity: [u8; 32],
     public: Option<[u8; 32]>,
@@ -88,7 +89,7 @@ impl VerifyingKey {
         Ok(Self {
             kid: parse_kid(kid)?,
             algorithm: KeyAlgorithm::EdDsa,
-            decoding: DecodingKey::from_ed_der(&public),
+            decoding: vec![DecodingKey::from_ed_der(&public)],
             identity: identity(KeyAlgorithm::EdDsa, &public),
             public: Some(public),
         })
@@ -106,10 +107,19 @@ impl VerifyingKey {
         Ok(Self {
             kid: parse_kid(kid)?,
             algorithm: KeyAlgorithm::Hs256,
-            decoding: DecodingKey::from_secret(secret),
+            decoding: vec![DecodingKey::from_secret(secret)],
             identity: identity(KeyAlgorithm::Hs256, secret),
             public: None,
         })
+    }
+
+    /// Also accepts tokens that are signed with another form of a shared secret. A public key stays as it is.
+    #[must_use]
+    pub fn or_secret(mut self, secret: &[u8]) -> Self {
+        if self.algorithm == KeyAlgorithm::Hs256 {
+            self.decoding.push(DecodingKey::from_secret(secret));
+        }
+        self
     }
 
     /// The key id that tokens name in their header.
@@ -144,7 +154,7 @@ impl VerifyingKey {
         })
     }
 
-    pub(super) fn decoding(&self) -> &DecodingKey {
+    pub(super) fn decoding(&self) -> &[DecodingKey] {
         &self.decoding
     }
 

@@ -199,10 +199,9 @@ fn check_signature(token: &str, key: &VerifyingKey) -> Result<(), TokenError> {
     let (message, signature) = token.rsplit_once('.').ok_or(TokenError::Malformed)?;
     // The algorithm is that of the key, never the one that the token names.
     let algorithm = key.algorithm().jwt();
-    match jsonwebtoken::crypto::verify(signature, message.as_bytes(), key.decoding(), algorithm) {
-        Ok(true) => Ok(()),
-        Ok(false) | Err(_) => Err(TokenError::BadSignature),
-    }
+    let signs =
+        |key| jsonwebtoken::crypto::verify(signature, message.as_bytes(), key, algorithm).unwrap_or(false);
+    if key.decoding().iter().any(signs) { Ok(()) } else { Err(TokenError::BadSignature) }
 }
 
 /// Checks all that can change between two uses of a token, or differ between two requests.

@@ -75,6 +75,8 @@ pub struct Config {
     pub encryption_key: Option<Secret<String>>,
     /// The secret of HS256 tokens, at least 32 bytes.
     pub jwt_secret: Option<Secret<String>>,
+    /// That secret as it was given, if a line ending or a byte-order mark was removed. Release 0.2.0 signs with this form.
+    pub untrimmed_jwt_secret: Option<Secret<String>>,
     /// The lifetime of an access token.
     pub access_token_lifetime: Duration,
     /// The lifetime of a refresh token.

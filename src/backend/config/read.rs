@@ -31,6 +31,7 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
     let peer_listen = read.required("peer_listen", listening)?;
     let advertise_address = advertise_address(&mut read, peer_listen)?;
     let encryption_key = read.optional("encryption_key", encryption_key)?;
+    let untrimmed_jwt_secret = super::sources::untrimmed_jwt_secret(&read.values, &mut read.notices);
     let config = Config {
         http_listen: read.required("http_listen", listening)?,
         peer_listen,
@@ -47,6 +48,7 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         key_file: key_file(&mut read, &data_dir, encryption_key.is_some())?,
         encryption_key,
         jwt_secret: read.secret("jwt_secret", jwt_secret)?,
+        untrimmed_jwt_secret,
         access_token_lifetime: read.required("access_token_lifetime", duration(MINUTE..=DAY))?,
         refresh_token_lifetime: read.required("refresh_token_lifetime", duration(MINUTE..=YEAR))?,
         api_key_lifetime: read.required("api_key_lifetime", duration(MINUTE..=YEAR * 10))?,

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use super::older::Older;
 use super::table::{PREFIX, RENAMED, SETTINGS, variable_of};
 use super::{ConfigError, Origin, text};
+use crate::secret::Secret;
 
 /// Names the settings file, so it is not a setting itself.
 const CONFIG_VARIABLE: &str = "CONCLAVE_CONFIG";
@@ -174,6 +175,21 @@ fn from_environment(
     }
     rename(&mut own)?;
     Ok((own, older, notices))
+}
+
+/// `jwt_secret` as it was given, if reading it removes something; then a notice says so.
+pub(super) fn untrimmed_jwt_secret(values: &Values, notices: &mut Vec<String>) -> Option<Secret<String>> {
+    let given = match &values.get("jwt_secret")?.0 {
+        Given::One(text) => text,
+        Given::Many(texts) => texts.first()?,
+    };
+    text::secret(given).ok().filter(|trimmed| !trimmed.is_empty() && *trimmed != given.as_str())?;
+    notices.push(
+        "a line ending or byte-order mark was removed from jwt_secret: tokens are signed without it, and accepted with or \
+         without it. Services that verify tokens must use the secret without it"
+            .to_owned(),
+    );
+    Some(Secret::new(given.clone()))
 }
 
 /// The data folder that the container image and the systemd unit set in the environment.

@@ -69,6 +69,7 @@ impl System {
             refresh_token: long,
             api_key: long,
             jwt_secret: None,
+            untrimmed_jwt_secret: None,
             breached_passwords: None,
             keystone: config.keystone.clone(),
             sign_ups: config.sign_ups,
