@@ -80,7 +80,7 @@ impl Watch {
     ///
     /// The expression has the meaning of `APScheduler`, which clients of RODMENA `auth` use. Weekdays are 0 (Monday) to
     /// 6 (Sunday) or `mon` to `sun`; if there is also a day of the month, both must match. Times are in the time zone
-    /// of this computer, or of `TZ`. [`Watch::utc`] selects UTC.
+    /// of this computer, or of `TZ`. [`Watch::utc`] selects UTC, and [`Watch::cron_utc`] has the meaning of Unix cron.
     ///
     /// # Errors
     /// [`Error::Invalid`] if the expression is invalid or never matches.
@@ -96,6 +96,20 @@ impl Watch {
         following(&cron, &Utc, SystemClock.now().0).ok_or_else(invalid)?;
         let when = When::Cron { cron: Box::new(cron), is_utc: false };
         Ok(Self { when, clock: Arc::new(SystemClock) })
+    }
+
+    /// Checks at the times of a Unix cron expression, in UTC. A field for seconds may come first.
+    ///
+    /// Weekdays are 0 or 7 (Sunday) to 6 (Saturday); if there is also a day of the month, one of the two must match.
+    /// [`Watch::cron`] had this meaning in release 0.2.0.
+    ///
+    /// # Errors
+    /// [`Error::Invalid`] if the expression is invalid or never matches.
+    pub fn cron_utc(expression: &str) -> Result<Self, Error> {
+        let invalid = || Error::Invalid("this is no cron expression, or its time never comes".to_owned());
+        let cron: Cron = expression.parse().map_err(|_| invalid())?;
+        following(&cron, &Utc, SystemClock.now().0).ok_or_else(invalid)?;
+        Ok(Self { when: When::Cron { cron: Box::new(cron), is_utc: true }, clock: Arc::new(SystemClock) })
     }
 
     /// Reads the cron expression in UTC.

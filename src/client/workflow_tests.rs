@@ -108,9 +108,13 @@ fn what_is_no_expression_or_never_comes_is_refused() {
 
 /// The weekdays when an expression matches in the week of `START_MS`, a Tuesday, from Monday on.
 fn weekdays(expression: &str) -> Vec<u64> {
+    weekdays_of(Watch::cron(expression).unwrap())
+}
+
+fn weekdays_of(watch: Watch) -> Vec<u64> {
     const DAY_MS: u64 = 86_400_000;
     let monday = START_MS / DAY_MS * DAY_MS - DAY_MS;
-    let When::Cron { cron, .. } = Watch::cron(expression).unwrap().when else { panic!("no cron expression") };
+    let When::Cron { cron, .. } = watch.when else { panic!("no cron expression") };
     let comes = |after: &u64| following(&cron, &Utc, *after);
     let all = std::iter::successors(comes(&(monday - 1)), comes).take_while(|due| *due < monday + 7 * DAY_MS);
     all.map(|due| (due - monday) / DAY_MS).collect()
@@ -137,6 +141,24 @@ fn weekdays_are_those_of_apscheduler() {
     assert_eq!(weekdays("0 9 27 * 4"), [4], "both must be right");
     assert!(weekdays("0 9 27 * 3").is_empty());
     assert!(matches!(Watch::cron("0 9 * * 7"), Err(Error::Invalid(_))), "Sunday or no day at all?");
+}
+
+#[test]
+fn cron_utc_has_the_weekdays_of_unix_cron() {
+    for (expression, days) in [
+        ("0 3 * * 1", &[0][..]),
+        ("0 3 * * 0", &[6]),
+        ("0 3 * * 7", &[6]),
+        ("0 0 3 * * 1-2", &[0, 1]),
+        ("0 3 27 * 1", &[0, 4]),
+    ] {
+        let watch = Watch::cron_utc(expression).unwrap();
+        assert!(matches!(watch.when, When::Cron { is_utc: true, .. }));
+        assert_eq!(weekdays_of(watch), days, "{expression}");
+    }
+    for bad in ["", "0 3 * * 8", "0 0 30 2 *"] {
+        assert!(matches!(Watch::cron_utc(bad), Err(Error::Invalid(_))), "{bad}");
+    }
 }
 
 #[test]

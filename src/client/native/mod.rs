@@ -1,7 +1,8 @@
 //! The native API, `/v1`: a handle for each kind of resource in an account, and a method for each operation.
 //!
 //! A resource is identified by its id or its name; `me` is the caller. Times are those of the cluster. Additional data
-//! from a later version of the cluster is ignored, and a state that this version does not know is `Unknown`.
+//! from a later version of the cluster is ignored, and a state that this version does not know is `Unknown`. What
+//! an earlier version does not send has its default.
 
 mod accounts;
 mod applications;

@@ -22,18 +22,25 @@ pub struct Settings {
     /// The rules for self-registration.
     pub registration: RegistrationRule,
     /// The allowed domains of e-mail addresses for self-registration; an empty list allows all.
+    #[serde(default)]
     pub registration_domains: Vec<String>,
     /// Whether self-registered users are disabled until an administrator enables them.
+    #[serde(default)]
     pub registration_needs_approval: bool,
     /// Whether users can sign in with a code from a mail, without a password.
+    #[serde(default)]
     pub sign_in_by_mail: bool,
     /// Who must have a second factor to sign in.
+    #[serde(default)]
     pub second_factor: SecondFactorRule,
     /// The second factors that users may add: apps, passkeys with security keys, or none. Existing factors remain.
+    #[serde(default)]
     pub second_factor_kinds: Vec<FactorKind>,
     /// How many days a device can be remembered, so that sign-ins on it do not require the second factor.
+    #[serde(default)]
     pub remember_days: u8,
     /// Whether users can delete themselves in the browser.
+    #[serde(default)]
     pub users_delete_themselves: bool,
     /// The retention of the audit logs.
     pub retention: RetentionRule,

@@ -5,6 +5,7 @@ mod katamari;
 mod mails;
 mod native;
 mod relay;
+mod released;
 mod rodmena;
 mod rodmena_cluster;
 mod tokens;
