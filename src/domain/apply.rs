@@ -169,10 +169,11 @@ fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejectio
     factor::check_proof(context, action)?;
     let before = audit::facts(context, action)?;
     let taken_over = operators::taken_over(context, action)?;
-    let reply = dispatch(context, action)?;
+    let (reply, touched) = user::events::watch(context, action, dispatch)?;
     if reply != Reply::Changed(false) && !is_silent(action) {
         audit::append_change(context, action, &reply, &before)?;
     }
+    touched.record(context, action, &reply)?;
     if let Some(user) = taken_over.filter(|_| reply != Reply::Changed(false)) {
         operators::disarm(context, user)?;
     }

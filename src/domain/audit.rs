@@ -215,6 +215,21 @@ pub(super) fn append_change(
     write(context, entry)
 }
 
+/// Records a further effect of an action, under another name than the action's own.
+pub(super) fn append_beside(
+    context: &mut Context<'_>,
+    name: &str,
+    target: String,
+    detail: &str,
+) -> Result<(), Rejection> {
+    let (by, origin) = (context.caller.actor(), context.origin.clone());
+    let (trail, action, detail) = (Trail::Acts, name.to_owned(), detail.to_owned());
+    write(
+        context,
+        Observation { trail, by, origin, action, target, success: true, detail, count: 1, used: None },
+    )
+}
+
 /// Records the observations of a node.
 pub(super) fn observe(context: &mut Context<'_>, seen: &[Observation]) -> Result<Reply, Rejection> {
     if seen.is_empty() || seen.len() > MAX_OBSERVATIONS {

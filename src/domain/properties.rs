@@ -2,11 +2,12 @@
 //! accounts. Names, ids, roles and secrets come from small pools, so that they often collide.
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
-//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`]. This file tests that replicas agree.
+//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`]. This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
 mod console;
 mod escalation;
+mod events;
 mod files;
 mod guesses;
 mod holders;

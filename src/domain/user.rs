@@ -1,5 +1,6 @@
 //! Users: the root user of an account, and all people who sign in to it.
 
+pub(crate) mod events;
 pub mod list;
 mod names;
 #[cfg(test)]

@@ -34,13 +34,16 @@ proptest! {
                     | Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Settle(_)))
             );
             prop_assert!(new.is_empty() != has_changed || (is_silent && new.is_empty()), "{:?}", &taken.command);
+            // Further records about users may follow the command's own one: see `events`.
+            let own = new.iter().take(1).chain(new.iter().skip(1).filter(|record| !record.action.starts_with("user.")));
+            let own = own.count();
             match (&taken.result, &taken.command.action) {
                 (Err(_), _) => prop_assert!(changed.is_empty()),
                 (Ok(Reply::Changed(false)), _) => prop_assert!(new.is_empty()),
-                (Ok(_), Action::Transaction(actions)) => prop_assert!(new.len() <= actions.len()),
+                (Ok(_), Action::Transaction(actions)) => prop_assert!(own <= actions.len()),
                 (Ok(_), _) if is_silent => prop_assert!(new.len() <= 1),
                 (Ok(_), Action::ClearUp(_)) => prop_assert!(new.is_empty()),
-                (Ok(_), _) => prop_assert_eq!(new.len(), 1),
+                (Ok(_), _) => prop_assert_eq!(own, 1),
             }
             for record in &new {
                 prop_assert_eq!(record.revision, taken.revision);

@@ -354,6 +354,8 @@ fn count_one(counts: &mut Counts, active: &mut BTreeSet<u64>, record: &AuditReco
             }
         }
         "session.refresh" => {}
+        // This record follows the one that its detail names, and the user must count once.
+        "user.create" if !record.detail.is_empty() => return,
         action if NEW_USERS.contains(&action) && record.target.starts_with("user/") => {
             counts.new_users += 1;
             return;
@@ -413,7 +415,8 @@ mod tests {
         let [ann, ben] = [1, 2].map(|n: u128| format!("user/{}", uuid::Uuid::from_u128(n << 64)));
         let session = |user: &str| format!("session/{} of {user}", uuid::Uuid::from_u128(9));
         let records = [
-            record("2026-03-01T10:00:00", "user.create", &ann, ""),
+            record("2026-03-01T10:00:00", "invitation.accept", &ann, ""),
+            record("2026-03-01T10:00:00", "user.create", &ann, "invitation.accept"),
             record("2026-03-01T10:01:00", "session.open", &session(&ann), "password"),
             record("2026-03-01T11:00:00", "session.refresh", &session(&ann), ""),
             record("2026-03-01T12:00:00", "session.refuse", &ben, "wrong password; locked"),
@@ -424,9 +427,9 @@ mod tests {
         let (mut counted, period) = (Counted::default(), Period::Month);
         let now = at("2026-03-02T11:00:00");
         assert_eq!(counted.shown(&period.parts(now)).counted_until, Some(at("2026-02-01T00:00:00")));
-        counted.add(period, &records[..4], 4, true);
+        counted.add(period, &records[..5], 5, true);
         assert_eq!(counted.shown(&period.parts(now)).counted_until, Some(at("2026-03-01T12:00:00")));
-        counted.add(period, &records[4..], 7, false);
+        counted.add(period, &records[5..], 8, false);
         let statistics = counted.shown(&period.parts(now));
         let [.., (_, first), (_, second)] = &statistics.parts[..] else { panic!("two days") };
         let told = |counts: &Counts| {
