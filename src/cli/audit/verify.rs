@@ -6,14 +6,14 @@
 
 use std::fmt;
 use std::fs::File;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, ErrorKind};
 use std::path::Path;
 
 use super::{FORMAT, FirstLine, Lost, LostLine};
 use crate::Failure;
 use crate::app::record::{HeadView, RecordView};
 use crate::domain::AccountId;
-use crate::domain::audit::Chain;
+use crate::domain::audit::{Chain, Trail};
 
 /// The result for an unbroken audit log.
 #[derive(Debug, PartialEq, Eq)]
@@ -64,9 +64,16 @@ pub(super) fn file(path: &Path, head: Option<&str>) -> Result<Unbroken, Failure>
 }
 
 pub(crate) fn check(lines: impl BufRead, known_hash: Option<&str>) -> Result<Unbroken, Broken> {
-    let mut lines = (1..).zip(lines.lines());
+    // Editors and shells add blank lines and byte-order marks.
+    let mut lines =
+        (1..).zip(lines.lines()).filter(|(_, text)| !text.as_ref().is_ok_and(|text| text.trim().is_empty()));
     let head = match lines.next() {
-        Some((_, Ok(text))) => first_line(&text)?,
+        Some((_, Ok(text))) => first_line(text.trim_start_matches('\u{feff}'))?,
+        Some((_, Err(error))) if error.kind() == ErrorKind::InvalidData => {
+            return Err(Broken::NoTrail(
+                "it is not UTF-8: export it with --out, or save it as UTF-8".to_owned(),
+            ));
+        }
         Some((_, Err(error))) => return Err(Broken::NoTrail(error.to_string())),
         None => return Err(Broken::NoTrail("the file is empty".to_owned())),
     };
@@ -138,8 +145,10 @@ impl Last {
             return Err(Broken::Gap { found: record.sequence, expected });
         }
         let is_older = |(at, revision): &(String, u64)| record.at < *at || record.revision < *revision;
-        // Records from before a restore may be of a cluster with a later time or revision.
-        if !record.action.starts_with("account.restore") && self.at.as_ref().is_some_and(is_older) {
+        // Records from before a restore may be of a cluster with a later time or revision. The log of checks does not
+        // record restores, so there only the hashes prove the order.
+        let may_follow_restore = chain.trail == Trail::Checks || record.action.starts_with("account.restore");
+        if !may_follow_restore && self.at.as_ref().is_some_and(is_older) {
             return Err(Broken::Backwards(record.sequence));
         }
         Ok(())

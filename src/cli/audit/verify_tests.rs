@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::*;
+use crate::app::record::TrailName;
 use crate::domain::audit::{AuditHead, AuditRecord, Trail};
 use crate::domain::{Actor, Origin, Principal, SecretHash, SessionId, Timestamp, UserId};
 
@@ -54,7 +55,7 @@ fn records(first: u64, count: u64) -> (AuditHead, Vec<AuditRecord>) {
 pub(in crate::audit) fn lines(first: u64, count: u64) -> Vec<Value> {
     let (head, records) = records(first, count);
     let chain = Chain { account: account(), trail: Trail::Acts };
-    let head = HeadView::new(account(), crate::app::record::TrailName::Acts, &head);
+    let head = HeadView::new(account(), TrailName::Acts, &head);
     let first = json!(FirstLine { format: FORMAT.to_owned(), head });
     let records = records.into_iter().map(|record| json!(RecordView::whole(chain, record)));
     std::iter::once(first).chain(records).collect()
@@ -269,20 +270,33 @@ fn a_chain_made_anew_is_found_by_a_hash_kept_elsewhere() {
 }
 
 #[test]
-fn time_does_not_run_backwards() {
-    let verdict_on = |action: &str| {
+fn time_runs_backwards_only_after_a_restore() {
+    let verdict_on = |trail: TrailName, action: &str| {
         let (mut head, mut records) = records(1, 2);
-        let chain = Chain { account: account(), trail: Trail::Acts };
-        records[1].at = Timestamp(1);
+        let chain = Chain { account: account(), trail: trail.into() };
+        records[0].hash = chain.hash_of(&records[0]);
+        (records[1].at, records[1].revision, records[1].previous) = (Timestamp(1), 1, records[0].hash);
         action.clone_into(&mut records[1].action);
         records[1].hash = chain.hash_of(&records[1]);
         head.hash = records[1].hash;
-        let head = HeadView::new(account(), crate::app::record::TrailName::Acts, &head);
+        let head = HeadView::new(account(), trail, &head);
         let mut lines = vec![json!(FirstLine { format: FORMAT.to_owned(), head })];
         lines.extend(records.into_iter().map(|record| json!(RecordView::whole(chain, record))));
         verdict(&lines, None)
     };
-    assert!(matches!(verdict_on("role.create"), Err(Broken::Backwards(2))));
-    // An account that was restored from a cluster with a later time.
-    assert!(verdict_on("account.restore").is_ok());
+    assert!(matches!(verdict_on(TrailName::Acts, "role.create"), Err(Broken::Backwards(2))));
+    // An account that was restored from a cluster with a later time and revision.
+    assert!(verdict_on(TrailName::Acts, "account.restore").is_ok());
+    assert!(verdict_on(TrailName::Checks, "check.permission").is_ok());
+}
+
+#[test]
+fn a_file_is_read_as_editors_save_it() {
+    let clean = text(&lines(1, 3));
+    let expected = check(clean.as_bytes(), None).unwrap();
+    for saved in [format!("{clean}\n"), clean.replace('\n', "\r\n \r\n"), format!("\u{feff}{clean}")] {
+        assert_eq!(check(saved.as_bytes(), None).unwrap(), expected);
+    }
+    let utf16: Vec<u8> = format!("\u{feff}{clean}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert!(check(utf16.as_slice(), None).unwrap_err().to_string().contains("save it as UTF-8"));
 }
