@@ -104,7 +104,7 @@ pub fn start(config: &Config, runtime: &Handle) -> Telemetry {
 }
 
 /// Parses a log filter. `conclave::app=debug` also holds for `conclave_backend::app`: operators need not know which of our
-/// crates has a module.
+/// crates has a module. A plain `info` holds only for our crates: some libraries log every Raft entry at that level.
 fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
     let of_modules = log_level.split(',').filter_map(|directive| directive.trim().strip_prefix("conclave::"));
     let of_crates = of_modules.map(|rest| {
@@ -115,7 +115,11 @@ fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
         };
         format!(",conclave_{inside}{rest}")
     });
-    EnvFilter::try_new(of_crates.fold(log_level.to_owned(), |all, more| all + &more))
+    let given: Vec<&str> = log_level.split(',').filter(|directive| directive.trim() != "info").collect();
+    let is_info = given.len() < log_level.split(',').count();
+    // Of two directives for one target, the later one counts.
+    let all = [if is_info { &["warn", "conclave=info"][..] } else { &[] }, &given].concat().join(",");
+    EnvFilter::try_new(of_crates.fold(all, |all, more| all + &more))
 }
 
 fn log_panic(info: &PanicHookInfo<'_>) {
@@ -180,6 +184,27 @@ mod tests {
             assert!(tracing::enabled!(target: "conclave_cli::dev", tracing::Level::DEBUG));
             assert!(!tracing::enabled!(target: "conclave_cli::join", tracing::Level::DEBUG));
         });
+    }
+
+    #[test]
+    fn libraries_log_at_info_only_if_they_are_named() {
+        for (log_level, expected) in [
+            ("info", [true, false, true]),
+            ("info,openraft=warn", [true, false, true]),
+            ("info,raft_log=info", [true, true, true]),
+            ("conclave=warn,info", [false, false, true]),
+            ("debug", [true, true, true]),
+        ] {
+            let subscriber = tracing_subscriber::registry().with(filter(log_level).unwrap());
+            let shown = tracing::subscriber::with_default(subscriber, || {
+                [
+                    tracing::enabled!(tracing::Level::INFO),
+                    tracing::enabled!(target: "raft_log::cache", tracing::Level::INFO),
+                    tracing::enabled!(target: "raft_log::cache", tracing::Level::WARN),
+                ]
+            });
+            assert_eq!(shown, expected, "{log_level}");
+        }
     }
 
     #[test]

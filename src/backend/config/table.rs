@@ -261,11 +261,7 @@ pub const SETTINGS: [Setting; 66] = [
         "300ms",
         "longest time without a heartbeat after which a node starts an election",
     ),
-    setting(
-        "log_level",
-        "info,openraft=warn,chunked_wal=warn",
-        "what is logged: error, warn, info, debug, trace, or module=level, ...",
-    ),
+    setting("log_level", "info", "what is logged: error, warn, info, debug, trace, or module=level, ..."),
     setting("log_format", "text", "format of the log: text or json"),
     setting(
         "otlp_endpoint",
