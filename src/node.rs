@@ -65,6 +65,13 @@ pub enum NodeError {
     Folder(FolderError),
     #[error(transparent)]
     LostData(LostData),
+    #[error(
+        "{} holds no data, but {} beside the configuration file does. A relative `data_dir` starts in the working \
+         directory: start the node there, or set `data_dir` to the full path",
+        data.display(),
+        beside.display()
+    )]
+    DataBesideSettings { data: std::path::PathBuf, beside: std::path::PathBuf },
     #[error(transparent)]
     Search(#[from] NotDiscovered),
     #[error(transparent)]

@@ -24,6 +24,11 @@ pub(crate) fn read_text(path: &Path) -> Result<String, FileError> {
     fs::read_to_string(path).map_err(at(path))
 }
 
+/// Whether there is such a file or folder. Unlike [`Path::exists`], it does not take a failed read for a missing file.
+pub(crate) fn exists(path: &Path) -> Result<bool, FileError> {
+    path.try_exists().map_err(at(path))
+}
+
 /// Writes a file that anyone may read.
 pub(crate) fn write(path: &Path, contents: &[u8]) -> Result<(), FileError> {
     replace(&path.with_extension("new"), path, contents, 0o644)

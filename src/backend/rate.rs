@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A count per time span: `5/minute`, `500 per hour`, `40/second`, `5 per 5 minutes`.
+/// A count per time span: `5/minute`, `500 per hour`, `40/s`, `5 per 5 minutes`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Claimed")]
 pub struct Rate {
@@ -88,12 +88,11 @@ impl FromStr for Rate {
         let digits = span.find(|c: char| !c.is_ascii_digit()).unwrap_or(span.len());
         let (many, unit) = span.split_at_checked(digits).ok_or(BadRate)?;
         let many: u32 = if many.is_empty() { 1 } else { many.parse().map_err(|_| BadRate)? };
-        let unit = unit.trim();
-        let unit = match unit.strip_suffix('s').unwrap_or(unit) {
-            "second" => Duration::from_secs(1),
-            "minute" => Duration::from_mins(1),
-            "hour" => Duration::from_hours(1),
-            "day" => Duration::from_hours(24),
+        let unit = match unit.trim() {
+            "s" | "sec" | "secs" | "second" | "seconds" => Duration::from_secs(1),
+            "m" | "min" | "mins" | "minute" | "minutes" => Duration::from_mins(1),
+            "h" | "hr" | "hrs" | "hour" | "hours" => Duration::from_hours(1),
+            "d" | "day" | "days" => Duration::from_hours(24),
             _ => return Err(BadRate),
         };
         let per = unit.checked_mul(many).ok_or(BadRate)?;
@@ -152,6 +151,10 @@ mod tests {
             ("1000 PER Hour", 1000, 3600),
             ("2/10seconds", 2, 10),
             ("10 per day", 10, 86_400),
+            ("5/s", 5, 1),
+            ("5/min", 5, 60),
+            ("5/15m", 5, 900),
+            ("5/h", 5, 3600),
             ("1000000/24 hours", 1_000_000, 86_400),
         ] {
             let rate: Rate = text.parse().unwrap();
@@ -173,6 +176,7 @@ mod tests {
             "-1/minute",
             "1.5/minute",
             "5/fortnight",
+            "5/ms",
             "5/0 minutes",
             "5 per",
             "5perminute",

@@ -394,7 +394,7 @@ fn load_of_running(place: &PlaceArgs) -> Result<Config, ConfigError> {
         || place.data_dir.is_some()
         || place.data.is_some()
         || NODE_SETTINGS.into_iter().flat_map(config::variables).any(is_set);
-    let is_told = is_named || config.data_dir.exists();
+    let is_told = is_named || config.data_dir.try_exists().unwrap_or(true);
     match dev::running(Path::new(dev::FOLDER)).filter(|_| !is_told) {
         // `dev` also starts its nodes without these variables.
         Some(settings) => Config::load(Flags::default(), Some(&settings), Vec::new()),

@@ -12,7 +12,7 @@ use crate::config::Config;
 /// When the keys cannot be read. If there is no data folder, the error suggests naming the settings of the right node.
 pub(super) fn keys(config: &Config) -> Result<Sealer, Failure> {
     KeySource::of(config).read().map_err(|error| {
-        let way_out = if config.data_dir.exists() {
+        let way_out = if config.data_dir.try_exists().unwrap_or(true) {
             ""
         } else {
             "; no node has its data here: name its settings with --config"

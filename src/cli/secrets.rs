@@ -17,7 +17,7 @@ use crate::config::text;
 pub(super) fn make(folder: &Path) -> Result<(), Failure> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     let (authority, keys) = (folder.join("authority.pem"), folder.join("conclave.kek"));
-    if authority.exists() {
+    if authority.try_exists().map_err(|error| format!("{}: {error}", authority.display()))? {
         // Check the file here, so that its errors do not appear on three nodes instead.
         let text = text::read_pem(&authority)?;
         let cluster = Authority::cluster_of(&text)?;

@@ -1,6 +1,6 @@
 //! How a node starts: as the founder of a cluster, as a member, or by joining one first.
 
-use std::path::absolute;
+use std::path::{Path, absolute};
 use std::time::Duration;
 
 use conclave_cluster::pki::Authority;
@@ -20,6 +20,7 @@ pub(super) async fn found_or_join(config: &Config, clock: &dyn Clock) -> Result<
         return Ok(false);
     }
     let lost = lost_data(config)?;
+    check_not_beside_settings(config)?;
     let Some(discovery) = &config.discovery else {
         if let Some(lost) = lost {
             return Err(NodeError::LostData(lost));
@@ -76,6 +77,22 @@ fn lost_data(config: &Config) -> Result<Option<LostData>, NodeError> {
         return Err(NodeError::Folder(error));
     }
     Ok(lost)
+}
+
+/// A relative `data_dir` starts in the working directory. If the data is beside the configuration file instead, the node
+/// was started in the wrong directory.
+fn check_not_beside_settings(config: &Config) -> Result<(), NodeError> {
+    let Some(file) = config.settings_file.as_ref().filter(|_| config.data_dir.is_relative()) else {
+        return Ok(());
+    };
+    let full =
+        |path: &Path| absolute(path).map_err(|source| NodeError::File { path: path.to_owned(), source });
+    let (data, beside) = (full(&config.data_dir)?, full(file)?.with_file_name("").join(&config.data_dir));
+    match DataFolder::owner(&beside) {
+        Ok(None) => Ok(()),
+        Ok(Some(_)) => Err(NodeError::DataBesideSettings { data, beside }),
+        Err(error) => Err(NodeError::Folder(error)),
+    }
 }
 
 fn read_authority(discovery: &Discovery) -> Result<Authority, NodeError> {

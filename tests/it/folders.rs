@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::client::Client;
 use crate::harness::{Account, Prepared, eventually, free_address};
-use crate::processes::{Processes, SETTINGS, start_in_vain};
+use crate::processes::{Processes, SETTINGS, program, start_in_vain};
 
 /// Every file below a folder, in order.
 fn files(folder: &Path) -> Vec<PathBuf> {
@@ -194,4 +194,30 @@ async fn damaged_files_are_repaired_or_refused() {
     processes.spawn(victim);
     processes.ready(victim).await;
     processes.are_equal().await;
+}
+
+/// A loop of links fails like a missing permission, which does not stop root.
+#[test]
+fn a_folder_that_cannot_be_read_is_not_empty() {
+    let folder = tempfile::tempdir().unwrap();
+    let prepared = Prepared::new(folder.path(), 1, "");
+    let identity = folder.path().join("node-1/identity.toml");
+    fs::remove_file(&identity).unwrap();
+    std::os::unix::fs::symlink("identity.toml", &identity).unwrap();
+    let said = String::from_utf8(start_in_vain(&prepared.settings[0]).stderr).unwrap();
+    assert!(said.contains("node-1/identity.toml: Too many levels of symbolic links"), "{said}");
+}
+
+#[test]
+fn a_node_that_is_started_in_another_directory_names_its_data() {
+    let (folder, elsewhere) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    Prepared::new(folder.path(), 1, "");
+    let settings = folder.path().join("relative.toml");
+    fs::write(&settings, "data_dir = 'node-1'\nbackup_folder = '$HOME/backups'\n").unwrap();
+    let run = program().current_dir(&elsewhere).args(["start", "--config"]).arg(settings).output().unwrap();
+    let said = String::from_utf8(run.stderr).unwrap();
+    let [missing, found] = [&elsewhere, &folder].map(|at| at.path().join("node-1").display().to_string());
+    assert!(said.contains(&format!("{missing} holds no data, but {found} beside")), "{said}");
+    assert!(said.contains("backup_folder is the literal path `$HOME/backups`"), "{said}");
+    assert_eq!(files(elsewhere.path()), [""; 0].map(PathBuf::from));
 }

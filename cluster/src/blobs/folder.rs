@@ -152,7 +152,7 @@ fn set_all_aside(path: &Path) -> io::Result<()> {
             continue;
         }
         let mut aside = entry.path().with_extension("lost");
-        while aside.exists() {
+        while aside.try_exists()? {
             aside.as_mut_os_string().push("1");
         }
         fs::rename(entry.path(), aside)?;

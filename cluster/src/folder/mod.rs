@@ -315,7 +315,7 @@ impl DataFolder {
 
     /// The authority, if its key is in this folder.
     pub(crate) fn authority(&self) -> Result<Option<Authority>, FolderError> {
-        if !self.path.join(Authority::KEY_FILE).exists() {
+        if !files::exists(&self.path.join(Authority::KEY_FILE))? {
             return Ok(None);
         }
         Ok(Some(Authority::load(&self.path, self.identity.cluster)?))
@@ -388,7 +388,7 @@ fn check_empty(path: &Path) -> Result<(), FolderError> {
         return Err(FolderError::Taken { path: path.to_owned(), owner });
     }
     for part in [DataFolder::LOG, DataFolder::STATE, files::HISTORY] {
-        if path.join(part).exists() {
+        if files::exists(&path.join(part))? {
             return Err(FolderError::NoIdentity(path.to_owned()));
         }
     }
@@ -419,7 +419,7 @@ fn read_identity(path: &Path) -> Result<Option<Identity>, FolderError> {
 
 fn read_file(path: &Path) -> Result<Option<IdentityFile>, FolderError> {
     let path = path.join(DataFolder::IDENTITY_FILE);
-    if !path.exists() {
+    if !files::exists(&path)? {
         return Ok(None);
     }
     parse_file(&path, &files::read_text(&path)?).map(Some)
@@ -442,7 +442,7 @@ pub(crate) fn parse_file(path: &Path, text: &str) -> Result<IdentityFile, Folder
 }
 
 pub(crate) fn take_lock(path: &Path) -> Result<File, FolderError> {
-    if !path.is_dir() {
+    if !files::exists(path)? || !path.is_dir() {
         return Err(FolderError::NoIdentity(path.to_owned()));
     }
     let name = path.join("lock");

@@ -28,7 +28,7 @@ impl Unfinished {
     /// Starts a new replacement, and removes the files of an earlier attempt. The caller holds the folder's lock.
     pub(crate) fn begin(data: &Path) -> Result<Self, FileError> {
         let path = data.join(UNFINISHED);
-        if path.try_exists().map_err(files::at(&path))? {
+        if files::exists(&path)? {
             fs::remove_dir_all(&path).map_err(files::at(&path))?;
         }
         files::create_folder(&path)?;
@@ -54,7 +54,7 @@ impl Unfinished {
 /// # Errors
 /// When another process uses the folder, or a part cannot be moved. A retry continues there.
 pub fn finish(data: &Path) -> Result<Option<Option<PathBuf>>, FolderError> {
-    if !data.join(UNFINISHED).join(READY).exists() {
+    if !files::exists(&data.join(UNFINISHED).join(READY))? {
         return Ok(None);
     }
     let _lock = take_lock(data)?;
@@ -64,8 +64,8 @@ pub fn finish(data: &Path) -> Result<Option<Option<PathBuf>>, FolderError> {
 /// Refuses a folder whose replacement is not finished.
 pub(crate) fn check(data: &Path) -> Result<(), FolderError> {
     let unfinished = data.join(UNFINISHED);
-    let is_decided = unfinished.join(READY).exists();
-    let is_nobodys = unfinished.exists() && !data.join(DataFolder::IDENTITY_FILE).exists();
+    let is_decided = files::exists(&unfinished.join(READY))?;
+    let is_nobodys = files::exists(&unfinished)? && !files::exists(&data.join(DataFolder::IDENTITY_FILE))?;
     if is_decided || is_nobodys { Err(FolderError::Interrupted(data.to_owned())) } else { Ok(()) }
 }
 
@@ -83,7 +83,9 @@ fn move_in(data: &Path) -> Result<Option<PathBuf>, FileError> {
     }
     for name in parts(&new)? {
         let (from, to) = (new.join(&name), data.join(&name));
-        if let Some(aside) = aside.as_ref().filter(|_| to.exists()) {
+        if let Some(aside) = &aside
+            && files::exists(&to)?
+        {
             rename(&to, &aside.join(&name))?;
             files::sync_folder(aside)?;
             files::sync_folder(data)?;

@@ -27,7 +27,8 @@ use crate::secret::Secret;
 
 pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, ConfigError> {
     let mut read = Reader { values, notices };
-    let data_dir: PathBuf = read.required("data_dir", path)?;
+    let data_dir = read.required("data_dir", path)?;
+    read.note_variable("data_dir", &data_dir);
     let peer_listen = read.required("peer_listen", listening)?;
     let advertise_address = advertise_address(&mut read, peer_listen)?;
     let encryption_key = read.optional("encryption_key", encryption_key)?;
@@ -52,7 +53,7 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         access_token_lifetime: read.required("access_token_lifetime", duration(MINUTE..=DAY))?,
         refresh_token_lifetime: read.required("refresh_token_lifetime", duration(MINUTE..=YEAR))?,
         api_key_lifetime: read.required("api_key_lifetime", duration(MINUTE..=YEAR * 10))?,
-        breached_passwords: read.optional("breached_passwords", path)?,
+        breached_passwords: read.path("breached_passwords")?,
         keystone: keystone(&mut read)?,
         sign_ups: SignUpRules {
             sign_up: read.required("sign_up", switch)?,
@@ -120,7 +121,7 @@ fn public_url(read: &mut Reader) -> Result<Option<String>, ConfigError> {
 fn backup(read: &mut Reader) -> Result<Option<BackupSchedule>, ConfigError> {
     let every = read.required("backup_every", duration(MINUTE..=YEAR))?;
     let keep = read.required("backup_keep", number(1..=10_000))?;
-    let folder: Option<PathBuf> = read.optional("backup_folder", path)?;
+    let folder = read.path("backup_folder")?;
     Ok(folder.map(|folder| BackupSchedule { folder, every, keep }))
 }
 
@@ -178,6 +179,21 @@ impl Reader {
         match read.map_err(|error| self.bad(name, error.to_string()))? {
             "" => Ok(None),
             text => parse(text).map(Some).map_err(|problem| self.bad(name, problem)),
+        }
+    }
+
+    fn path(&mut self, name: &'static str) -> Result<Option<PathBuf>, ConfigError> {
+        let given = self.optional(name, path)?;
+        Ok(given.inspect(|path| self.note_variable(name, path)))
+    }
+
+    /// Warns of a path that looks as if a shell should have expanded it. An error would stop a node that runs with it.
+    fn note_variable(&mut self, name: &str, path: &Path) {
+        let text = path.to_string_lossy();
+        if text.contains('$') || text.starts_with(['%', '~']) {
+            self.notices.push(format!(
+                "{name} is the literal path `{text}`, because variables are not expanded in settings: write the full path"
+            ));
         }
     }
 
@@ -355,8 +371,8 @@ fn keystone(read: &mut Reader) -> Result<Keystone, ConfigError> {
 }
 
 fn tls(read: &mut Reader) -> Result<Option<TlsFiles>, ConfigError> {
-    let certificate = read.optional("tls_certificate", path)?;
-    let key = read.optional("tls_key", path)?;
+    let certificate = read.path("tls_certificate")?;
+    let key = read.path("tls_key")?;
     match (certificate, key) {
         (Some(certificate), Some(key)) => Ok(Some(TlsFiles { certificate, key })),
         (None, None) => Ok(None),
@@ -368,7 +384,7 @@ fn tls(read: &mut Reader) -> Result<Option<TlsFiles>, ConfigError> {
 fn discovery(read: &mut Reader) -> Result<Option<Discovery>, ConfigError> {
     let addresses = read.list("discover", peer)?;
     let expect = read.optional("bootstrap_expect", number(1..=9))?;
-    let authority: Option<PathBuf> = read.optional("authority_file", path)?;
+    let authority = read.path("authority_file")?;
     let learner = read.required("learner", switch)?;
     match authority {
         None if addresses.is_empty() => Ok(None),
@@ -428,7 +444,7 @@ fn nodes(read: &mut Reader) -> Result<Nodes, ConfigError> {
 /// The path of the key file: the setting, or the data folder's name with `.kek`. A copy or backup of the data folder
 /// must not contain the key.
 fn key_file(read: &mut Reader, data_dir: &Path, has_key: bool) -> Result<PathBuf, ConfigError> {
-    let given: Option<PathBuf> = read.optional("key_file", path)?;
+    let given = read.path("key_file")?;
     if given.is_some() && has_key {
         return Err(read.bad("key_file", "and encryption_key exclude each other; give one".to_owned()));
     }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use conclave_cluster::pki::CertificateFacts;
 use conclave_cluster::seal::Vault;
-use conclave_cluster::{Clock, DataFolder, LogTime, SystemClock};
+use conclave_cluster::{Clock, DataFolder, FolderError, LogTime, SystemClock};
 
 use super::{Check, Health};
 use crate::app::KeyRing;
@@ -61,6 +61,12 @@ fn folder(data: &Path) -> Check {
                 "`conclave start` or `conclave join TOKEN` makes it one's",
             )
         }
+        Err(error @ FolderError::File(_)) => Check::is(
+            NAME,
+            Health::Fail,
+            error.to_string(),
+            "run this command as the user that the node runs as",
+        ),
         Err(error) => {
             let remedy = "start the release that wrote it, or name another folder with --data-dir";
             Check::is(NAME, Health::Fail, error.to_string(), remedy)
