@@ -55,8 +55,8 @@ pub(super) enum BackupCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Restore a backup as a new cluster with one node, in an empty data folder. With --account, restore one
-    /// account in the running cluster.
+    /// Restore a backup as a new cluster with one node, in an empty data folder. This deletes all sessions, API keys
+    /// and client secrets. With --account, restore one account in the running cluster.
     Restore {
         #[command(flatten)]
         place: PlaceArgs,
@@ -65,7 +65,7 @@ pub(super) enum BackupCommand {
         /// Account to restore in the running cluster.
         #[arg(long, value_name = "ID", conflicts_with = "keep_api_keys")]
         account: Option<String>,
-        /// In a new cluster, keep the API keys, including those that were revoked after the backup.
+        /// In a new cluster, keep the API keys and client secrets, including those that were revoked after the backup.
         #[arg(long)]
         keep_api_keys: bool,
         /// Print JSON.

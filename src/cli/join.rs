@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 
 use super::{Failure, Stop, members, operator, say};
 use crate::app::nodes::{Ticket, enrol};
-use crate::auth::join_token::{BadJoinToken, JoinToken};
+use crate::auth::join_token::{BadJoinToken, JOIN_TOKEN_PREFIX, JoinToken};
 use crate::auth::key_file::KeySource;
 use crate::config::{Config, text};
 
@@ -38,9 +38,22 @@ pub(super) fn token(argument: Option<&str>) -> Result<JoinToken, BadToken> {
         Some(text) => Zeroizing::new(text.to_owned()),
         None => Zeroizing::new(std::env::var(TOKEN_VARIABLE).map_err(|_| BadToken::Missing)?),
     };
-    // Mail programs and terminals may break the token into several lines.
-    let text = Zeroizing::new(text::bare(&text).split_whitespace().collect::<String>());
-    Ok(JoinToken::parse(&text)?)
+    Ok(find_token(&text)?)
+}
+
+/// Finds the token in a text, such as the output of `conclave replace`, with or without `--json`.
+fn find_token(text: &str) -> Result<JoinToken, BadJoinToken> {
+    let start = text.find(JOIN_TOKEN_PREFIX).ok_or(BadJoinToken::Foreign)?;
+    let rest = text.get(start..).unwrap_or_default();
+    // Email programs and terminals may break the token into several lines. Its checksum tells where it ends.
+    let mut token = Zeroizing::new(String::with_capacity(rest.len()));
+    for part in rest.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '_')) {
+        token.push_str(part);
+        if let Ok(found) = JoinToken::parse(&token) {
+            return Ok(found);
+        }
+    }
+    Err(BadJoinToken::Damaged)
 }
 
 /// Joins the cluster, unless this machine is a member already. A stop signal ends the attempt.
@@ -92,3 +105,30 @@ pub(super) async fn tell(config: Config) {
 }
 
 const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+
+    #[test]
+    fn a_token_is_found_in_what_commands_print() {
+        let id = Uuid::from_u128(7);
+        let token = JoinToken::new(id, [1; 32], (id, [id; 2]), 5, vec!["10.0.0.1:9080".to_owned()]).text();
+        let token = token.expose();
+        let (start, end) = token.split_at(60);
+        for text in [
+            format!("{token}\n"),
+            format!("'{start}\r\n  {end}'"),
+            format!(
+                "On the new machine, before noon:\n\n  conclave join {token}\n\nwaiting for the new node\n"
+            ),
+            format!(r#"{{"token":"{token}","replaces":3}}"#),
+        ] {
+            assert_eq!(find_token(&text).map(|found| found.id), Ok(id));
+        }
+        assert_eq!(find_token(start).err(), Some(BadJoinToken::Damaged));
+        assert_eq!(find_token("no such node").err(), Some(BadJoinToken::Foreign));
+    }
+}

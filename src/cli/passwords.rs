@@ -69,6 +69,9 @@ fn index(mut lines: Lines<'_>, output: &Path, min_count: u64, is_plain: bool) ->
             read.ok_or_else(|| format!("line {} of the list {}", lines.number, fault(line, is_plain)))?;
         if count >= min_count {
             parts.add(prefix).map_err(writing)?;
+            if is_plain && let Some(prefix) = normalized(line) {
+                parts.add(prefix).map_err(writing)?;
+            }
         }
         is_first = false;
     }
@@ -85,6 +88,13 @@ fn index(mut lines: Lines<'_>, output: &Path, min_count: u64, is_plain: bool) ->
 /// Returns the prefix of a password's hash, and its count: 0 if it is too long to be a password here.
 fn plain(line: &[u8]) -> (Prefix, u64) {
     (prefix_of(line), u64::from(line.len() <= Password::MAX_BYTES))
+}
+
+/// The prefix of the password in the Unicode form in which it is checked, if the list has it in another form.
+fn normalized(line: &[u8]) -> Option<Prefix> {
+    let text = std::str::from_utf8(line).ok().filter(|text| !text.is_ascii())?;
+    let password = Password::parse(text.to_owned()).ok()?;
+    password.as_typed().map(|_| prefix_of(password.expose().as_bytes()))
 }
 
 /// As [`plain`], for a line `SHA1:count`. Without a count, the count is 1.
@@ -290,6 +300,17 @@ mod tests {
         ] {
             let error = made(&list, 1, false).err().unwrap();
             assert!(error.contains(says), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_password_of_the_list_is_found_in_every_unicode_form() {
+        let (composed, decomposed) = ("Grüße aus Köln am Rhein", "Gru\u{308}ße aus Ko\u{308}ln am Rhein");
+        for listed in [composed, decomposed] {
+            let (_, breached) = made(listed.as_bytes(), 1, true).unwrap();
+            for typed in [composed, decomposed] {
+                assert!(breached.has(&Password::parse(typed.to_owned()).unwrap()).unwrap());
+            }
         }
     }
 }

@@ -117,9 +117,11 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
         identity.node,
         identity.cluster
     );
-    println!("revision  {revision}, behind {} of the backup", header.revision);
+    println!("revision  {revision} (backup revision {})", header.revision);
     println!("holds     {accounts} accounts");
-    println!("dropped   {sessions} sessions, {api_keys} API keys, {recovery_secrets} recovery secrets");
+    println!(
+        "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets"
+    );
     if ahead_ms >= 1_000 {
         println!(
             "time      moved back by {} s, to the present: the cluster was ahead of it",
