@@ -68,11 +68,15 @@ impl Edge {
         if asked == Method::HEAD {
             parts.method = Method::GET;
         }
-        // HAProxy's default health check (`option httpchk`) sends this, without a host. A browser would send an origin.
-        if asked == Method::OPTIONS && parts.uri.path() == "/" && !parts.headers.contains_key(ORIGIN) {
-            (parts.method, parts.uri) = (Method::GET, Uri::from_static(READY));
+        // HAProxy's health checks (`option httpchk`) send OPTIONS, by default to `/`. A browser would send an origin.
+        let is_check = asked == Method::OPTIONS && !parts.headers.contains_key(ORIGIN);
+        if is_check && parts.uri.path() == "/" {
+            parts.uri = Uri::from_static(READY);
         }
         let surface = self.router.find(parts.uri.path());
+        if is_check && surface.is_some_and(Surface::is_probe) {
+            parts.method = Method::GET;
+        }
         let uri = parts.uri.clone();
         let version = parts.version;
         let origin = parts.headers.get(ORIGIN).cloned();

@@ -15,7 +15,8 @@ use crate::app::permit::ReadServices;
 use crate::auth::mint::ApiKeyForm;
 use crate::domain::service::{self, ApiKey, ServiceAccount};
 use crate::domain::{
-    Action, ApiKeyId, Label, Lifetime, Principal, Resource, RoleName, ServiceId, Timestamp, UserName,
+    AccountId, Action, ApiKeyId, Label, Lifetime, Principal, Read, Resource, RoleName, ServiceId, Timestamp,
+    UserName,
 };
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -126,6 +127,23 @@ struct NewKeyView<'k> {
     #[schema(format = Uuid)]
     key_id: String,
     api_key: &'k str,
+    /// The cluster's `api_key_lifetime` shortens a longer `expires_in`.
+    #[schema(format = DateTime)]
+    expires_at: String,
+}
+
+impl<'k> NewKeyView<'k> {
+    fn new(
+        rows: &dyn Read,
+        account: AccountId,
+        service: ServiceId,
+        id: ApiKeyId,
+        api_key: &'k str,
+    ) -> Result<Self, Problem> {
+        let keys = service::list_keys(rows, account, service)?;
+        let stored = keys.iter().find(|row| row.value.id == id).ok_or_else(bad_id)?;
+        Ok(Self { key_id: id.to_string(), api_key, expires_at: time(stored.value.expires_at) })
+    }
 }
 
 #[derive(Serialize, ToSchema)]
@@ -176,7 +194,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteServices>) -> Answer {
     };
     let (id, minted, done) = api.app.create_service_account(caller, name, roles, form, None, request).await?;
     let stored = service::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
-    let key = NewKeyView { key_id: minted.id.to_string(), api_key: minted.key.expose() };
+    let key = NewKeyView::new(&done.view, caller.account(), id, minted.id, minted.key.expose())?;
     let body = Created { service: ServiceView::new(&stored.value), key };
     let location = location(caller.account(), "service-accounts", &id);
     Ok(reply::created(done.revision, stored.revision, &location, &body))
@@ -244,7 +262,7 @@ async fn add_key(api: &Api, call: &Call, by: &Writer<WriteServices>, text: &str)
     let lifetime = body.expires_in.map(Lifetime::from_secs);
     let service = named(api, call, caller, text).await?;
     let (minted, done) = api.app.add_api_key(caller, service, label, lifetime, request).await?;
-    let body = NewKeyView { key_id: minted.id.to_string(), api_key: minted.key.expose() };
+    let body = NewKeyView::new(&done.view, caller.account(), service, minted.id, minted.key.expose())?;
     Ok(reply::at(done.revision, StatusCode::CREATED, &body))
 }
 

@@ -66,6 +66,10 @@ async fn keys_are_shown_once_live_thirty_days_and_end_one_by_one() {
     let listed = account.ask(&world, 0, "GET", "/service-accounts/robot/keys").await.is(200);
     assert_eq!(listed.items().len(), 4);
     assert!(!listed.json.to_string().contains(&first[4..]), "a key is not shown again");
+    for created in [&second, &third] {
+        let stored = listed.items().iter().find(|key| key["id"] == created.json["key_id"]).cloned().unwrap();
+        assert_eq!(created.json["expires_at"], stored["expires_at"]);
+    }
     for key in listed.items() {
         let time = |member: &str| humantime::parse_rfc3339(key[member].as_str().unwrap()).unwrap();
         let life = time("expires_at").duration_since(time("created_at")).unwrap().as_secs();
