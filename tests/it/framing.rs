@@ -105,7 +105,7 @@ async fn framing_table() {
         ("probe, no host", b"GET /ready HTTP/1.0\r\n\r\n".to_vec(), 200),
         ("probe, any host", b"GET /ready HTTP/1.1\r\nhost: evil.org\r\nconnection: close\r\n\r\n".to_vec(), 200),
         ("probe of HAProxy", b"OPTIONS / HTTP/1.0\r\n\r\n".to_vec(), 200),
-        ("probe of HAProxy with a path", b"OPTIONS /health HTTP/1.0\r\n\r\n".to_vec(), 200),
+        ("probe of HAProxy with a path", b"OPTIONS /ready HTTP/1.0\r\n\r\n".to_vec(), 200),
         ("preflight for no path", b"OPTIONS / HTTP/1.0\r\norigin: https://app.example.com\r\n\r\n".to_vec(), 400),
         ("no path, no host", b"GET / HTTP/1.0\r\n\r\n".to_vec(), 400),
         ("two hosts", get("HTTP/1.1\r\nhost: localhost\r\nhost: localhost\r\nconnection: close"), 400),

@@ -138,6 +138,7 @@ async fn every_route_that_changes_something_leaves_exactly_one_record() {
         if let Some(opened) = opened.filter(|opened| *opened != account.id) {
             assert!(new.is_empty(), "{}: {new:?}", route.name);
             new = records(index % 3, opened, Trail::Acts, 0).await;
+            new.pop_if(|record| record.action == "user.create");
         }
         if route.name == "POST /v1/accounts/{account}/password" {
             // A change without a token is a sign-in for that one change.

@@ -53,7 +53,7 @@ async fn a_write_whose_answer_is_lost_is_done_once() {
     let records = account.audit().list(0, None).await.unwrap().value.items;
     let of = |action: &str| records.iter().filter(|record| record.action == action).count();
     let actions: Vec<&str> = records.iter().map(|record| record.action.as_str()).collect();
-    assert_eq!((of("user.create"), of("service-account.create")), (1, 1), "{actions:?}");
+    assert_eq!((of("user.create"), of("service-account.create")), (2, 1), "{actions:?}");
 }
 
 #[tokio::test]

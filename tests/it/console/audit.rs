@@ -75,7 +75,7 @@ async fn an_export_can_be_verified_without_the_cluster() {
     assert!(verified.status.success() && said.contains(&head), "{said}");
     let page = ada.get("/audit/export?format=csv&action=user.create").await;
     let page = page.says("\u{feff}\"sequence\",\"at\",");
-    assert_eq!(page.text.lines().count(), 2, "{}", page.text);
+    assert_eq!(page.text.lines().count(), 3, "the titles, the root user and ann: {}", page.text);
 }
 
 #[tokio::test]

@@ -42,6 +42,7 @@ async fn the_chain_holds_what_was_done_in_order_and_the_hashes_fit() {
     let actions: Vec<&str> = records.iter().map(|record| record["action"].as_str().unwrap()).collect();
     let expected = [
         "account.create",
+        "user.create",
         "session.open",
         "user.create",
         "session.open",
@@ -61,10 +62,10 @@ async fn the_chain_holds_what_was_done_in_order_and_the_hashes_fit() {
     }
     let revisions: Vec<u64> = records.iter().map(|record| record["revision"].as_u64().unwrap()).collect();
     assert!(revisions.is_sorted(), "{revisions:?}");
-    assert_eq!(revisions[7], revisions[8], "a transaction is one revision");
-    assert_eq!((&records[6]["success"], &records[6]["detail"]), (&json!(false), &json!("wrong password")));
+    assert_eq!(revisions[8], revisions[9], "a transaction is one revision");
+    assert_eq!((&records[7]["success"], &records[7]["detail"]), (&json!(false), &json!("wrong password")));
     assert_eq!(records[0]["by"], "anonymous");
-    assert_eq!(records[2]["by"], json!(format!("user/{}", account.root)));
+    assert_eq!(records[3]["by"], json!(format!("user/{}", account.root)));
 
     // What the API shows is what the rules computed, and nothing was left out.
     let view = World::node(2).cluster().view();
