@@ -42,6 +42,7 @@ pub mod role;
 pub mod rows;
 #[cfg(test)]
 mod script;
+pub mod search;
 mod secret;
 pub mod service;
 pub mod session;

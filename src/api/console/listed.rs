@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 
+use crate::domain::search::Search;
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 
@@ -31,9 +32,9 @@ impl<T> Listed<T> {
     /// The first page of sorted rows. `goes_on` means that there are more rows after them.
     pub(super) fn new(path: &str, asked: &Asked, rows: Vec<T>, goes_on: bool, name: fn(&T) -> &str) -> Self {
         let q = asked.q.clone().unwrap_or_default();
-        let wanted = q.to_lowercase();
+        let wanted = Search::new(&q);
         let mut last = rows.last().filter(|_| goes_on).map(|row| name(row).to_owned());
-        let found = rows.into_iter().filter(|row| name(row).to_lowercase().contains(&wanted));
+        let found = rows.into_iter().filter(|row| wanted.matches(name(row)));
         let mut rows: Vec<T> = found.take(PAGE + 1).collect();
         if rows.len() > PAGE {
             rows.truncate(PAGE);
@@ -79,10 +80,10 @@ mod tests {
 
     #[test]
     fn a_search_that_finds_nothing_in_the_first_rows_goes_on() {
-        let asked = Asked { q: Some("É".to_owned()), after: None };
+        let asked = Asked { q: Some("FÉ".to_owned()), after: None };
         let page = Listed::new("/roles", &asked, vec!["café", "tea"], false, |name| name);
         assert_eq!((page.rows, page.next), (vec!["café"], None));
         let page = Listed::new("/roles", &asked, vec!["tea"], true, |name| name);
-        assert_eq!((page.rows.len(), page.next.as_deref()), (0, Some("/roles?q=%C3%89&after=tea")));
+        assert_eq!((page.rows.len(), page.next.as_deref()), (0, Some("/roles?q=F%C3%89&after=tea")));
     }
 }

@@ -21,6 +21,7 @@ use crate::app::user_list::{State, Wanted};
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
 use crate::domain::openid::client::{self, Client, ClientId};
+use crate::domain::search::Search;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{
     AccountId, Action, ApiKeyId, GroupId, Principal, ServiceId, SessionId, Stored, Timestamp, UserId, role,
@@ -155,7 +156,7 @@ async fn users_named(
     text: &str,
     now: Timestamp,
 ) -> Result<(Vec<Stored<User>>, bool), Problem> {
-    let (permit, text) = (permit.clone(), text.to_lowercase());
+    let (permit, text) = (permit.clone(), Search::new(text));
     let wanted = Wanted { search: Some(text), ..Wanted::default() };
     let looking = tokio::task::spawn_blocking(move || wanted.part(&permit, None, SHOWN, now));
     let found = looking.await.map_err(|error| {
@@ -248,16 +249,16 @@ fn of_application(account: AccountId, client: &Client) -> Hit {
 
 /// All other results whose name contains the text.
 fn by_name(signed: &SignedIn, text: &str) -> Result<Vec<Hit>, Problem> {
-    let (view, account, text) = (&signed.view, signed.account, text.to_lowercase());
+    let (view, account, text) = (&signed.view, signed.account, Search::new(text));
     let mut hits = Vec::new();
     if signed.holds(permission::READ_GROUPS)? {
         let found = group::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |group| group.name.folded());
+        let found = first(found, &text, |group| group.name.as_str());
         hits.extend(found.map(|group| of_group(account, &group)));
     }
     if signed.holds(permission::READ_ROLES)? {
         let found = role::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |role| role.name.folded());
+        let found = first(found, &text, |role| role.name.as_str());
         hits.extend(found.map(|role| Hit {
             kind: "Role",
             name: role.name.to_string(),
@@ -267,12 +268,12 @@ fn by_name(signed: &SignedIn, text: &str) -> Result<Vec<Hit>, Problem> {
     }
     if signed.holds(permission::READ_CLIENTS)? {
         let found = client::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |client| client.name.folded());
+        let found = first(found, &text, |client| client.name.as_str());
         hits.extend(found.map(|client| of_application(account, &client)));
     }
     if signed.holds(permission::READ_SERVICES)? {
         let found = service::list(view, account, None, LOOKED_AT)?;
-        let found = first(found, &text, |service| service.name.folded());
+        let found = first(found, &text, |service| service.name.as_str());
         hits.extend(found.map(|service| Hit {
             kind: "Service account",
             name: service.name.to_string(),
@@ -284,8 +285,8 @@ fn by_name(signed: &SignedIn, text: &str) -> Result<Vec<Hit>, Problem> {
 }
 
 /// The first rows of a kind whose name contains the text.
-fn first<T>(found: Vec<Stored<T>>, text: &str, name: fn(&T) -> String) -> impl Iterator<Item = T> {
-    found.into_iter().map(|row| row.value).filter(move |one| name(one).contains(text)).take(SHOWN)
+fn first<T>(found: Vec<Stored<T>>, search: &Search, name: fn(&T) -> &str) -> impl Iterator<Item = T> {
+    found.into_iter().map(|row| row.value).filter(move |one| search.matches(name(one))).take(SHOWN)
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use super::user_view::ManagedView;
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Listing, Order, Wanted};
+use crate::domain::search::Search;
 use crate::domain::{Rejection, RoleName, Timestamp};
 use crate::http::problem::Problem;
 
@@ -118,7 +119,7 @@ impl UserQuery {
             return Err(Rejection::invalid("sort", rule).into());
         };
         let place = Place::new(self.page, self.size.as_deref(), 20, 200)?;
-        let search = self.search.as_deref().map(str::to_lowercase).filter(|text| !text.is_empty());
+        let search = self.search.as_deref().map(Search::new);
         let wanted = Wanted {
             search,
             role: self.role.as_deref().map(RoleName::parse).transpose()?,

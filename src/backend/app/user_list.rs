@@ -11,6 +11,7 @@
 //! # Why there is no index of parts of names
 //! A text in many names is soon found on the way through the list. For a text in few names, the rows of all users are searched
 //! as bytes, and only possible matches are decoded: this takes some hundredths of a second for a million users, and no memory.
+//! Only rows with letters outside ASCII go through Unicode folding.
 
 #[cfg(test)]
 mod tests;
@@ -23,11 +24,12 @@ use memchr::memmem;
 use super::Permit;
 use super::permit::ReadUsers;
 use crate::domain::console::deletions;
-use crate::domain::user::list::{Place, are_more_than, by_login, search};
+use crate::domain::search::Search;
+use crate::domain::user::list::{Place, are_more_than, by_login, names_in, search};
 use crate::domain::user::{self, User};
 use crate::domain::{
-    AccountId, Email, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId, UserName,
-    factor, lockout, membership,
+    AccountId, Email, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId, factor,
+    lockout, membership,
 };
 
 /// The maximum number of users that are searched and sorted as a whole.
@@ -42,8 +44,8 @@ const MAX_REFUSED: usize = if cfg!(test) { 2 } else { MANY };
 /// The filters of a list: a user must match all of them.
 #[derive(Clone, Debug, Default)]
 pub struct Wanted {
-    /// A text in lower case, in the name, the e-mail address, or the first and last name.
-    pub search: Option<String>,
+    /// Words in the name, the email address, or the first and last name.
+    pub search: Option<Search>,
     pub role: Option<RoleName>,
     pub state: Option<State>,
     pub lacks_factor: bool,
@@ -202,7 +204,7 @@ impl Wanted {
         now: Timestamp,
     ) -> Result<Part, Rejection> {
         let (mut users, mut last, mut looked_at) = (Vec::new(), after, 0);
-        let mut unsearched = self.search.as_deref();
+        let mut unsearched = self.search.as_ref();
         loop {
             // Without filters, these are the page and one more user, if there is one.
             let most = if looked_at == 0 { size + 1 } else { CHUNK };
@@ -243,15 +245,15 @@ impl Wanted {
     fn searched(
         &self,
         (rows, account): (&dyn Read, AccountId),
-        text: &str,
+        text: &Search,
         after: Option<&Place>,
         size: usize,
         now: Timestamp,
     ) -> Result<Option<Part>, Rejection> {
         let (mut first, mut refused) = (BTreeMap::new(), 0);
-        let word = Word::of(text);
-        search(rows, account, &|row| word.is_in(row), &mut |user| {
-            if refused > MAX_REFUSED || !is_called(&user.value, text) {
+        let filter = RowFilter::new(text);
+        search(rows, account, &|row| filter.may_match(row), &mut |user| {
+            if refused > MAX_REFUSED || !text.matches_user(&user.value) {
                 return Ok(());
             }
             let place = Place::of(&user.value);
@@ -331,7 +333,7 @@ impl Wanted {
     ) -> Result<bool, Rejection> {
         let principal = Principal::User(user.id);
         let has_role = |role| membership::is_member(rows, account, &principal, role);
-        if !self.search.as_ref().is_none_or(|text| is_called(user, text))
+        if !self.search.as_ref().is_none_or(|text| text.matches_user(user))
             || !self.role.as_ref().is_none_or(has_role)
         {
             return Ok(false);
@@ -349,35 +351,39 @@ impl Wanted {
     }
 }
 
-/// A part of a searched text that the rows of all matching users contain.
-struct Word {
-    finder: memmem::Finder<'static>,
+/// Rules out users by their stored bytes.
+struct RowFilter<'s> {
+    search: &'s Search,
+    finders: Vec<memmem::Finder<'s>>,
     /// The bytes that were searched last, in lower case. One search there is quicker than one for each spelling.
     folded: RefCell<Vec<u8>>,
 }
 
-impl Word {
-    /// The longest part without spaces and non-ASCII letters: these letters may be stored as other bytes, and a space may be
-    /// the end of the first name.
-    fn of(text: &str) -> Self {
-        let words = text.split(|letter: char| !letter.is_ascii() || letter == ' ');
-        let longest = words.max_by_key(|word| word.len()).unwrap_or_default().to_ascii_lowercase();
-        Self { finder: memmem::Finder::new(&longest).into_owned(), folded: RefCell::default() }
+impl<'s> RowFilter<'s> {
+    fn new(search: &'s Search) -> Self {
+        Self {
+            search,
+            finders: search.words().iter().map(memmem::Finder::new).collect(),
+            folded: RefCell::default(),
+        }
     }
 
-    /// Whether the bytes contain the word, in upper or lower case.
-    fn is_in(&self, bytes: &[u8]) -> bool {
+    /// False only if the user does not match.
+    fn may_match(&self, row: &[u8]) -> bool {
+        let Some(names) = names_in(row) else { return true };
+        // A host that starts with `xn--` stands for other letters. This loop has no early exit, so that it is vectorized.
+        let pairs = names.iter().zip(names.get(1..).unwrap_or_default());
+        if pairs.fold(false, |found, (one, next)| found | ((*one == b'-') & (*next == b'-'))) {
+            return true;
+        }
+        if !names.is_ascii() {
+            return std::str::from_utf8(names).ok().is_none_or(|names| self.search.matches(names));
+        }
         let mut folded = self.folded.borrow_mut();
         folded.clear();
-        folded.extend(bytes.iter().map(u8::to_ascii_lowercase));
-        self.finder.find(&folded).is_some()
+        folded.extend(names.iter().map(u8::to_ascii_lowercase));
+        self.finders.iter().all(|finder| finder.find(&folded).is_some())
     }
-}
-
-/// Whether a name or a login of a user contains a text.
-fn is_called(user: &User, text: &str) -> bool {
-    let logins = [user.name.as_ref().map(UserName::as_str), user.email.as_ref().map(Email::as_str)];
-    logins.into_iter().flatten().chain([&*full_name(user)]).any(|name| name.to_lowercase().contains(text))
 }
 
 fn full_name(user: &User) -> String {

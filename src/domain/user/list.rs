@@ -107,6 +107,23 @@ pub fn search(
     failure.map_or(Ok(()), Err)
 }
 
+/// The part of a stored user with the name, the email address, and the first and last name, between ASCII bytes that encode their
+/// lengths. `None` if one of them has more than 127 bytes.
+#[must_use]
+pub fn names_in(row: &[u8]) -> Option<&[u8]> {
+    // The version of the row, the id with its length, and `is_root`.
+    let names = row.get(19..)?;
+    let mut end = 0;
+    for _ in 0..4 {
+        end += match names.get(end..)? {
+            [0, ..] => 1,
+            [1, length @ 0..0x80, ..] => 2 + usize::from(*length),
+            _ => return None,
+        };
+    }
+    names.get(..end)
+}
+
 fn text(key: Vec<u8>) -> Result<String, Rejection> {
     String::from_utf8(key).map_err(|_| Rejection::Damaged)
 }

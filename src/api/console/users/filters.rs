@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use crate::api::console::members::quoted;
 use crate::app::user_list::{State, Wanted};
+use crate::domain::search::Search;
 use crate::domain::{Rejection, RoleName, Timestamp};
 use crate::http::problem::Problem;
 
@@ -72,9 +73,8 @@ impl Filters {
         };
         let days = self.unused.as_deref().map(str::parse::<u64>).transpose();
         let days = days.map_err(|_| Rejection::invalid("unused", "a number of days"))?;
-        let text = self.q.as_deref().map(|text| text.trim().to_lowercase());
         Ok(Wanted {
-            search: text.filter(|text| !text.is_empty()),
+            search: self.q.as_deref().map(Search::new),
             role: self.role.as_deref().map(RoleName::parse).transpose()?,
             state,
             lacks_factor: self.factor.is_some(),

@@ -6,7 +6,7 @@ use crate::domain::key::{KeyAlgorithm, NewSigningKey};
 use crate::domain::testing::MemoryRows;
 use crate::domain::user::list::{changed_at, was_disabled};
 use crate::domain::user::{NewUser, UserStatus};
-use crate::domain::{Action, Actor, Command, Label, Origin, PasswordHash, Sealed};
+use crate::domain::{Action, Actor, Command, Label, Origin, PasswordHash, Sealed, UserName};
 
 const NOW: Timestamp = Timestamp(1_000);
 
@@ -54,21 +54,25 @@ fn rows() -> MemoryRows {
 }
 
 #[test]
-fn a_row_that_may_fit_is_known_by_its_bytes() {
-    let row = "\u{4}Anna\u{1}\u{5}M\u{fc}ller\u{0}anna.m@x.example\u{6}u-1203".as_bytes();
-    for (text, may_fit) in [
-        ("anna", true),
-        ("a", true),
-        ("m@X", true),
-        ("anna m\u{fc}ller", true),
-        // This letter may be stored as any bytes.
-        ("\u{fc}", true),
-        ("annb", false),
-        ("example.", false),
-        ("-120", true),
-        ("121", false),
+fn the_filter_of_rows_passes_all_users_who_match() {
+    let mut rows = rows();
+    let (first_name, last_name) = (Label::parse("Jos\u{e9}").ok(), Label::parse("Garci\u{301}a").ok());
+    apply(&mut rows, Action::CreateUser(NewUser { first_name, last_name, ..new(7, Some("u-1203"), None) }));
+    apply(&mut rows, Action::CreateUser(new(8, Some("max"), Some("m@b\u{fc}cher.example"))));
+    for (text, expected) in [
+        // A host that is not ASCII always passes.
+        ("nobody", &["max"][..]),
+        ("GARC\u{cd}A jose -120", &["u-1203", "max"]),
+        ("M\u{c9}YER anna", &["ann", "max"]),
     ] {
-        assert_eq!(Word::of(text).is_in(row), may_fit, "{text}");
+        let (words, mut passed) = (Search::new(text), Vec::new());
+        let filter = RowFilter::new(&words);
+        search(&rows, account(), &|row| filter.may_match(row), &mut |user| {
+            passed.push(user.value.login());
+            Ok(())
+        })
+        .unwrap();
+        assert_eq!(passed, expected, "{text}");
     }
 }
 
@@ -76,7 +80,7 @@ fn a_row_that_may_fit_is_known_by_its_bytes() {
 fn all_parts_together_have_each_user_who_is_wanted_once() {
     let rows = rows();
     let place: (&dyn Read, AccountId) = (&rows, account());
-    let part = |text: &str| Some(text.to_owned());
+    let part = |text: &str| Some(Search::new(text));
     let none = Wanted::default();
     for (wanted, expected) in [
         (none.clone(), &["ann", "ben", "carl", "dora", "eve@x.example", "root@x.example"][..]),

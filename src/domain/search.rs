@@ -1,0 +1,200 @@
+//! Searches names as people type them: every word must occur somewhere, in any order, whatever its case, accents and Unicode
+//! form.
+//!
+//! `apply` never searches: the Unicode tables differ between releases.
+
+use std::sync::LazyLock;
+
+use icu_normalizer::DecomposingNormalizerBorrowed;
+use icu_normalizer::properties::CanonicalCombiningClassMapBorrowed;
+
+use crate::user::User;
+use crate::{Email, Label, UserName, is_invisible};
+
+/// The words of a search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Search {
+    /// Folded, the longest first: it rules out the most names.
+    words: Vec<String>,
+}
+
+impl Search {
+    /// Splits a text into words, also if it is copied from an email: `Lee, Ann <ann@example.com>`. An empty text matches
+    /// everything.
+    #[must_use]
+    pub fn new(text: &str) -> Self {
+        let mut folded = String::new();
+        fold(text, &mut folded);
+        let words = folded.split(|c: char| c.is_whitespace() || matches!(c, ',' | ';' | '<' | '>' | '"'));
+        let mut words: Vec<String> = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
+        if words.is_empty() && !text.trim().is_empty() {
+            words.push(text.trim().to_owned());
+        }
+        words.sort_unstable_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
+        words.dedup();
+        Self { words }
+    }
+
+    /// The folded words. In an ASCII text, they occur as they do in its lower case.
+    #[must_use]
+    pub fn words(&self) -> &[String] {
+        &self.words
+    }
+
+    /// Whether the text contains all words.
+    #[must_use]
+    pub fn matches(&self, text: &str) -> bool {
+        self.matches_any_of([text])
+    }
+
+    /// Whether each word is in one of the user's names or in the email address, whose host is stored in its ASCII form.
+    #[must_use]
+    pub fn matches_user(&self, user: &User) -> bool {
+        let email = user.email.as_ref().map(Email::as_str);
+        let unicode = email.and_then(|email| email.split_once('@')).filter(|(_, host)| host.contains("--"));
+        let unicode = unicode.map(|(name, host)| format!("{name}@{}", idna::domain_to_unicode(host).0));
+        let [first, last] = [&user.first_name, &user.last_name].map(|name| name.as_ref().map(Label::as_str));
+        let name = user.name.as_ref().map(UserName::as_str);
+        self.matches_any_of([name, email, unicode.as_deref(), first, last].into_iter().flatten())
+    }
+
+    fn matches_any_of<'t>(&self, texts: impl IntoIterator<Item = &'t str>) -> bool {
+        let mut folded = String::with_capacity(128);
+        for text in texts {
+            fold(text, &mut folded);
+            folded.push(' ');
+        }
+        self.words.iter().all(|word| folded.contains(word.as_str()))
+    }
+}
+
+/// The folded form of the first code points, which cover the alphabets of most languages. Folding each letter anew would make a
+/// search of a million names take a second.
+static FOLDED: LazyLock<Vec<Box<str>>> = LazyLock::new(|| {
+    let folded = |c: char| {
+        let mut text = String::new();
+        fold_letter(c, &mut text);
+        text.into_boxed_str()
+    };
+    ('\0'..'\u{2000}').map(folded).collect()
+});
+
+/// Appends the text in lower case, without accents and invisible characters.
+fn fold(text: &str, into: &mut String) {
+    for c in text.chars() {
+        if c.is_ascii() {
+            into.push(c.to_ascii_lowercase());
+        } else if let Some(folded) = FOLDED.get(c as usize) {
+            into.push_str(folded);
+        } else {
+            fold_letter(c, into);
+        }
+    }
+}
+
+fn fold_letter(letter: char, into: &mut String) {
+    let marks = CanonicalCombiningClassMapBorrowed::new();
+    let parts = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter([letter].into_iter());
+    for c in parts.filter(|c| marks.get_u8(*c) == 0 && !is_invisible(*c)).flat_map(char::to_lowercase) {
+        // Unicode does not decompose these letters, but people type them as the letters on the right.
+        match c {
+            'ß' => into.push_str("ss"),
+            'æ' => into.push_str("ae"),
+            'œ' => into.push_str("oe"),
+            'þ' => into.push_str("th"),
+            'ø' => into.push('o'),
+            'ł' => into.push('l'),
+            'đ' | 'ð' => into.push('d'),
+            'ħ' => into.push('h'),
+            'ı' => into.push('i'),
+            'ς' => into.push('σ'),
+            // Arabic and Persian keyboards have different code points for the same two letters.
+            '\u{6cc}' | '\u{649}' => into.push('\u{64a}'),
+            '\u{6a9}' => into.push('\u{643}'),
+            '\u{2018}' | '\u{2019}' | '\u{2bc}' => into.push('\''),
+            '\u{2010}'..='\u{2015}' => into.push('-'),
+            other => into.push(other),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rows::tables;
+    use crate::testing::MemoryRows;
+    use crate::user::{UserStatus, list};
+    use crate::{AccountId, Timestamp, UserId};
+
+    fn user(first: &str, last: &str, email: &str) -> User {
+        User {
+            id: UserId::new(uuid::Uuid::from_u128(u128::MAX)),
+            is_root: false,
+            name: None,
+            email: Some(Email::parse(email).unwrap()),
+            first_name: Some(Label::parse(first).unwrap()),
+            last_name: Some(Label::parse(last).unwrap()),
+            status: UserStatus::Active,
+            epoch: 0,
+            created_at: Timestamp(u64::MAX),
+            updated_at: Timestamp(u64::MAX),
+        }
+    }
+
+    #[test]
+    fn case_accents_and_unicode_form_do_not_count() {
+        for (one, other) in [
+            ("José García", "jose garcia"),
+            ("Jos\u{e9}", "JOSE\u{301}"),
+            ("Weiß", "WEISS"),
+            ("Łukasz Søren Đặng", "lukasz soren dang"),
+            ("İpek Yıldız", "ipek YILDIZ"),
+            ("Οδυσσέας", "ΟΔΥΣΣΕΑΣ"),
+            ("Фёдор", "федор"),
+            ("مُحَمَّد", "محمد"),
+            ("علی\u{200c}رضا", "عليرضا"),
+            ("ﾔﾏﾀﾞ", "ヤマダ"),
+            ("\u{ae40}", "\u{1100}\u{1175}\u{11b7}"),
+            ("O’Brien", "o'brien"),
+        ] {
+            assert!(Search::new(one).matches(other) && Search::new(other).matches(one), "{one} {other}");
+        }
+        assert!(!Search::new("山田").matches("山本") && !Search::new("josé").matches("Josh"));
+    }
+
+    #[test]
+    fn every_word_is_found_somewhere_in_any_order() {
+        let ann = user("Ann Marie", "Lee", "max@bücher.example");
+        for (text, is_found) in [
+            ("Lee Ann", true),
+            ("Ann Lee", true),
+            ("lee, ann <max@bücher.example>", true),
+            ("BUCHER", true),
+            ("max@xn--bcher-kva.example", true),
+            ("", true),
+            ("Ann Roy", false),
+            ("marielee", false),
+            (",", false),
+        ] {
+            assert_eq!(Search::new(text).matches_user(&ann), is_found, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_names_of_a_stored_user_are_read_without_decoding_it() {
+        for (first, expected) in
+            [("Zoë".to_owned(), Some("\0\x01\x03a@x\x01\x04Zoë\x01\x03Lee")), ("x".repeat(128), None)]
+        {
+            let (mut rows, stored) = (MemoryRows::default(), user(&first, "Lee", "a@x"));
+            tables::USER.put(&mut rows, AccountId::DEFAULT, b"id", &stored).unwrap();
+            let mut found = 0;
+            let has_names = |row: &[u8]| list::names_in(row) == expected.map(str::as_bytes);
+            list::search(&rows, AccountId::DEFAULT, &has_names, &mut |_| {
+                found += 1;
+                Ok(())
+            })
+            .unwrap();
+            assert_eq!(found, 1, "{first}");
+        }
+    }
+}
