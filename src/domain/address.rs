@@ -23,6 +23,20 @@ pub const fn is_invisible(c: char) -> bool {
     )
 }
 
+/// Whether a name has invisible characters that its spelling does not need. Persian and the scripts of India need joiners between
+/// letters. Next to an ASCII letter, a joiner would only let two names look the same.
+pub(super) fn hides_characters(name: &str) -> bool {
+    let letters: Vec<char> = name.chars().collect();
+    let joins = |at: Option<usize>| {
+        at.and_then(|at| letters.get(at))
+            .is_some_and(|c| !c.is_ascii() && !c.is_whitespace() && !is_invisible(*c))
+    };
+    letters.iter().enumerate().any(|(at, c)| match c {
+        '\u{200c}' | '\u{200d}' => !joins(at.checked_sub(1)) || !joins(Some(at + 1)),
+        other => is_invisible(*other),
+    })
+}
+
 /// The text in composed form (NFC).
 pub(super) fn composed(text: &str) -> String {
     ComposingNormalizerBorrowed::new_nfc().normalize(text).into_owned()
@@ -89,6 +103,25 @@ mod tests {
         for hidden in ["a\u{200b}@x", "a\u{202e}b@x", "a@x\u{feff}", "a\u{ad}@x", "\u{2066}a@x"] {
             assert!(Email::parse(hidden).unwrap_err().to_string().contains("invisible"), "{hidden:?}");
             assert!(Email::stored(hidden).is_ok(), "what is stored still opens");
+        }
+    }
+
+    #[test]
+    fn names_may_have_joiners_between_letters() {
+        for (name, is_valid) in [
+            ("کتاب\u{200c}خانه", true),
+            ("क्\u{200d}ष", true),
+            ("\u{200c}کتاب", false),
+            ("کتاب\u{200c}", false),
+            ("کتاب\u{200c} خانه", false),
+            ("کتاب\u{200c}\u{200c}خانه", false),
+            ("کتاب\u{200b}خانه", false),
+            ("ad\u{200c}min", false),
+        ] {
+            assert_eq!(crate::group::parse_name(name).is_ok(), is_valid, "{name:?}");
+            assert_eq!(crate::openid::client::parse_name(name).is_ok(), is_valid, "{name:?}");
+            // Nodes of the last release decode names by this rule.
+            assert!(crate::Label::parse(name).is_ok());
         }
     }
 

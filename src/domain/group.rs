@@ -134,7 +134,7 @@ impl GroupCommand {
 /// [`Rejection::Invalid`] if it is not a valid group name.
 pub fn parse_name(text: &str) -> Result<Label, Rejection> {
     let name = address::composed(text);
-    let is_plain = !name.is_empty() && name.trim() == name && !name.chars().any(address::is_invisible);
+    let is_plain = !name.is_empty() && name.trim() == name && !address::hides_characters(&name);
     Label::parse(&name).ok().filter(|_| is_plain).ok_or_else(bad_name)
 }
 

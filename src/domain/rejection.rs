@@ -145,6 +145,13 @@ impl Rejection {
         Self::Invalid { field: field.to_owned(), rule: rule.to_owned() }
     }
 
+    /// The rejection as responses word it. Texts that `apply` returns are part of the state's digest, so they are corrected here.
+    #[must_use]
+    pub fn reworded(self) -> Self {
+        let Self::Invalid { field, rule } = self else { return self };
+        Self::Invalid { field, rule: rule.replace(" of: letters, digits", " of: ASCII letters, digits") }
+    }
+
     /// The stable code for clients.
     #[must_use]
     pub const fn code(&self) -> &'static str {

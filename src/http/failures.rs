@@ -207,6 +207,7 @@ fn of_unavailable(unavailable: Unavailable) -> Problem {
 
 impl From<Rejection> for Problem {
     fn from(rejection: Rejection) -> Self {
+        let rejection = rejection.reworded();
         let code = rejection.code();
         let said = sentence(&rejection);
         match rejection {

@@ -145,7 +145,7 @@ fn known_to(signed: &SignedIn) -> Result<Vec<String>, Problem> {
 fn read(text: &str, known: &[String]) -> Result<Permission, Typed> {
     Permission::parse(text.trim()).map_err(|_| Typed {
         text: text.to_owned(),
-        error: Some("A permission has letters, digits and _ - . : / only, as orders:read.".to_owned()),
+        error: Some("A permission has ASCII letters, digits and _ - . : / only, as orders:read.".to_owned()),
         nearest: nearest(text, 2, known.iter().map(String::as_str)).map(str::to_owned),
     })
 }

@@ -82,6 +82,7 @@ impl Change {
 
 /// The reason for a rejection, as a sentence.
 pub(super) fn rule(rejection: Rejection) -> String {
+    let rejection = rejection.reworded();
     if let Rejection::Invalid { rule, .. } = rejection {
         format!("Not taken: {rule}.")
     } else {

@@ -192,7 +192,7 @@ fn permissions(text: &str, had: &BTreeSet<Permission>) -> Result<BTreeSet<Permis
     for word in text.split([',', ';']).flat_map(str::split_whitespace) {
         let parsed = Permission::parse(word).map_err(|_| {
             format!(
-                "{} is no permission. One has letters, digits and _ - . : / only; at the end, :* stands for all \
+                "{} is no permission. One has ASCII letters, digits and _ - . : / only; at the end, :* stands for all \
                  that begin so.",
                 quoted(word)
             )
@@ -257,7 +257,7 @@ async fn create(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let request = signed.request(call)?;
     let none = BTreeSet::new();
     let mut page = RoleForm::new(api, call, signed, None, fields_of(call)?)?;
-    let rule = "A name has 1 to 64 letters, digits or _ - . :";
+    let rule = "A name has 1 to 64 ASCII letters, digits or _ - . :";
     let name = page.errors.check("name", RoleName::parse(page.typed.name.trim()).map_err(|_| rule));
     let Some((wanted, name)) = page.read(&none).zip(name) else { return again(signed, call, &page) };
     let all = joined(&wanted.permissions, " ");

@@ -77,7 +77,7 @@ impl ServiceForm {
 
     /// The values of the fields, if all are valid.
     fn read(&mut self, signed: &SignedIn) -> Result<Option<(UserName, Vec<RoleName>)>, Problem> {
-        let rule = "A name has 1 to 128 letters, digits or _ - . @ + : |";
+        let rule = "A name has 1 to 128 ASCII letters, digits or _ - . @ + : |";
         let name = self.errors.check("name", UserName::parse(self.typed.name.trim()).map_err(|_| rule));
         let mut roles = Vec::new();
         for word in self.typed.roles.split(',').flat_map(str::split_whitespace) {

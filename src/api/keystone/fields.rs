@@ -65,7 +65,7 @@ impl Fields {
         let is_good = (3..=50).contains(&text.len())
             && text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'));
         if !is_good {
-            self.fault("username", "3 to 50 letters, digits, or any of _ - .");
+            self.fault("username", "3 to 50 ASCII letters, digits, or any of _ - .");
             return None;
         }
         self.take("username", UserName::parse(text))
@@ -122,7 +122,10 @@ impl Fields {
             && text.parse::<ServiceId>().is_err();
         if !is_good {
             let most = clients::MAX_NAME;
-            self.fault("clientId", &format!("3 to {most} letters, digits, or any of _ - ., and not a UUID"));
+            self.fault(
+                "clientId",
+                &format!("3 to {most} ASCII letters, digits, or any of _ - ., and not a UUID"),
+            );
             return None;
         }
         self.take("clientId", UserName::parse(text))

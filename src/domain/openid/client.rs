@@ -206,7 +206,7 @@ const DESCRIBED: &str = "doc_";
 /// [`Rejection::Invalid`] if the name is empty or too long, or has invisible characters or ones that change the text
 /// direction.
 pub fn parse_name(text: &str) -> Result<Label, Rejection> {
-    let is_plain = !text.trim().is_empty() && !text.chars().any(address::is_invisible);
+    let is_plain = !text.trim().is_empty() && !address::hides_characters(text);
     Label::parse(text.trim())
         .ok()
         .filter(|_| is_plain)
