@@ -219,3 +219,21 @@ async fn a_change_goes_on_when_the_leader_stops() {
     visitor.get("/users?q=many-&state=disabled").await.says("No user matches all filters");
     visitor.get("/users?q=many-").await.says("1 to 50 of 1,000");
 }
+
+#[tokio::test]
+async fn a_deleted_user_is_not_enabled_and_is_exported_as_deleted() {
+    let world = World::new();
+    let account = world.account().await;
+    fill(&world, &account, 2).await;
+    let mut visitor = Visitor::sign_in(&world, &account, &account.email).await;
+    let all = |what| [("q", "many-"), ("all", "true"), ("do", what)];
+    let preview = visitor.post("/bulk", &all("disable")).await;
+    finish(&mut visitor, preview).await.says("2 users disabled");
+    let gone = account.ask(&world, 0, "GET", "/users/many-0001").await.is(200).text("id");
+    visitor.post(&format!("/users/{gone}/delete"), &[]).await.says("this user can be restored");
+    let preview = visitor.post("/bulk", &all("enable")).await.says("Enable 1 user?").says("1 user: deleted");
+    finish(&mut visitor, preview).await.says("1 user enabled");
+    assert_eq!(status(&world, &account, "many-0001").await, "disabled");
+    let exported = visitor.get("/users.csv?state=leaving").await.says("many-0001").says("deleted");
+    assert!(!exported.text.contains("disabled"), "{}", exported.text);
+}

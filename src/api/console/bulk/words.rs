@@ -86,6 +86,7 @@ pub(super) fn why_not(why: &Why, count: usize) -> String {
         Why::Yourself => "that is you".to_owned(),
         Why::Root => "the root user only changes by itself".to_owned(),
         Why::AlreadySo => "it is so already".to_owned(),
+        Why::Deleted => "deleted, and only \"Restore\" undoes that".to_owned(),
         Why::ChangedSince => "changed again since".to_owned(),
         Why::NoMail => "a mail with a link would not reach them".to_owned(),
         Why::Forbidden(needed) => format!("you would need {needed}"),

@@ -74,6 +74,8 @@ pub enum Why {
     Yourself,
     Root,
     AlreadySo,
+    /// The user is deleted. Only restoring may bring them back.
+    Deleted,
     /// The user was changed after the earlier change.
     ChangedSince,
     /// The user cannot receive the link.

@@ -74,6 +74,9 @@ impl<'r> Judge<'r> {
             return Ok(Some(Why::Root));
         }
         let is_so = match change {
+            Change::Enable if deletions::find(rows, account, user.id)?.is_some() => {
+                return Ok(Some(Why::Deleted));
+            }
             Change::Enable => user.is_active(),
             Change::Disable => !user.is_active(),
             Change::Assign(role) => membership::is_member(rows, account, &principal, role),
