@@ -8,6 +8,7 @@ pub mod access;
 pub mod call;
 pub mod console;
 pub mod docs;
+mod event_types;
 pub mod health;
 pub mod iam;
 pub mod keystone;

@@ -3,7 +3,7 @@
 mod export;
 mod record;
 mod verify;
-pub(super) mod words;
+pub(in crate::api) mod words;
 
 use askama::Template;
 use serde::Deserialize;

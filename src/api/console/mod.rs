@@ -7,7 +7,7 @@
 
 mod applications;
 mod assets;
-mod audit;
+pub(super) mod audit;
 mod bulk;
 mod check;
 mod cluster;

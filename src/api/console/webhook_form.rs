@@ -10,7 +10,7 @@ use super::signed_in::SignedIn;
 use super::undo::{must_hold, rows_for};
 use super::webhooks::{existing, page_of, show_secret};
 use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Api, Route, event_types, route};
 use crate::app::Failure;
 use crate::app::permit::ReadWebhooks;
 use crate::domain::authority::permission;
@@ -136,11 +136,14 @@ impl WebhookForm {
     }
 
     /// The values of the fields, if all are valid.
-    fn read(&mut self) -> Option<(WebhookUrl, Vec<Label>)> {
+    fn read(&mut self, stored: &[Label]) -> Option<(WebhookUrl, Vec<Label>)> {
         let Typed { url, kinds, others, .. } = &self.typed;
         let others = others.split(',').flat_map(str::split_whitespace);
         let types = kinds.iter().map(String::as_str).chain(others).map(Label::parse);
-        let types = types.collect::<Result<Vec<_>, _>>().map_err(rule);
+        let types = types.collect::<Result<Vec<_>, _>>().map_err(rule).and_then(|types| {
+            event_types::must_exist(&types, stored).map_err(|problem| problem.detail().to_owned())?;
+            Ok(types)
+        });
         let url = WebhookUrl::parse(url.trim()).map_err(rule);
         self.errors.check("url", url).zip(self.errors.check("types", types))
     }
@@ -176,7 +179,7 @@ async fn create(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     must_decide(signed)?;
     let request = signed.request(call)?;
     let mut page = WebhookForm::new(api, call, signed, None, Typed::read(call)?)?;
-    let Some((url, types)) = page.read() else { return again(signed, call, &page) };
+    let Some((url, types)) = page.read(&[]) else { return again(signed, call, &page) };
     match api.app.create_webhook(&signed.caller, url, types, &request).await {
         Ok((id, secret, _)) => show_secret(api, call, signed, id, secret.expose(), true),
         Err(failure) => page.failed(signed, call, failure),
@@ -197,7 +200,7 @@ async fn change(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let stored = existing(&permit, call)?;
     let webhook = stored.value.id;
     let mut page = WebhookForm::new(api, call, signed, Some(webhook), Typed::read(call)?)?;
-    let Some((url, types)) = page.read() else { return again(signed, call, &page) };
+    let Some((url, types)) = page.read(&stored.value.types) else { return again(signed, call, &page) };
     if page.typed.revision != stored.revision {
         return page.beside(signed, call, &stored);
     }

@@ -7,6 +7,7 @@ use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, location, route};
 use crate::api::call::bad_id;
+use crate::api::event_types;
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteWebhooks, Writer, signed_command};
 use crate::app::permit::ReadWebhooks;
@@ -30,6 +31,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(
                 "An event is a new record of the audit log, so the caller also needs `iam:audit:read`. `types` are the actions \
                  that you want, such as `user.create` or `user.*`; without any, you get all, beginning with `webhook.create`. \
+                 A type that matches no action is rejected, and the error has the `nearest` one. \
                  Events are signed with the `secret` (Standard Webhooks), which only this reply has.",
             )
             .takes::<WebhookRequest>(new)
@@ -225,6 +227,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteWebhooks>) -> Answer {
     let Writer { caller, request, .. } = by;
     let body: WebhookRequest = call.json()?;
     let (url, types) = (WebhookUrl::parse(&body.url)?, labels(&body.types)?);
+    event_types::must_exist(&types, &[])?;
     let (id, secret, done) = api.app.create_webhook(caller, url, types, request).await?;
     let stored = webhooks::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
     let webhook = WebhookView::new(&done.view, caller.account(), &stored.value)?;
@@ -248,6 +251,11 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
         url: body.url.kept("url")?.as_deref().map(WebhookUrl::parse).transpose()?,
         types: body.types.or(Vec::new()).as_deref().map(labels).transpose()?,
     };
+    if let Some(types) = &changes.types
+        && let Some(stored) = webhooks::find(&api.app.rows_for(request).await?, caller.account(), webhook)?
+    {
+        event_types::must_exist(types, &stored.value.types)?;
+    }
     let mut commands = Vec::new();
     if changes != WebhookChanges::default() || body.state.is_none() {
         commands.push(WebhookCommand::Update { webhook, changes });

@@ -93,3 +93,21 @@ async fn webhooks_are_for_those_who_may_see_them() {
     ben.get("/webhooks").await.answers(403, "You may not do this");
     ben.post("/new-webhook", &new).await.answers(403, "iam:webhooks:write");
 }
+
+#[tokio::test]
+async fn a_type_that_never_occurs_is_rejected_with_the_nearest_action() {
+    let world = World::new();
+    let account = world.account().await;
+    let new = |types: &[&str]| serde_json::json!({"url": receiver("types"), "types": types});
+    for (typed, nearest) in [("user.created", "user.create"), ("users.*", "user.*"), ("user", "user.*")] {
+        let rejected = account.send(&world, 0, "POST", "/webhooks", new(&[typed])).await.is(400);
+        assert_eq!([rejected.text("field"), rejected.text("nearest")], ["types", nearest]);
+    }
+    account.send(&world, 0, "POST", "/webhooks", new(&["check.*"])).await.is(400);
+    let id = account.send(&world, 0, "POST", "/webhooks", new(&["account.re*"])).await.is(201).text("id");
+    account.send(&world, 0, "PATCH", &format!("/webhooks/{id}"), new(&["role.assigned"])).await.is(400);
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let url = receiver("types");
+    let form = [("url", url.as_str()), ("others", "user.created")];
+    ada.post("/new-webhook", &form).await.answers(422, "Did you mean `user.create`?");
+}

@@ -5,6 +5,11 @@ pub(in crate::api::console) fn done(action: &str) -> &str {
     WORDS.iter().find(|(name, _)| *name == action).map_or(action, |(_, words)| words)
 }
 
+/// All actions. Webhooks can subscribe only to these.
+pub(in crate::api) fn actions() -> impl Iterator<Item = &'static str> {
+    WORDS.iter().map(|(name, _)| *name)
+}
+
 /// Groups of actions that the page offers as a filter.
 pub(super) const KINDS: [(&str, &str); 13] = [
     ("session.*", "Sign-ins and sessions"),

@@ -1,0 +1,49 @@
+//! Rejects event types that no webhook can ever receive, and suggests the nearest action.
+
+use super::console::audit::words;
+use crate::domain::Label;
+use crate::domain::console::webhooks::TEST;
+use crate::http::problem::Problem;
+
+/// Events that every webhook gets, and actions of the cluster that the console has no text for.
+const OTHERS: [&str; 5] = ["gap", "reset", TEST, "cluster.recover", "cluster.restore"];
+/// The beginnings of the actions in the log `checks`, whose records are no events.
+const CHECKS: [&str; 3] = ["check.", "audit.read", "token.introspect"];
+
+/// Rejects the first type that matches no event. The `stored` types of a webhook may be sent back.
+pub(super) fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Problem> {
+    let events = || {
+        words::actions().filter(|action| !CHECKS.iter().any(|check| action.starts_with(check))).chain(OTHERS)
+    };
+    let exists = |text: &str| match text.strip_suffix('*') {
+        Some(beginning) => events().any(|action| action.starts_with(beginning)),
+        None => events().any(|action| action == text),
+    };
+    let mut new = types.iter().filter(|one| !stored.contains(one)).map(Label::as_str);
+    let Some(unknown) = new.find(|text| !exists(text)) else { return Ok(()) };
+    let problem = |detail: String| Problem::bad_request("invalid_value", detail).with("field", "types");
+    if CHECKS.iter().any(|check| unknown.starts_with(check)) {
+        return Err(problem(format!(
+            "`{unknown}` is in the log of permission checks, which webhooks do not receive."
+        )));
+    }
+    let is_group = unknown.ends_with('*') || !unknown.contains('.');
+    let group = |action: &str| action.split_once('.').map(|(group, _)| format!("{group}.*"));
+    let known = events().filter_map(|action| if is_group { group(action) } else { Some(action.to_owned()) });
+    let typed = unknown.to_lowercase();
+    let nearest = known.min_by_key(|known| strsim::levenshtein(known, &typed)).unwrap_or_default();
+    Err(problem(format!("`{unknown}` is no action of the audit log. Did you mean `{nearest}`?"))
+        .with("nearest", nearest))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stored_type_may_be_sent_back() {
+        let types = ["user.created", "*"].map(|text| Label::parse(text).unwrap());
+        assert!(must_exist(&types, &types[..1]).is_ok());
+        assert!(must_exist(&types, &types[1..]).is_err());
+    }
+}
