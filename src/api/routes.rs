@@ -179,6 +179,7 @@ impl Routes {
                 };
                 let left = Left::default();
                 let app = Arc::clone(&api.app);
+                let (query, body) = super::typed::trim_request(route.name, query, body);
                 let call = Call::new(context, route.name, left.clone(), parameters, headers, query, body);
                 let recorder = DenialRecorder::of(&call);
                 let answer = (route.handler)(api, call).await;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::rows::{joined, tables};
 use super::{
     AccountId, Context, Label, Noun, Permission, Read, Rejection, Reply, RoleName, Stored, Timestamp, level,
-    membership,
+    mail, membership, settings,
 };
 
 /// A named set of permissions.
@@ -149,11 +149,16 @@ pub(super) fn update(
     Ok(Reply::Changed(true))
 }
 
-/// Deletes the role with its permissions and memberships, so that a new role with the same name is empty.
+/// Deletes the role with its permissions and memberships, and removes it from registration and invitations, so that a new role
+/// with the same name is empty. The name stays in the MFA requirement, where an empty list would mean everybody.
 pub(super) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply, Rejection> {
     let role = existing(context, name)?;
     let permissions = role.permissions.clone();
     membership::remove_members(context, name)?;
+    if context.level >= level::INVITATIONS {
+        settings::remove_role(context, name)?;
+        mail::invitation::remove_role(context, name)?;
+    }
     save(context, role, &BTreeSet::new(), &permissions)?;
     tables::ROLE.delete(context.rows, context.account, name.as_str().as_bytes());
     Ok(Reply::Done)

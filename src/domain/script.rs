@@ -70,6 +70,7 @@ scripts!(
     families,
     first_factors,
     groups,
+    invitations,
     keys,
     lockout,
     mail_codes,

@@ -60,6 +60,17 @@ pub enum Registration {
     },
 }
 
+impl Registration {
+    /// The roles of users who register; none if registration is closed.
+    #[must_use]
+    pub fn roles(&self) -> &[RoleName] {
+        match self {
+            Self::Open { roles } => roles,
+            Self::Closed => &[],
+        }
+    }
+}
+
 /// How long the audit trails are kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Retention {
@@ -123,6 +134,18 @@ pub(super) fn change(context: &mut Context<'_>, changes: &SettingsChanges) -> Re
     after.check()?;
     tables::SETTINGS.put(context.rows, context.account, &[], &after)?;
     Ok(Reply::Changed(true))
+}
+
+/// Removes a deleted role from the roles of users who register.
+pub(super) fn remove_role(context: &mut Context<'_>, role: &RoleName) -> Result<(), Rejection> {
+    let mut settings = of(context.rows, context.account)?;
+    if let Registration::Open { roles } = &mut settings.registration
+        && roles.contains(role)
+    {
+        roles.retain(|other| other != role);
+        tables::SETTINGS.put(context.rows, context.account, &[], &settings)?;
+    }
+    Ok(())
 }
 
 impl Settings {

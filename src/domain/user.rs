@@ -359,6 +359,9 @@ pub(super) fn set_status(
         };
         return Err(Rejection::Forbidden(what.to_owned()));
     }
+    if status == UserStatus::Active {
+        mail::approval::grant(context, &user)?;
+    }
     // Enabling a user cancels its scheduled deletion.
     let is_kept = status == UserStatus::Active && deletions::forget(context, id)?;
     if user.status == status {
@@ -416,6 +419,7 @@ pub(super) fn rehash(context: &mut Context<'_>, id: UserId, hash: &PasswordHash)
 
 pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
     let mut user = existing(context.rows, context.account, id)?;
+    mail::approval::deny(context, &user)?;
     release(context, &mut user);
     deletions::forget(context, id)?;
     if user.is_root {

@@ -8,6 +8,8 @@ mod cluster;
 mod deletion;
 mod groups;
 mod idle;
+mod input;
+mod invitations;
 mod mail;
 mod me;
 mod roles;

@@ -10,7 +10,7 @@ use warp::http::StatusCode;
 
 use super::frame::{Frame, Section, Undo, done, show};
 use super::members::Names;
-use super::signed_in::SignedIn;
+use super::signed_in::{SIGN_IN_FIRST, SignedIn};
 use super::time::Moment;
 use super::undo::{must_hold, rows_for};
 use super::users::RoleFields;
@@ -18,12 +18,12 @@ use crate::api::call::Call;
 use crate::api::people::{addresses, must_be_new};
 use crate::api::{Answer, Api, Route, route};
 use crate::app::permit::ReadUsers;
-use crate::app::{Failure, Request};
+use crate::app::{Done, Failure, Request};
 use crate::domain::authority::permission;
-use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
+use crate::domain::mail::invitation::{self, Invitation, MAX_A_DAY, MAX_AT_ONCE, expired};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId};
-use crate::domain::{Action, Email, Label, Noun, Rejection, RoleName, Timestamp};
+use crate::domain::{Action, Email, Label, Noun, Rejection, RoleName, Timestamp, user};
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
 
@@ -45,6 +45,8 @@ struct Invitations {
     /// The typed addresses, and their error.
     emails: String,
     error: Option<String>,
+    /// What a form has done, if it has left somebody out.
+    note: Option<String>,
     roles: RoleFields,
     /// The links to pass on, each with its address.
     links: Vec<(String, String)>,
@@ -58,6 +60,8 @@ struct Invited {
     roles: String,
     by: String,
     ends: Moment,
+    /// Why the link does not work, if so.
+    fault: Option<&'static str>,
 }
 
 /// A new invitation.
@@ -66,6 +70,17 @@ struct Sent {
     email: Email,
     /// The link, if it is not mailed.
     link: Option<String>,
+}
+
+/// The result of inviting a list of people.
+#[derive(Default)]
+struct Report {
+    sent: Vec<Sent>,
+    /// The addresses that got too many emails lately.
+    skipped: Vec<Email>,
+    /// The addresses that were left when a command failed.
+    left: Vec<Email>,
+    failure: Option<Failure>,
 }
 
 #[derive(Deserialize)]
@@ -95,17 +110,20 @@ impl Invitations {
         let Behind { after } = call.query()?;
         let after = after.and_then(|after| after.parse().ok());
         let mut found = invitation::list(rows, account, after, PAGE + 1, now)?;
+        found.extend(expired::list(rows, account, after, PAGE + 1, now)?);
+        found.sort_unstable_by_key(|one| one.id);
         let has_more = found.len() > PAGE;
         found.truncate(PAGE);
         let last = found.last().filter(|_| has_more).map(|last| last.id.to_string());
         let names = Names::new(signed)?;
-        let list = found.iter().map(|one| Invited::new(&names, one, now));
+        let list = found.iter().map(|one| Invited::new(&names, rows, signed, one, now));
         Ok(Self {
             frame: Frame::new(api, call, signed, Section::Users, "Invitations")?,
             may_write: signed.holds(permission::WRITE_USERS)?,
             has_mail: mail::is_configured(rows)?,
             emails: query::split_off(text, "emails").0.join("\n"),
             error: None,
+            note: None,
             roles: RoleFields::new(signed, rows, text)?,
             links: Vec::new(),
             list: list.collect::<Result<_, _>>()?,
@@ -115,7 +133,20 @@ impl Invitations {
 }
 
 impl Invited {
-    fn new(names: &Names<'_>, invitation: &Invitation, now: Timestamp) -> Result<Self, Problem> {
+    fn new(
+        names: &Names<'_>,
+        rows: &View,
+        signed: &SignedIn,
+        invitation: &Invitation,
+        now: Timestamp,
+    ) -> Result<Self, Problem> {
+        let fault = if invitation.expires_at <= now {
+            Some("Expired")
+        } else if invitation::find(rows, signed.account, invitation.id, now)?.is_none() {
+            Some("Inviter lost access")
+        } else {
+            user::find_by_login(rows, signed.account, invitation.email.as_str())?.map(|_| "Already a user")
+        };
         let roles: Vec<&str> = invitation.roles.iter().map(RoleName::as_str).collect();
         Ok(Self {
             id: invitation.id,
@@ -126,6 +157,7 @@ impl Invited {
                 None => "wants to register".to_owned(),
             },
             ends: Moment::new(invitation.expires_at, now),
+            fault,
         })
     }
 }
@@ -137,8 +169,9 @@ async fn send(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let emails = match people(api, signed, &page.emails, &request) {
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) => {
-            let text = problem.detail().trim_start_matches("emails: ");
-            page.error = Some(text.replacen("no e-mail address:", "Not an e-mail address:", 1));
+            let mut letters = problem.detail().trim_start_matches("emails: ").chars();
+            page.error =
+                Some(letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect());
             Vec::new()
         }
         Ok(emails) => emails,
@@ -146,78 +179,134 @@ async fn send(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     if page.error.is_some() || page.roles.error.is_some() {
         return show(signed, call, StatusCode::UNPROCESSABLE_ENTITY, &page);
     }
-    let sent = invite(api, signed, &emails, &roles, None, &request).await;
-    let sent = sent.map_err(|failure| signed.refused(call, failure))?;
-    tell(api, call, signed, emails.len(), &sent)
+    let mut report = Report::default();
+    report.invite(api, signed, &emails, &roles, None, &request).await?;
+    report.tell(api, call, signed, call.form_text()?)
 }
 
-/// The typed addresses. None of them may belong to a user.
+/// The typed addresses. None of them may belong to a user, and all must fit into the daily limit: a long list takes several
+/// commands, and must not stop halfway.
 fn people(api: &Api, signed: &SignedIn, typed: &str, request: &Request) -> Result<Vec<Email>, Problem> {
-    let emails = addresses(&[typed.to_owned()])?;
+    let rows = rows_for(api, signed, &request.step(1));
+    let emails = addresses(&rows, &[typed.to_owned()])?;
     if emails.is_empty() {
-        return Err(Rejection::invalid("emails", "Enter at least one e-mail address").into());
+        return Err(Rejection::invalid("emails", "Enter at least one email address").into());
     }
-    must_be_new(&rows_for(api, signed, &request.step(1)), signed.account, &emails)?;
+    must_be_new(&rows, signed.account, &emails)?;
+    let left = invitation::left_today(&rows, signed.account, signed.now(api))?;
+    if emails.len() > left {
+        let rule = format!(
+            "Nobody was invited: the list has {} addresses, and {left} of {MAX_A_DAY} invitations in 24 hours are left. Shorten the \
+             list, or try again tomorrow",
+            emails.len()
+        );
+        return Err(Rejection::invalid("emails", &rule).into());
+    }
     Ok(emails)
 }
 
-/// Invites people. Addresses that got too many mails lately are skipped.
-async fn invite(
-    api: &Api,
-    signed: &SignedIn,
-    emails: &[Email],
-    roles: &[RoleName],
-    language: Option<&Label>,
-    request: &Request,
-) -> Result<Vec<Sent>, Failure> {
-    let mut sent = Vec::new();
-    for (emails, step) in emails.chunks(MAX_AT_ONCE).zip(1..) {
-        let (emails, roles, language) = (emails.to_vec(), roles.to_vec(), language.cloned());
-        let action = Action::Link(LinkCommand::Invite { emails, roles, language });
-        let made = signed.execute(api, &request.step(step), Vec::new(), action).await?;
+impl Report {
+    /// Invites people, unless an earlier command has failed.
+    async fn invite(
+        &mut self,
+        api: &Api,
+        signed: &SignedIn,
+        emails: &[Email],
+        roles: &[RoleName],
+        language: Option<&Label>,
+        request: &Request,
+    ) -> Result<(), Problem> {
+        for (emails, step) in emails.chunks(MAX_AT_ONCE).zip(1..) {
+            let command = LinkCommand::Invite {
+                emails: emails.to_vec(),
+                roles: roles.to_vec(),
+                language: language.cloned(),
+            };
+            let result = match self.failure.take() {
+                Some(failure) => Err(failure),
+                None => signed.execute(api, &request.step(step), Vec::new(), Action::Link(command)).await,
+            };
+            match result {
+                Ok(made) => self.add(api, signed, emails, &made)?,
+                Err(failure) => {
+                    self.failure = Some(failure);
+                    self.left.extend_from_slice(emails);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, api: &Api, signed: &SignedIn, asked: &[Email], made: &Done) -> Result<(), Problem> {
         // The id of an invitation contains the revision of the command that created it.
         let before = ItemId { revision: made.revision.saturating_sub(1), number: u16::MAX };
-        let new = invitation::list(&made.view, signed.account, Some(before), MAX_AT_ONCE, made.at)?;
-        for Invitation { id, email, .. } in new.into_iter().filter(|one| one.id.revision == made.revision) {
+        let mut new = invitation::list(&made.view, signed.account, Some(before), MAX_AT_ONCE, made.at)?;
+        new.retain(|one| one.id.revision == made.revision);
+        self.skipped.extend(asked.iter().filter(|email| new.iter().all(|one| one.email != **email)).cloned());
+        for Invitation { id, email, .. } in new {
             let link = api.app.shown_link(&made.view, signed.account, id)?;
-            sent.push(Sent { id, email, link: link.map(|link| link.address.expose().clone()) });
+            self.sent.push(Sent { id, email, link: link.map(|link| link.address.expose().clone()) });
         }
+        Ok(())
     }
-    Ok(sent)
-}
 
-/// Shows who was invited, and the links that are not mailed.
-fn tell(api: &Api, call: &Call, signed: &SignedIn, asked: usize, sent: &[Sent]) -> Answer {
-    let links: Vec<(String, String)> =
-        sent.iter().filter_map(|one| Some((one.email.to_string(), one.link.clone()?))).collect();
-    if !links.is_empty() {
+    /// Shows who was invited, and the links that are not mailed. The submitted `form`, if there is one, keeps the other addresses.
+    fn tell(self, api: &Api, call: &Call, signed: &SignedIn, form: &str) -> Answer {
+        let Self { sent, skipped, left, failure } = self;
+        let mut text = match sent.as_slice() {
+            [] => "Nobody was invited.".to_owned(),
+            [one] => format!("{} is invited.", one.email),
+            all => format!("{} people are invited.", all.len()),
+        };
+        let links: Vec<(String, String)> =
+            sent.iter().filter_map(|one| Some((one.email.to_string(), one.link.clone()?))).collect();
+        let is_whole = skipped.is_empty() && left.is_empty();
+        if is_whole && links.is_empty() {
+            let undo = (1..=MAX_UNDO).contains(&sent.len()).then(|| Undo {
+                action: format!("{}/withdraw", path_of(signed)),
+                fields: sent.iter().map(|one| ("invitation".to_owned(), one.id.to_string())).collect(),
+            });
+            return done(signed, &path_of(signed), &text, undo);
+        }
+        if !skipped.is_empty() {
+            let names: Vec<&str> = skipped.iter().map(Email::as_str).collect();
+            let rule =
+                "An address gets at most 3 invitations in 15 minutes and 10 in a day: try again later.";
+            text = format!("{text} Skipped: {}. {rule}", names.join(", "));
+        }
+        let mut status = StatusCode::OK;
+        if let Some(failure) = failure {
+            let problem = signed.refused(call, failure);
+            // These pages keep the form, and send it again.
+            if sent.is_empty() && (problem.code() == SIGN_IN_FIRST || problem.status().is_server_error()) {
+                return Err(problem);
+            }
+            status = if sent.is_empty() { problem.status() } else { status };
+            text = format!(
+                "{text} {} not sent. {}",
+                if left.len() == 1 { "1 was".to_owned() } else { format!("{} were", left.len()) },
+                problem.detail()
+            );
+        }
         // This node has already applied the invitations.
-        let mut page = Invitations::new(api, call, signed, &api.app.cluster.view(), "")?;
-        page.links = links;
-        return show(signed, call, StatusCode::OK, &page);
+        let mut page =
+            Invitations::new(api, call, signed, &api.app.cluster.view(), if is_whole { "" } else { form })?;
+        if !form.is_empty() {
+            page.emails = skipped.iter().chain(&left).map(Email::as_str).collect::<Vec<_>>().join("\n");
+        }
+        (page.links, page.note) = (links, (!is_whole).then_some(text));
+        show(signed, call, status, &page)
     }
-    let who = match sent {
-        [one] => format!("{} is invited.", one.email),
-        all => format!("{} people are invited.", all.len()),
-    };
-    let text = match asked.saturating_sub(sent.len()) {
-        0 => who,
-        left => format!("{who} {left} got too many mails lately: invite them again in 15 minutes."),
-    };
-    let undo = (1..=MAX_UNDO).contains(&sent.len()).then(|| Undo {
-        action: format!("{}/withdraw", path_of(signed)),
-        fields: sent.iter().map(|one| ("invitation".to_owned(), one.id.to_string())).collect(),
-    });
-    done(signed, &path_of(signed), &text, undo)
 }
 
-/// The selected invitations that are still valid.
+/// The selected invitations that are still listed.
 fn chosen(api: &Api, call: &Call, signed: &SignedIn, request: &Request) -> Result<Vec<Invitation>, Problem> {
     must_hold(signed, permission::WRITE_USERS)?;
     let (rows, now) = (rows_for(api, signed, &request.step(1)), signed.now(api));
     let mut found = Vec::new();
     for id in query::split_off(call.form_text()?, "invitation").0.iter().filter_map(|id| id.parse().ok()) {
         found.extend(invitation::find(&rows, signed.account, id, now)?);
+        found.extend(expired::find(&rows, signed.account, id, now)?);
     }
     Ok(found)
 }
@@ -228,20 +317,25 @@ async fn send_again(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let mut alike: BTreeMap<(Vec<RoleName>, Option<Label>), Vec<Email>> = BTreeMap::new();
     // People who registered by themselves were not invited, and can request another mail.
     for Invitation { email, roles, language, .. } in chosen.into_iter().filter(|one| one.by.is_some()) {
-        alike.entry((roles, language)).or_default().push(email);
+        if user::find_by_login(&signed.view, signed.account, email.as_str())?.is_none() {
+            alike.entry((roles, language)).or_default().push(email);
+        }
     }
-    let (mut asked, mut sent) = (0, Vec::new());
+    if alike.is_empty() {
+        return done(
+            signed,
+            &path_of(signed),
+            "Nothing was sent: choose invitations of people who are not users yet.",
+            None,
+        );
+    }
+    let mut report = Report::default();
     for (((roles, language), emails), step) in alike.iter().zip(0..) {
         // The first command has the idempotency key of the form, by which a retry is recognized.
         let request = if step == 0 { request.clone() } else { request.step(1_000 + step) };
-        let new = invite(api, signed, emails, roles, language.as_ref(), &request).await;
-        sent.extend(new.map_err(|failure| signed.refused(call, failure))?);
-        asked += emails.len();
+        report.invite(api, signed, emails, roles, language.as_ref(), &request).await?;
     }
-    if asked == 0 {
-        return done(signed, &path_of(signed), "Nothing was sent: choose invitations first.", None);
-    }
-    tell(api, call, signed, asked, &sent)
+    report.tell(api, call, signed, "")
 }
 
 async fn withdraw(api: &Api, call: &Call, signed: &SignedIn) -> Answer {

@@ -16,9 +16,11 @@ use crate::app::Permit;
 use crate::app::console::effect::{Difference, Effect, of_role};
 use crate::app::permit::ReadRoles;
 use crate::domain::authority::permission;
+use crate::domain::mail::invitation;
 use crate::domain::role::{self, Role};
 use crate::domain::{
-    Action, Expectation, Permission, Principal, Rejection, Resource, RoleName, Stored, membership,
+    Action, Expectation, Permission, Principal, Rejection, Resource, RoleName, Stored, level, membership,
+    settings, sign_in,
 };
 use crate::http::problem::Problem;
 
@@ -65,6 +67,8 @@ struct RolePage {
 pub(super) struct Told {
     pub(super) members: String,
     pub(super) lines: Vec<Line>,
+    /// What happens to the settings and invitations that refer to a role that is deleted.
+    pub(super) references: Vec<String>,
 }
 
 /// A line such as "3 lose `orders:read` altogether: Ann, Ben, Olu".
@@ -120,8 +124,37 @@ impl Told {
             };
         let lost = effect.lost.iter().map(|lost| line(lost, ["loses", "lose"], " altogether"));
         let gained = effect.gained.iter().map(|gained| line(gained, ["gains", "gain"], ""));
-        Ok(Self { members: have_it(effect), lines: lost.chain(gained).collect::<Result<_, _>>()? })
+        Ok(Self {
+            members: have_it(effect),
+            lines: lost.chain(gained).collect::<Result<_, _>>()?,
+            references: Vec::new(),
+        })
     }
+}
+
+/// The places that refer to a role, each with the effect of deleting it.
+fn references(signed: &SignedIn, role: &RoleName) -> Result<Vec<String>, Problem> {
+    let (rows, account) = (&signed.view, signed.account);
+    let effect = if level::of(rows)? >= level::INVITATIONS {
+        "The role is removed there."
+    } else {
+        "Until all nodes are upgraded, you have to remove it there yourself."
+    };
+    let mut references = Vec::new();
+    if settings::of(rows, account)?.registration.roles().contains(role) {
+        references.push(format!("Registration assigns it to new users. {effect}"));
+    }
+    match invitation::count_with_role(rows, account, role)? {
+        0 => {}
+        1 => references.push(format!("1 invitation assigns it. {effect}")),
+        count => references.push(format!("{} invitations assign it. {effect}", separated(count))),
+    }
+    if sign_in::of(rows, account)?.demand.is_some_and(|demand| demand.roles.contains(role)) {
+        let text = "MFA is required of its members, and will no longer be required of them for this role. The name stays in that \
+                    setting, and applies to a new role with the same name.";
+        references.push(text.to_owned());
+    }
+    Ok(references)
 }
 
 fn have_it(effect: &Effect) -> String {
@@ -264,7 +297,7 @@ async fn ask_to_delete(api: &Api, call: &Call, signed: &SignedIn, name: &str) ->
     let page = Irreversible {
         frame,
         text: "It is taken from everybody who has it, at once and on all nodes.".to_owned(),
-        told: Some(Told::new(signed, &effect)?),
+        told: Some(Told { references: references(signed, &role)?, ..Told::new(signed, &effect)? }),
         fields: vec![("revision", revision.to_string())],
         button: "Delete role",
         back: page_of(signed, &role),

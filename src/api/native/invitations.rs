@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::openid::language_of;
@@ -30,10 +30,10 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/invitations", Writer<WriteUsers> => invite)
             .write("inviteUsers", "Invites people by e-mail")
             .about(
-                "At most 100 addresses. Each text in `emails` may hold several, as people paste them: with names, and \
-                 separated by commas, semicolons, spaces or line ends. The link in the mail works for 7 days, as long as \
-                 you could give the roles yourself. A new one replaces earlier ones to the same address. The reply lists the \
-                 invitations that are sent: an address gets at most 3 in 15 minutes, and 10 a day. An account invites at most \
+                "At most 100 addresses. Each text in `emails` may hold several, as people paste them from an email or a \
+                 spreadsheet: with names, other columns and a header row. The link in the mail works for 7 days, as long as \
+                 you could give the roles yourself. A new one replaces earlier ones to the same address. An address gets at most \
+                 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An account invites at most \
                  1,000 people a day. If the cluster has no mail server, the reply has the links, which you hand on yourself.",
             )
             .takes::<NewInvitations>(json!({"emails": [people], "roles": ["developer"]}))
@@ -41,7 +41,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[409]),
         route!(GET "/v1/accounts/{account}/invitations", Reader<ReadUsers> => list)
             .read("listInvitations", "Lists the invitations that nobody has accepted yet")
-            .query::<PageQuery>()
+            .query::<InvitationQuery>()
             .lists::<InvitationView>(),
         route!(DELETE "/v1/accounts/{account}/invitations/{invitation}", Writer<WriteUsers> => withdraw, invitation)
             .write("withdrawInvitation", "Withdraws an invitation: its link no longer works"),
@@ -104,16 +104,49 @@ impl InvitationView {
 #[derive(Serialize, ToSchema)]
 struct SentInvitations {
     items: Vec<InvitationView>,
+    /// The addresses that got no invitation; missing if there are none. Their earlier invitations stay valid.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    skipped: Vec<SkippedAddress>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct SkippedAddress {
+    email: String,
+    /// `too_many_emails`: the address got 3 invitations in the last 15 minutes, or 10 in the last 24 hours.
+    reason: &'static str,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct InvitationQuery {
+    /// `expired` lists the invitations that expired in the last 30 days, and those whose inviter can no longer assign their roles.
+    /// By default, the list has the invitations that can be accepted.
+    #[param(inline)]
+    status: Option<InvitationStatus>,
+    /// 1 to 200; 50 by default.
+    #[param(value_type = Option<usize>)]
+    limit: Option<String>,
+    /// `next` from the previous page.
+    cursor: Option<String>,
+}
+
+#[derive(Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum InvitationStatus {
+    Expired,
 }
 
 async fn invite(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     let Writer { caller, request, .. } = by;
     let body: NewInvitations = call.json()?;
-    let emails = addresses(&body.emails)?;
+    let rows = api.app.rows_for(request).await?;
+    let emails = addresses(&rows, &body.emails)?;
     let roles = body.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
     let language = given(body.language.as_deref(), language_of)?;
-    must_be_new(&api.app.rows_for(request).await?, caller.account(), &emails)?;
-    let action = Action::Link(LinkCommand::Invite { emails, roles, language });
+    must_be_new(&rows, caller.account(), &emails)?;
+    let action = Action::Link(LinkCommand::Invite { emails: emails.clone(), roles, language });
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
     // The id of an invitation has the revision of the command that created it.
     let before = ItemId { revision: done.revision.saturating_sub(1), number: u16::MAX };
@@ -124,15 +157,24 @@ async fn invite(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
         let shown = api.app.shown_link(&done.view, caller.account(), invitation.id)?;
         item.link = shown.map(|link| link.address.expose().clone());
     }
-    Ok(reply::at(done.revision, StatusCode::CREATED, &SentInvitations { items }))
+    let skipped = emails.iter().filter(|email| made.iter().all(|invitation| invitation.email != **email));
+    let skipped =
+        skipped.map(|email| SkippedAddress { email: email.to_string(), reason: "too_many_emails" }).collect();
+    Ok(reply::at(done.revision, StatusCode::CREATED, &SentInvitations { items, skipped }))
 }
 
 async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
     let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
+    let InvitationQuery { status, limit, cursor } = call.query()?;
+    let page = PageQuery { limit, cursor };
     let (limit, after) = (page.limit()?, page.after()?);
     let now = api.app.now(&signed.rows);
-    let found = invitation::list(permit.rows(), permit.account(), after, limit + 1, now)?;
+    let found = match status {
+        Some(InvitationStatus::Expired) => {
+            invitation::expired::list(permit.rows(), permit.account(), after, limit + 1, now)?
+        }
+        None => invitation::list(permit.rows(), permit.account(), after, limit + 1, now)?,
+    };
     let page = Page::new(found, limit, |one| one.id.to_string(), |one| InvitationView::new(&one));
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }

@@ -335,7 +335,9 @@ fn check_demand(rows: &View, account: AccountId, roles: &[RoleName]) -> Result<(
                    address with `conclave openid base`.";
         return Err(Problem::conflict("openid_not_configured", how));
     }
-    for name in roles {
+    // A deleted role stays in the rule, and may be sent back.
+    let stored = sign_in::of(rows, account)?.demand.map(|demand| demand.roles).unwrap_or_default();
+    for name in roles.iter().filter(|name| !stored.contains(name)) {
         if role::find(rows, account, name)?.is_none() {
             return Err(Rejection::invalid("second_factor", &format!("there is no role `{name}`")).into());
         }

@@ -9,7 +9,7 @@ use super::sign_in::code_refusal;
 use super::texts::fill;
 use super::visit::Visit;
 use crate::api::Answer;
-use crate::app::links::visible;
+use crate::api::typed::recipient;
 use crate::app::{Caller, Failure};
 use crate::domain::{Email, Principal, Rejection, user};
 use crate::secret::Secret;
@@ -27,7 +27,7 @@ pub(super) async fn confirm_address(
     let (app, t, request) = (&visit.api.app, visit.texts, visit.call.request_once());
     let Principal::User(user) = caller.principal() else { return back(visit) };
     let email = match email.filter(|_| then.is_none()) {
-        Some(typed) => match Email::parse(&visible(&typed)) {
+        Some(typed) => match recipient(&visit.view, &typed) {
             Ok(email) => Some(email),
             Err(_) => return factors_page(visit, Some((typed.as_str(), t.bad_email))),
         },

@@ -5,7 +5,7 @@ use warp::http::StatusCode;
 
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewPassword, Question, with_script};
-use super::registration::{accept, invitation_page, is_open};
+use super::registration::{accept, address_taken_page, invitation_page, is_open};
 use super::sign_in::refusal;
 use super::texts::{Texts, fill, sentences};
 use super::visit::{MessagePage, Visit};
@@ -59,6 +59,7 @@ async fn link_page(visit: &Visit<'_>, token: &str) -> Answer {
             ask(visit, token, "undo", &title, t.restore_hint, &title)
         }
         Some(OpenLink::Invitation { email, .. }) => invitation_page(visit, token, &email),
+        Some(OpenLink::AddressTaken) => address_taken_page(visit),
         None => expired_link_page(visit, token),
     }
 }
@@ -66,15 +67,17 @@ async fn link_page(visit: &Visit<'_>, token: &str) -> Answer {
 /// Says that a link is no longer valid, and offers a new one.
 pub(super) fn expired_link_page(visit: &Visit<'_>, token: &str) -> Answer {
     let t = visit.texts;
-    let (page, next, label) = match visit.api.app.expired_link(&visit.view, visit.account, token)? {
+    let expired = visit.api.app.expired_link(&visit.view, visit.account, token)?;
+    let text = if expired == Some(ExpiredLink::Invitation) { t.invitation_expired } else { t.link_over_hint };
+    let (page, next, label) = match expired {
         Some(ExpiredLink::NewPassword { .. }) => return offer_again(visit, token),
         Some(ExpiredLink::Address) => ("sign-in", "factors", t.sign_in),
         Some(ExpiredLink::Registration) if is_open(visit)? => ("registration", "apps", t.register),
-        Some(ExpiredLink::Registration) | None => ("sign-in", "apps", t.sign_in),
+        Some(ExpiredLink::Registration | ExpiredLink::Invitation) | None => ("sign-in", "apps", t.sign_in),
     };
     let on = visit.at(page, &[("page", next), ("ui_locales", t.tag)]);
     let on = Some((on.as_str(), label));
-    visit.message_page(StatusCode::GONE, MessagePage { title: t.link_over, text: t.link_over_hint, on })
+    visit.message_page(StatusCode::GONE, MessagePage { title: t.link_over, text, on })
 }
 
 fn offer_again(visit: &Visit<'_>, token: &str) -> Answer {

@@ -298,6 +298,8 @@ pub(super) struct NewUser<'p> {
     pub(super) has_address: bool,
     pub(super) email_error: Option<&'p str>,
     pub(super) name_error: Option<&'p str>,
+    pub(super) first_name_error: Option<&'p str>,
+    pub(super) last_name_error: Option<&'p str>,
     pub(super) hint: String,
     /// The faults of the password.
     pub(super) faults: &'p [String],

@@ -15,15 +15,15 @@ use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use crate::api::call::Call;
 use crate::api::names::given;
-use crate::api::{Answer, Api};
+use crate::api::{Answer, Api, typed};
 use crate::app::accounts::Person;
-use crate::app::links::{NewPerson, visible};
+use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
 use crate::app::{Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::domain::settings::{self, Registration};
 use crate::domain::user::{self, User};
-use crate::domain::{Email, Label, Rejection, UserId, UserName, mail, sign_in};
+use crate::domain::{Email, Label, Rejection, UserId, UserName, level, mail, sign_in};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::secret::Secret;
@@ -48,6 +48,8 @@ struct Chosen {
 struct Faults {
     email: Option<String>,
     name: Option<&'static str>,
+    first_name: Option<&'static str>,
+    last_name: Option<&'static str>,
     password: Vec<String>,
 }
 
@@ -130,6 +132,8 @@ fn user_page(visit: &Visit<'_>, status: StatusCode, form: &Form, names: &Names, 
         has_address: form.has_address,
         email_error: wrong.email.as_deref(),
         name_error: wrong.name,
+        first_name_error: wrong.first_name,
+        last_name_error: wrong.last_name,
         hint: password_hint(visit)?,
         faults: &wrong.password,
     };
@@ -174,9 +178,11 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
 
 /// An address that may register, or the error for it.
 fn address(visit: &Visit<'_>, typed: &str) -> Result<Result<Email, String>, Problem> {
-    let Ok(email) = Email::parse(&visible(typed)) else { return Ok(Err(visit.texts.bad_email.to_owned())) };
+    let Ok(email) = typed::recipient(&visit.view, typed) else {
+        return Ok(Err(visit.texts.bad_email.to_owned()));
+    };
     let may_register = sign_in::of(&visit.view, visit.account)?.takes_domain_of(email.as_str());
-    Ok(if may_register { Ok(email) } else { Err(domains(visit)?) })
+    Ok(if may_register { Ok(email) } else { Err(format!("{} {}", domains(visit)?, visit.texts.if_invited)) })
 }
 
 async fn register_at_once(
@@ -217,7 +223,14 @@ pub(super) async fn accept(visit: Visit<'_>, token: &str, request: &Request) -> 
             let pending = PendingRequest::Own { page: OwnPage::Apps, user_code: None, to: None };
             welcome(visit, pending, id, &done, chosen).await
         }
-        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(&visit, token),
+        Err(Failure::Rejected(Rejection::LinkExpired | Rejection::RegistrationClosed)) => {
+            expired_link_page(&visit, token)
+        }
+        // The account has stopped accepting the domain.
+        Err(Failure::Rejected(Rejection::Invalid { field, .. })) if field == "email" => {
+            expired_link_page(&visit, token)
+        }
+        Err(Failure::Rejected(Rejection::EmailTaken)) => address_taken_page(&visit),
         Err(failure) => refuse(&visit, &form, &names, failure),
     }
 }
@@ -228,24 +241,35 @@ pub(super) fn invitation_page(visit: &Visit<'_>, token: &str, email: &Email) -> 
     user_page(visit, visit.status(), &Form::by_link(token), &names, &Faults::default())
 }
 
+/// The page of an invitation whose address belongs to a user. The holder of the link may know that: it is their address.
+pub(super) fn address_taken_page(visit: &Visit<'_>) -> Answer {
+    let t = visit.texts;
+    let on = visit.at("sign-in", &[("page", "apps"), ("ui_locales", t.tag)]);
+    visit.message_page(
+        StatusCode::CONFLICT,
+        MessagePage { title: t.sign_in, text: t.has_account, on: Some((&on, t.sign_in)) },
+    )
+}
+
 /// The typed data except the address, or the errors for them.
 fn read(visit: &Visit<'_>, names: &Names) -> Result<Result<NewPerson, Faults>, Problem> {
     let (t, (Chosen { new }, _)) = (visit.texts, visit.call.form_with_resources()?);
-    let name = given(Some(names.name.trim()), UserName::parse);
+    let name = given(Some(&names.name), UserName::parse);
+    let [first_name, last_name] =
+        [&names.first_name, &names.last_name].map(|text| given(Some(text), Label::parse));
     let policy = password_policy_of_pages(visit)?;
     let password = new.map(|new| WantedPassword::parse(new, policy));
-    Ok(match (name, password) {
-        (Ok(name), Some(Ok(password))) => Ok(NewPerson {
-            name,
-            first_name: given(Some(names.first_name.trim()), Label::parse)?,
-            last_name: given(Some(names.last_name.trim()), Label::parse)?,
-            password,
-        }),
-        (name, password) => {
+    Ok(match (name, first_name, last_name, password) {
+        (Ok(name), Ok(first_name), Ok(last_name), Some(Ok(password))) => {
+            Ok(NewPerson { name, first_name, last_name, password })
+        }
+        (name, first_name, last_name, password) => {
             let is_good = matches!(password, Some(Ok(_)));
             Err(Faults {
                 email: None,
                 name: name.is_err().then_some(t.bad_name),
+                first_name: first_name.is_err().then_some(t.bad_text),
+                last_name: last_name.is_err().then_some(t.bad_text),
                 password: if is_good { Vec::new() } else { vec![t.enter_password.to_owned()] },
             })
         }
@@ -280,7 +304,7 @@ async fn welcome(
     let t = visit.texts;
     let user = user::find(&done.view, visit.account, id)?.map(|row| row.value);
     let Some(user) = user.filter(User::is_active) else {
-        let message = MessagePage { title: t.registered, text: t.wait_for_approval, on: None };
+        let message = MessagePage { title: t.registered, text: &approval_hint(&visit)?, on: None };
         return visit.message_page(StatusCode::OK, message);
     };
     let login = user.login();
@@ -303,6 +327,25 @@ async fn welcome(
             visit.message_page(StatusCode::OK, message)
         }
     }
+}
+
+/// Says that a user awaits approval, and how they will hear of it.
+pub(super) fn approval_hint(visit: &Visit<'_>) -> Result<String, Problem> {
+    let t = visit.texts;
+    let sends_email = mail::is_configured(&visit.view)? && level::of(&visit.view)? >= level::INVITATIONS;
+    Ok(if sends_email {
+        format!("{} {}", t.wait_for_approval, t.approval_by_email)
+    } else {
+        t.wait_for_approval.to_owned()
+    })
+}
+
+/// Whether the user with this login awaits approval. Only a person who has entered the right password may learn that.
+pub(super) fn awaits_approval(visit: &Visit<'_>, login: &str) -> Result<bool, Problem> {
+    let (rows, account) = (&visit.view, visit.account);
+    let Some(id) = user::find_by_login(rows, account, login)? else { return Ok(false) };
+    let Some(found) = user::find(rows, account, id)? else { return Ok(false) };
+    Ok(mail::approval::is_pending(rows, account, &found.value)?)
 }
 
 impl Form {

@@ -163,6 +163,10 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
             };
             return visit.show(StatusCode::UNPROCESSABLE_ENTITY, &page).map(with_script);
         }
+        Err(Failure::Disabled) if registration::awaits_approval(&visit, &login)? => {
+            let text = format!("{} {}", t.not_approved, registration::approval_hint(&visit)?);
+            return again(StatusCode::UNPROCESSABLE_ENTITY, &text);
+        }
         Err(failure) => {
             let refusal = refusal(&visit, &failure).ok_or(failure)?;
             return refusal.shown_on(again(refusal.status, &refusal.text));

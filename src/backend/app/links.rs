@@ -45,6 +45,8 @@ pub enum OpenLink {
         /// The person registers without an invitation.
         is_own: bool,
     },
+    /// Nothing: the link is an invitation, but its address belongs to a user by now.
+    AddressTaken,
 }
 
 /// What the holder of an expired link can request instead.
@@ -56,6 +58,8 @@ pub enum ExpiredLink {
     Address,
     /// A new registration, because the link is too old.
     Registration,
+    /// Another invitation, from an administrator.
+    Invitation,
 }
 
 /// A link that is not sent by mail: the user who requested it passes it on.
@@ -102,8 +106,14 @@ impl App {
             Purpose::Address => issued()?.map(|issued| OpenLink::Address { email: issued.email }),
             Purpose::Undo => issued()?.map(|issued| OpenLink::Undo { email: issued.email }),
             Purpose::SignIn => None,
-            Purpose::Invitation => invitation::find(&view, account, link, now)?
-                .map(|found| OpenLink::Invitation { is_own: found.by.is_none(), email: found.email }),
+            Purpose::Invitation => match invitation::find(&view, account, link, now)? {
+                Some(found) if user::find_by_login(&view, account, found.email.as_str())?.is_some() => {
+                    Some(OpenLink::AddressTaken)
+                }
+                found => {
+                    found.map(|found| OpenLink::Invitation { is_own: found.by.is_none(), email: found.email })
+                }
+            },
         })
     }
 
@@ -125,6 +135,11 @@ impl App {
                 found.map(|user| ExpiredLink::NewPassword { login: user.login() })
             }
             Purpose::Address => Some(ExpiredLink::Address),
+            Purpose::Invitation
+                if invitation::expired::find(view, account, name.link, self.now(view))?.is_some() =>
+            {
+                Some(ExpiredLink::Invitation)
+            }
             Purpose::Invitation => {
                 let (sent, now) = (outbox::find(view, account, name.link)?, self.now(view));
                 sent.is_none_or(|mail| mail.expires_at <= now).then_some(ExpiredLink::Registration)

@@ -220,6 +220,7 @@ impl App {
     pub async fn execute(&self, command: &Command, request: &Request) -> Result<Done, Failure> {
         self.needs_level(command.level(), request.deadline).await?;
         registration::must_be_free(&self.cluster.view(), command)?;
+        mail::recipient::check_command(&self.cluster.view(), command)?;
         passkeys::must_be_possible(&self.cluster.view(), command)?;
         let proposed = request.proposed();
         let decided =

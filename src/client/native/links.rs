@@ -56,6 +56,27 @@ pub struct SentInvitations {
     pub items: Vec<SentInvitation>,
 }
 
+/// The result of sending invitations, with the addresses that got none.
+#[derive(Clone, Debug, Deserialize)]
+#[non_exhaustive]
+pub struct InvitationReport {
+    /// The invitations that were sent.
+    pub items: Vec<SentInvitation>,
+    /// The addresses that got no invitation.
+    #[serde(default)]
+    pub skipped: Vec<SkippedAddress>,
+}
+
+/// An address that got no invitation.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct SkippedAddress {
+    /// The email address.
+    pub email: String,
+    /// Why it was skipped, such as `too_many_emails`.
+    pub reason: String,
+}
+
 /// An invitation, with its link if no mail is sent.
 #[derive(Clone, Debug, Deserialize)]
 pub struct SentInvitation {
@@ -205,6 +226,16 @@ impl Invitations {
     /// Invites people by mail.
     pub fn send(&self, new: &NewInvitations) -> Call<Answer<SentInvitations>, Write> {
         self.0.write(Method::POST, self.0.below("invitations")).json(new)
+    }
+
+    /// Like [`Invitations::send`], but also returns the addresses that were skipped.
+    pub fn send_with_report(&self, new: &NewInvitations) -> Call<Answer<InvitationReport>, Write> {
+        self.0.write(Method::POST, self.0.below("invitations")).json(new)
+    }
+
+    /// Lists the invitations that expired in the last 30 days, and those whose inviter can no longer assign their roles.
+    pub fn expired(&self) -> Pages<Invitation> {
+        Pages::new(&self.0, self.0.below("invitations").query("status", Some("expired")))
     }
 
     /// Lists the invitations that were not accepted yet.

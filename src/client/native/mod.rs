@@ -49,7 +49,8 @@ pub use factors::{
 };
 pub use groups::{Group, GroupChanges, Groups, NewGroup};
 pub use links::{
-    Invitation, Invitations, NewInvitations, NewPerson, PasswordLink, SentInvitation, SentInvitations,
+    Invitation, InvitationReport, Invitations, NewInvitations, NewPerson, PasswordLink, SentInvitation,
+    SentInvitations, SkippedAddress,
 };
 pub use mail::{
     ClusterMail, Mail, MailPreview, MailServer, MailState, MailText, Mails, NewMailServer, NewMailText,

@@ -11,7 +11,7 @@ use super::super::rows::tables;
 use super::super::user::UserStatus;
 use super::super::{
     AccountId, Actor, Context, Lifetime, Principal, Read, Rejection, Reply, Rows, Timestamp, UserId, level,
-    session, sign_in, user,
+    mail, session, sign_in, user,
 };
 use super::work::{self, Work};
 
@@ -136,6 +136,7 @@ fn schedule(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
     if is_own {
         session::end_all(context, &Principal::User(id), None)?;
     } else {
+        mail::approval::deny(context, &found)?;
         user::set_status(context, id, UserStatus::Disabled)?;
     }
     tables::DELETION.put(context.rows, context.account, id.uuid().as_bytes(), &deletion)?;

@@ -94,6 +94,10 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::SignInLocked,
         Notice::NewSignIn { agent: Some(label()), address: None },
         Notice::WebhookFails,
+        Notice::ApprovalRequested,
+        Notice::ApprovalPending,
+        Notice::ApprovalGranted,
+        Notice::ApprovalDenied,
     ]
 }
 

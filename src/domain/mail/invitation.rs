@@ -1,4 +1,10 @@
 //! Invitations: links through which people can become users of an account.
+//!
+//! # Why a registration gets the invitation to its address
+//! Both links prove the same thing: that the person reads the emails to this address. An existing user never gets an
+//! invitation, because a stranger may have entered the address.
+
+pub mod expired;
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +13,7 @@ use super::super::rows::tables;
 use super::super::user::{self, NewUser};
 use super::super::{
     AccountId, Context, Email, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp, account,
-    openid, role,
+    level, openid, role,
 };
 use super::link::{self, Purpose};
 use super::outbox::{self, Content};
@@ -35,7 +41,7 @@ pub struct Invitation {
 pub const MAX_AT_ONCE: usize = 100;
 /// The most invitations of an account per day, and the most registration requests: all accounts share one mail server and its
 /// reputation.
-const MAX_A_DAY: usize = 1_000;
+pub const MAX_A_DAY: usize = 1_000;
 
 /// The invitation, if it is still valid. This requires that the inviting principal may still act and still holds all permissions
 /// of the roles.
@@ -66,13 +72,23 @@ pub fn list(
     limit: usize,
     now: Timestamp,
 ) -> Result<Vec<Invitation>, Rejection> {
+    list_matching(rows, account, after, limit, |invitation| is_valid(rows, account, invitation, now))
+}
+
+fn list_matching(
+    rows: &dyn Read,
+    account: AccountId,
+    after: Option<ItemId>,
+    limit: usize,
+    matches: impl Fn(&Invitation) -> Result<bool, Rejection>,
+) -> Result<Vec<Invitation>, Rejection> {
     let (mut found, mut cursor) = (Vec::new(), after.map(|id| id.to_bytes().to_vec()));
     while found.len() < limit {
         let page = tables::INVITATION.scan(rows, account, &[], cursor.as_deref(), limit)?;
         let is_last = page.len() < limit;
         cursor = page.last().map(|(key, _)| key.clone());
         for (_, row) in page {
-            if is_valid(rows, account, &row.value, now)? {
+            if matches(&row.value)? {
                 found.push(row.value);
             }
         }
@@ -82,6 +98,19 @@ pub fn list(
     }
     found.truncate(limit);
     Ok(found)
+}
+
+/// The valid invitation that an administrator sent to this address, if the cluster's level lets other links use it.
+fn sent_to(context: &Context<'_>, email: &Email) -> Result<Option<Invitation>, Rejection> {
+    if context.level < level::INVITATIONS {
+        return Ok(None);
+    }
+    let (recipient, kind) = (sent::recipient_id(None, email), Kind::Link(Purpose::Invitation));
+    // Each invitation replaces the earlier ones.
+    match sent::to(context.rows, context.account, recipient, kind)?.pop() {
+        Some((id, _)) => find(context.rows, context.account, id, context.at),
+        None => Ok(None),
+    }
 }
 
 fn is_valid(
@@ -153,13 +182,45 @@ pub(super) fn invite(
 /// Refuses `new` further invitations if that would exceed the daily limit. Registrations are counted separately, because
 /// strangers could use up the invitations.
 fn must_be_few(context: &Context<'_>, new: usize, are_invited: bool) -> Result<(), Rejection> {
-    let all = tables::INVITATION.scan(context.rows, context.account, &[], None, usize::MAX)?;
-    let alike = all.iter().map(|(_, row)| &row.value).filter(|one| one.by.is_some() == are_invited);
-    let today = alike.filter(|one| context.at < one.created_at.plus(DAY)).count();
-    if today + new > MAX_A_DAY {
+    if count_today(context.rows, context.account, context.at, are_invited)? + new > MAX_A_DAY {
         let what = if are_invited { "invitations" } else { "registrations" };
         let what = format!("{what} of an account in a day: try again tomorrow");
         return Err(Rejection::LimitReached { what, limit: MAX_A_DAY as u64 });
+    }
+    Ok(())
+}
+
+/// How many more people the account may invite now.
+///
+/// # Errors
+/// As [`find`].
+pub fn left_today(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<usize, Rejection> {
+    Ok(MAX_A_DAY.saturating_sub(count_today(rows, account, now, true)?))
+}
+
+fn count_today(
+    rows: &dyn Read,
+    account: AccountId,
+    now: Timestamp,
+    are_invited: bool,
+) -> Result<usize, Rejection> {
+    let all = tables::INVITATION.scan(rows, account, &[], None, usize::MAX)?;
+    let alike = all.iter().map(|(_, row)| &row.value).filter(|one| one.by.is_some() == are_invited);
+    Ok(alike.filter(|one| now < one.created_at.plus(DAY)).count())
+}
+
+/// Sends a registration link to an invited person who asks for a password or a sign-in code, but is no user yet. It counts as a
+/// registration, because strangers can cause it, and is skipped at the limit, so that the reply does not reveal who is invited.
+pub(super) fn remind(
+    context: &mut Context<'_>,
+    login: &str,
+    language: Option<&Label>,
+) -> Result<(), Rejection> {
+    let Ok(email) = Email::stored(login) else { return Ok(()) };
+    if let Some(invitation) = sent_to(context, &email)?
+        && count_today(context.rows, context.account, context.at, false)? < MAX_A_DAY
+    {
+        add(context, &invitation.email, &[], None, language.or(invitation.language.as_ref()))?;
     }
     Ok(())
 }
@@ -217,7 +278,7 @@ fn add(
 
 pub(super) fn withdraw(context: &mut Context<'_>, id: ItemId) -> Result<Reply, Rejection> {
     let found = tables::INVITATION.get(context.rows, context.account, &id.to_bytes())?.map(|row| row.value);
-    let found = found.filter(|invitation| context.at < invitation.expires_at);
+    let found = found.filter(|invitation| can_end(context, invitation));
     let invitation = found.ok_or(Rejection::NotFound(Noun::Invitation))?;
     end(context, &invitation.email, |other| other == id)?;
     Ok(Reply::Done)
@@ -227,7 +288,9 @@ pub(super) fn withdraw(context: &mut Context<'_>, id: ItemId) -> Result<Reply, R
 pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Result<Reply, Rejection> {
     link::must_be_open(context)?;
     let found = find(context.rows, context.account, id, context.at)?;
-    let Invitation { email, roles, by, .. } = found.ok_or(Rejection::LinkExpired)?;
+    let found = found.ok_or(Rejection::LinkExpired)?;
+    let invited = if found.by.is_none() { sent_to(context, &found.email)? } else { None };
+    let (email, Invitation { roles, by, .. }) = (found.email.clone(), invited.unwrap_or(found));
     let roles = match by {
         Some(_) => roles,
         None => account::roles_of_registered(context, Some(&email))?,
@@ -252,14 +315,44 @@ fn end(context: &mut Context<'_>, email: &Email, is_meant: impl Fn(ItemId) -> bo
     for kind in [Kind::Link(Purpose::Invitation), Kind::Registration] {
         for (id, _) in sent::to(context.rows, account, recipient, kind)? {
             let found = tables::INVITATION.get(context.rows, account, &id.to_bytes())?.map(|row| row.value);
-            if let Some(invitation) = found.filter(|one| is_meant(id) && at < one.expires_at) {
-                let invitation = Invitation { expires_at: at, ..invitation };
+            if let Some(invitation) = found.filter(|one| is_meant(id) && can_end(context, one)) {
+                // An ended invitation never has its full lifetime: see `expired::is_unanswered`.
+                let expires_at = if at < invitation.expires_at { at } else { invitation.created_at };
+                let invitation = Invitation { expires_at, ..invitation };
                 tables::INVITATION.put(context.rows, account, &id.to_bytes(), &invitation)?;
             }
         }
         sent::revoke(context, recipient, kind, &is_meant)?;
     }
     Ok(())
+}
+
+fn can_end(context: &Context<'_>, invitation: &Invitation) -> bool {
+    context.at < invitation.expires_at
+        || (context.level >= level::INVITATIONS && expired::is_unanswered(invitation))
+}
+
+/// The number of invitations that would assign this role, including expired ones that can be sent again.
+///
+/// # Errors
+/// As [`find`].
+pub fn count_with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<usize, Rejection> {
+    Ok(with_role(rows, account, role)?.len())
+}
+
+/// Removes a deleted role from all invitations. They keep their other roles.
+pub(crate) fn remove_role(context: &mut Context<'_>, role: &RoleName) -> Result<(), Rejection> {
+    for mut invitation in with_role(context.rows, context.account, role)? {
+        invitation.roles.retain(|other| other != role);
+        tables::INVITATION.put(context.rows, context.account, &invitation.id.to_bytes(), &invitation)?;
+    }
+    Ok(())
+}
+
+fn with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Vec<Invitation>, Rejection> {
+    list_matching(rows, account, None, usize::MAX, |one| {
+        Ok(expired::is_unanswered(one) && one.roles.contains(role))
+    })
 }
 
 pub(super) fn forget(context: &mut Context<'_>, id: ItemId) {

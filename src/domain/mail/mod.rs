@@ -9,6 +9,8 @@
 //! reveals one. The rows store only which links are still valid.
 
 mod address;
+pub(crate) mod administrators;
+pub mod approval;
 pub mod invitation;
 pub mod link;
 pub mod outbox;

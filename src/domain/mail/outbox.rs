@@ -114,6 +114,12 @@ pub enum Notice {
     },
     /// The receiver of a webhook has not accepted any event for a day.
     WebhookFails,
+    /// To administrators: a user has registered and awaits approval.
+    ApprovalRequested,
+    /// To such a user, who asked for a link or a code.
+    ApprovalPending,
+    ApprovalGranted,
+    ApprovalDenied,
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -204,13 +210,21 @@ impl Content {
             Self::Notice(Notice::SignInLocked) => TextKind::SignInLocked,
             Self::Notice(Notice::NewSignIn { .. }) => TextKind::NewSignIn,
             Self::Notice(Notice::WebhookFails) => TextKind::WebhookFails,
+            Self::Notice(Notice::ApprovalRequested) => TextKind::ApprovalRequested,
+            Self::Notice(Notice::ApprovalPending) => TextKind::ApprovalPending,
+            Self::Notice(Notice::ApprovalGranted) => TextKind::ApprovalGranted,
+            Self::Notice(Notice::ApprovalDenied) => TextKind::ApprovalDenied,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }
 
     /// The kind by which the mail is counted.
     pub(super) fn kind(&self) -> Kind {
-        if matches!(self, Self::Registration) {
+        // Strangers can cause all three, so they must not use up the limit for notices.
+        if matches!(
+            self,
+            Self::Registration | Self::Notice(Notice::ApprovalRequested | Notice::ApprovalPending)
+        ) {
             Kind::Registration
         } else if matches!(self, Self::Notice(Notice::NewSignIn { .. })) {
             Kind::NewSignIn
@@ -268,13 +282,12 @@ impl MailCommand {
     /// The feature level that this command requires.
     pub(crate) fn level(&self) -> u32 {
         match self {
-            Self::SetServer(_)
-            | Self::RecordResults(_)
-            | Self::Retry { .. }
-            | Self::Test { .. }
-            | Self::SetText { .. }
-            | Self::ResetText { .. }
-            | Self::TryText { .. } => level::MAILS,
+            Self::SetServer(_) | Self::RecordResults(_) | Self::Retry { .. } | Self::Test { .. } => {
+                level::MAILS
+            }
+            Self::SetText { kind, .. } | Self::ResetText { kind, .. } | Self::TryText { kind, .. } => {
+                kind.level()
+            }
         }
     }
 

@@ -4,7 +4,7 @@ use super::super::{Context, Label, PasswordHash, Rejection, Reply, UserId, accou
 use super::link::{self, Purpose};
 use super::outbox::{self, Content};
 use super::queue::{self, Recipient};
-use super::{ItemId, address, must_be_configured, must_have_address};
+use super::{ItemId, address, invitation, must_be_configured, must_have_address};
 
 /// Sends a link to the user with this login. The reply is the same if there is no such user, because it must not reveal
 /// who has an account.
@@ -16,8 +16,9 @@ pub(super) fn ask(
 ) -> Result<Reply, Rejection> {
     account::open_account(context.rows, context.account)?;
     must_be_configured(context.rows)?;
-    if let Some(user) = user::find_by_spellings(context.rows, context.account, login, others)? {
-        offer(context, user, language)?;
+    match user::find_by_spellings(context.rows, context.account, login, others)? {
+        Some(user) => offer(context, user, language)?,
+        None => invitation::remind(context, login, language)?,
     }
     Ok(Reply::Done)
 }

@@ -9,7 +9,7 @@ use super::super::{
 };
 use super::link::Purpose;
 use super::outbox::{self, Content, Due, Mail, MailState, Outcome};
-use super::{ItemId, invitation, sent};
+use super::{ItemId, approval, invitation, sent};
 
 /// The recipient of a mail.
 pub(super) struct Recipient<'r> {
@@ -37,7 +37,7 @@ pub(super) fn write(
     write_always(context, to, content).map(Some)
 }
 
-/// The same for a user, if the user is active and has an address.
+/// The same for a user, if the user is active and has an address. A user who awaits approval is told that instead.
 pub(super) fn write_to_user(
     context: &mut Context<'_>,
     id: UserId,
@@ -48,7 +48,7 @@ pub(super) fn write_to_user(
     if let Some(email) = user.email.as_ref().filter(|_| user.is_active()) {
         write(context, &Recipient { user: Some(id), email, language }, content)?;
     }
-    Ok(())
+    approval::remind(context, &user, language)
 }
 
 /// The same as [`write`], without the limit.
@@ -137,7 +137,11 @@ fn end(context: &mut Context<'_>, mail: Mail) -> Result<bool, Rejection> {
     if mail.is_waiting() || at < mail.due_at() {
         return Ok(false);
     }
-    remove(context, &mail)?;
+    match invitation::expired::kept_until(context, mail.id)? {
+        // The link has its own expiry, and stays invalid.
+        Some(expires_at) => store(context, mail.id, Some(&Mail { expires_at, ..mail }))?,
+        None => remove(context, &mail)?,
+    }
     Ok(true)
 }
 

@@ -27,7 +27,7 @@ use super::outbox::Mail;
 pub(super) enum Kind {
     /// Mails with a link for this purpose.
     Link(Purpose),
-    /// Replies to people who want to register.
+    /// Replies to people who want to register, and the notices that their registration awaits approval.
     Registration,
     /// Notices about a sign-in from a new address.
     NewSignIn,

@@ -14,7 +14,7 @@ use super::link::{self, Purpose};
 use super::outbox::Content;
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
-use super::{ItemId, address, must_be_configured};
+use super::{ItemId, address, invitation, must_be_configured};
 
 /// Refuses if this kind of sign-in is not available.
 ///
@@ -43,6 +43,8 @@ pub(super) fn ask(
         if !openid::email::is_claimed(context.rows, context.account, &user)? {
             queue::write_to_user(context, id, language, Content::SignIn)?;
         }
+    } else {
+        invitation::remind(context, login, language)?;
     }
     Ok(Reply::Done)
 }

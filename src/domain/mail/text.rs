@@ -11,7 +11,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::super::rows::{joined, tables};
-use super::super::{AccountId, Context, Label, Read, Rejection, Reply};
+use super::super::{AccountId, Context, Label, Read, Rejection, Reply, level};
 
 /// The mails with a text of their own. New variants go at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +38,10 @@ pub enum TextKind {
     /// A sign-in code.
     SignIn,
     WebhookFails,
+    ApprovalRequested,
+    ApprovalPending,
+    ApprovalGranted,
+    ApprovalDenied,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -58,7 +62,7 @@ const CODE: &str = "code";
 
 impl TextKind {
     /// All kinds, in the order of the enum.
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 23] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -78,6 +82,10 @@ impl TextKind {
         Self::Test,
         Self::SignIn,
         Self::WebhookFails,
+        Self::ApprovalRequested,
+        Self::ApprovalPending,
+        Self::ApprovalGranted,
+        Self::ApprovalDenied,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -102,7 +110,16 @@ impl TextKind {
             Self::Test => ("test", None, &[]),
             Self::SignIn => ("sign_in", None, &[CODE]),
             Self::WebhookFails => ("webhook_fails", None, &[LINK]),
+            Self::ApprovalRequested => ("approval_requested", None, &[LINK]),
+            Self::ApprovalPending => ("approval_pending", None, &[]),
+            Self::ApprovalGranted => ("approval_granted", None, &[LINK]),
+            Self::ApprovalDenied => ("approval_denied", None, &[]),
         }
+    }
+
+    /// The feature level that introduced this kind.
+    pub(super) const fn level(self) -> u32 {
+        if self as usize <= Self::WebhookFails as usize { level::MAILS } else { level::INVITATIONS }
     }
 
     /// The name in the API.

@@ -161,6 +161,13 @@ pub(super) fn answer(
             let mails = outbox::list(rows, account, None, words.number(1)).unwrap();
             if mails.is_empty() { "none".to_owned() } else { joined(mails.iter().map(described)) }
         }
+        "mails-to" => {
+            let mails = outbox::list(rows, account, None, usize::MAX).unwrap();
+            let to = format!(":{first}");
+            let kinds =
+                joined(mails.iter().filter_map(|mail| Some(described(mail).strip_suffix(&to)?.to_owned())));
+            if kinds.is_empty() { "none".to_owned() } else { kinds }
+        }
         "mail-states" => {
             let mails = outbox::list(rows, account, None, words.number(1)).unwrap();
             joined(mails.iter().map(|mail| first_word(&format!("{:?}", mail.state))))
@@ -168,6 +175,10 @@ pub(super) fn answer(
         "due-mails" => outbox::due(rows, at, 1_000).unwrap().len().to_string(),
         "invitations" => {
             let found = invitation::list(rows, account, None, 100, at).unwrap();
+            listed(found.iter().map(|invitation| invitation.email.to_string()))
+        }
+        "expired-invitations" => {
+            let found = invitation::expired::list(rows, account, None, 100, at).unwrap();
             listed(found.iter().map(|invitation| invitation.email.to_string()))
         }
         "confirmed" => {

@@ -31,6 +31,9 @@ pub(super) async fn links(client: &Client, root: &Session) {
     }
     let token = |link: &Secret<String>| link.expose().split_once("/link?t=").unwrap().1.to_owned();
     let people = NewInvitations { emails: vec!["eli@example.com".to_owned()], ..NewInvitations::default() };
+    let report = invitations.send_with_report(&people).await.unwrap().value;
+    assert_eq!((report.items.len(), report.skipped.len()), (1, 0));
+    assert!(invitations.expired().all().await.unwrap().is_empty());
     let sent = invitations.send(&people).await.unwrap().value.items.remove(0);
     assert_eq!(invitations.list().all().await.unwrap(), [sent.invitation]);
     let person = NewPerson::new(PASSWORD);

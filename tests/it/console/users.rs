@@ -169,7 +169,7 @@ async fn people_are_invited_as_their_addresses_are_pasted() {
     let once = page.field("once");
     let typed = |emails| [("once", once.as_str()), ("emails", emails), ("role", "writer")];
     let wrong = visitor.post("/invitations/send", &typed("ann@x.example, bob")).await;
-    wrong.answers(422, "Not an e-mail address: bob.").answers(422, "ann@x.example, bob</textarea>");
+    wrong.answers(422, "Not an email address: bob.").answers(422, "ann@x.example, bob</textarea>");
     let taken = visitor.post("/invitations/send", &typed(&account.email)).await;
     taken.answers(422, "These belong to users already");
 

@@ -99,3 +99,98 @@ async fn whoever_registers_shows_first_that_the_address_is_theirs() {
     let shown = account.ask(&post, 2, "GET", &format!("/users/{new}")).await.is(200);
     assert_eq!(shown.json["email_verified"], true);
 }
+
+#[tokio::test]
+async fn an_invited_person_gets_the_roles_by_registering_or_by_a_reset() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    account.role(&post, "editor", &["docs:write"]).await;
+    let (bo, cy, di) = (address("bo"), address("cy"), address("di"));
+    let body =
+        json!({"emails": [format!("Lee, Bo <{bo}>; Roy, Cy <{cy}>\nDi Fox\t{di}.")], "roles": ["editor"]});
+    account.send(&post, 0, "POST", "/invitations", body).await.is(201);
+    let page = |name: &str| format!("/oidc/{}/{name}", account.id);
+    post.form(1, &page("reset"), &[("login", &cy)]).await.is(200);
+    let open = json!({"registration": {"open": true}, "registration_domains": ["stories.test"], "registration_needs_approval": true});
+    account.send(&post, 0, "PATCH", "/settings", open).await.is(200);
+    post.form(2, &page("registration"), &[("email", &bo)]).await.is(200);
+    for person in [&bo, &cy] {
+        let link = link_in(&post.letter(person, "registration").await);
+        let typed = [("first_name", "B\to"), ("last_name", "Lee"), ("new", PASSWORD), ("ui_locales", "de")];
+        let again = text(&post.use_link(0, &link, "invitation", &typed).await.is(422));
+        assert!(
+            again.contains("id=\"first-name-error\" role=\"alert\">Verwenden Sie")
+                && again.contains("value=\"Lee\""),
+            "{again}"
+        );
+        post.use_link(1, &link, "invitation", &[("new", PASSWORD)]).await.is(303);
+        assert_eq!(post.may(&account, person, "docs:write").await, true);
+    }
+    let outside = post.form(0, &page("registration"), &[("email", "eve@x.example")]).await.is(422);
+    assert!(text(&outside).contains("If you were invited"));
+
+    // An existing user does not get the invitation, and its page leads to the sign-in.
+    let link = link_in(&post.letter(&di, "invitation").await);
+    account.send(&post, 0, "POST", "/users", json!({"email": di, "password": PASSWORD})).await.is(201);
+    let taken = text(&post.get(1, &link).await.is(409));
+    assert!(taken.contains("already an account") && taken.contains("/sign-in?"), "{taken}");
+    assert_eq!(post.may(&account, &di, "docs:write").await, false);
+}
+
+#[tokio::test]
+async fn a_registration_that_needs_approval_is_announced_at_each_step() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let open = json!({"registration": {"open": true}, "registration_needs_approval": true});
+    account.send(&post, 0, "PATCH", "/settings", open).await.is(200);
+    let page = |name: &str| format!("/oidc/{}/{name}", account.id);
+    let (ann, eve) = (address("ann"), address("eve"));
+    for person in [&ann, &eve] {
+        post.form(0, &page("registration"), &[("email", person)]).await.is(200);
+        let link = link_in(&post.letter(person, "Finish your registration").await);
+        let waiting = post.use_link(1, &link, "invitation", &[("new", PASSWORD)]).await.is(200);
+        assert!(text(&waiting).contains("You will get an email"));
+    }
+    assert!(post.letter(&account.email, "needs approval").await.text.contains("/users?state=waiting"));
+    for (password, is_told) in [(PASSWORD, true), (NEW_PASSWORD, false)] {
+        let tried = post
+            .form(2, &page("sign-in"), &[("page", "apps"), ("login", &ann), ("password", password)])
+            .await
+            .is(422);
+        assert_eq!(text(&tried).contains("waiting for approval"), is_told);
+    }
+    post.form(0, &page("reset"), &[("login", &ann)]).await.is(200);
+    post.letter(&ann, "waiting for approval").await;
+    account.ask(&post, 1, "POST", &format!("/users/{ann}/enable")).await.is(200);
+    post.letter(&ann, "is approved").await;
+    account.ask(&post, 2, "DELETE", &format!("/users/{eve}")).await.is(204);
+    post.letter(&eve, "not approved").await;
+}
+
+#[tokio::test]
+async fn addresses_that_get_no_email_are_named() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let invite =
+        async |email: &str| account.send(&post, 0, "POST", "/invitations", json!({"emails": [email]})).await;
+    let ann = address("ann");
+    for _ in 0..3 {
+        assert_eq!(invite(&ann).await.is(201).json.get("skipped"), None);
+    }
+    assert_eq!(
+        invite(&ann).await.is(201).json,
+        json!({"items": [], "skipped": [{"email": ann, "reason": "too_many_emails"}]})
+    );
+
+    let broken = "ann..lee@stories.test";
+    assert!(invite(broken).await.is(400).text("detail").contains(broken));
+    account.send(&post, 1, "PUT", "/users/me/email", json!({"email": broken})).await.is(400);
+    account.send(&post, 0, "PATCH", "/settings", json!({"registration": {"open": true}})).await.is(200);
+    let page = post
+        .form(2, &format!("/oidc/{}/registration", account.id), &[("email", "ann@stories.test.")])
+        .await
+        .is(422);
+    assert!(text(&page).contains("like name@example.com"));
+    // This route sends no email.
+    account.send(&post, 0, "POST", "/users", json!({"email": broken, "password": PASSWORD})).await.is(201);
+}

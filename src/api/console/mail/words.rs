@@ -36,5 +36,17 @@ pub(super) const fn of(kind: TextKind) -> (&'static str, &'static str) {
         TextKind::WebhookFails => {
             ("Webhook without answer", "the receiver of a webhook has not answered for a day")
         }
+        TextKind::ApprovalRequested => {
+            ("Approval requested", "a registration needs approval, and goes to administrators")
+        }
+        TextKind::ApprovalPending => {
+            ("Approval pending", "a user who awaits approval asks for a link or a code")
+        }
+        TextKind::ApprovalGranted => {
+            ("Registration approved", "an administrator enables a user who awaits approval")
+        }
+        TextKind::ApprovalDenied => {
+            ("Registration declined", "an administrator deletes a user who awaits approval")
+        }
     }
 }

@@ -114,7 +114,7 @@ impl Fields {
                 Action::ChangeSettings(SettingsChanges { lockout, ..unchanged })
             }
             Part::Registration => {
-                let registration = Some(self.registration(signed)?);
+                let registration = Some(self.registration(before, signed)?);
                 Action::Transaction(vec![
                     Action::ChangeSettings(SettingsChanges { registration, ..unchanged }),
                     Action::ChangeSignIn(vec![
@@ -149,9 +149,10 @@ impl Fields {
     }
 
     fn demand(&self, before: &Known, signed: &SignedIn) -> Result<SignInSetting, Refused> {
+        let stored = before.policy.demand.as_ref().map(|demand| demand.roles.as_slice()).unwrap_or_default();
         let roles = match self.text("who") {
             "everybody" => Vec::new(),
-            "roles" => self.roles("roles", signed)?,
+            "roles" => self.roles("roles", stored, signed)?,
             _ => return Ok(SignInSetting::DemandNothing),
         };
         if roles.is_empty() && self.text("who") == "roles" {
@@ -186,16 +187,28 @@ impl Fields {
         })
     }
 
-    fn registration(&self, signed: &SignedIn) -> Result<Registration, Refused> {
+    fn registration(&self, before: &Known, signed: &SignedIn) -> Result<Registration, Refused> {
         if self.text("registration") != "open" {
             return Ok(Registration::Closed);
         }
-        Ok(Registration::Open { roles: self.roles("new_roles", signed)? })
+        Ok(Registration::Open {
+            roles: self.roles("new_roles", before.settings.registration.roles(), signed)?,
+        })
     }
 
-    fn roles(&self, name: &'static str, signed: &SignedIn) -> Result<Vec<RoleName>, Refused> {
+    /// The roles in a field. The `stored` ones need not exist: a deleted role must not block the form.
+    fn roles(
+        &self,
+        name: &'static str,
+        stored: &[RoleName],
+        signed: &SignedIn,
+    ) -> Result<Vec<RoleName>, Refused> {
         let mut roles = Vec::new();
         for word in words(self.text(name)) {
+            if let Some(role) = stored.iter().find(|role| role.as_str() == word) {
+                roles.push(role.clone());
+                continue;
+            }
             match find_role(&signed.view, signed.account, word)? {
                 Ok(found) => roles.push(found.value.name),
                 Err(typed) => return Err(Refused::Field(name, typed.sentence())),

@@ -201,6 +201,8 @@ impl Reader {
             has_address: false,
             email_error: Some(t.taken),
             name_error: None,
+            first_name_error: Some(t.bad_text),
+            last_name_error: None,
             hint: t.at_least.to_owned(),
             faults: &faults,
         };

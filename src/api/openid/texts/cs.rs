@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "nepovinné",
     taken: "Toto už používá někdo jiný. Zvolte něco jiného.",
     bad_name: "Použijte jen písmena bez diakritiky, číslice a _ - . @ +",
+    bad_text: "Použijte nejvýše 200 znaků, bez tabulátorů a konců řádků.",
+    if_invited: "Pokud máte pozvánku, otevřete odkaz v ní.",
+    invitation_expired: "Platnost této pozvánky vypršela. Požádejte toho, kdo vás pozval, aby ji poslal znovu.",
+    has_account: "Účet s vaší e-mailovou adresou už existuje. Přihlaste se, nebo obnovte heslo.",
+    not_approved: "Váš účet čeká na schválení.",
+    approval_by_email: "Jakmile se tak stane, dostanete e-mail.",
     bad_email: "Zadejte adresu ve tvaru name@example.com.",
 
     allow_title: "Povolit aplikaci {app} používat váš účet?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "valgfrit",
     taken: "Det bruges allerede af en anden. Vælg noget andet.",
     bad_name: "Brug kun bogstaverne a-z, tal og _ - . @ +",
+    bad_text: "Brug højst 200 tegn, uden tabulatorer eller linjeskift.",
+    if_invited: "Hvis du er inviteret, skal du åbne linket i din invitation.",
+    invitation_expired: "Denne invitation er udløbet. Bed den, der inviterede dig, om at sende den igen.",
+    has_account: "Der findes allerede en konto med din e-mailadresse. Log ind, eller nulstil adgangskoden.",
+    not_approved: "Din konto venter på godkendelse.",
+    approval_by_email: "Du får en e-mail, når det er sket.",
     bad_email: "Angiv en adresse som name@example.com.",
 
     allow_title: "Vil du give {app} lov til at bruge din konto?",

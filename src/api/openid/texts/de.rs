@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "optional",
     taken: "Das ist schon vergeben. Wählen Sie etwas anderes.",
     bad_name: "Verwenden Sie nur die Buchstaben a bis z, Ziffern und _ - . @ +",
+    bad_text: "Verwenden Sie höchstens 200 Zeichen, ohne Tabulatoren und Zeilenumbrüche.",
+    if_invited: "Wenn Sie eingeladen wurden, öffnen Sie den Link in Ihrer Einladung.",
+    invitation_expired: "Diese Einladung ist abgelaufen. Bitten Sie die Person, die Sie eingeladen hat, sie noch einmal zu senden.",
+    has_account: "Mit Ihrer E-Mail-Adresse gibt es schon ein Konto. Melden Sie sich an, oder setzen Sie das Passwort zurück.",
+    not_approved: "Ihr Konto wartet auf Freigabe.",
+    approval_by_email: "Sie bekommen dann eine E-Mail.",
     bad_email: "Geben Sie eine Adresse wie name@example.com ein.",
 
     allow_title: "Darf {app} Ihr Konto verwenden?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "optional",
     taken: "Somebody else has this already. Choose another one.",
     bad_name: "Use only the letters a to z, digits and _ - . @ +",
+    bad_text: "Use at most 200 characters, without tabs or line breaks.",
+    if_invited: "If you were invited, open the link in your invitation.",
+    invitation_expired: "This invitation has expired. Ask the person who invited you to send it again.",
+    has_account: "There is already an account with your email address. Sign in, or reset its password.",
+    not_approved: "Your account is waiting for approval.",
+    approval_by_email: "You will get an email when that is done.",
     bad_email: "Enter an address like name@example.com.",
 
     allow_title: "Allow {app} to use your account?",

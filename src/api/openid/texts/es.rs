@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "opcional",
     taken: "Esto ya lo usa otra persona. Elige otra cosa.",
     bad_name: "Usa solo letras (a-z), números y _ - . @ +",
+    bad_text: "Usa como máximo 200 caracteres, sin tabulaciones ni saltos de línea.",
+    if_invited: "Si te han invitado, abre el enlace de tu invitación.",
+    invitation_expired: "Esta invitación ha caducado. Pide a quien te invitó que la envíe de nuevo.",
+    has_account: "Ya existe una cuenta con tu dirección de correo. Inicia sesión o restablece su contraseña.",
+    not_approved: "Tu cuenta está pendiente de aprobación.",
+    approval_by_email: "Recibirás un correo cuando lo haga.",
     bad_email: "Escribe una dirección como name@example.com.",
 
     allow_title: "¿Permitir que {app} use tu cuenta?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "valinnainen",
     taken: "Tämä on jo jonkun muun käytössä. Valitse jokin toinen.",
     bad_name: "Käytä vain kirjaimia a–z, numeroita ja merkkejä _ - . @ +",
+    bad_text: "Käytä enintään 200 merkkiä ilman sarkaimia tai rivinvaihtoja.",
+    if_invited: "Jos sinut on kutsuttu, avaa kutsussa oleva linkki.",
+    invitation_expired: "Tämä kutsu on vanhentunut. Pyydä kutsujaa lähettämään se uudelleen.",
+    has_account: "Sähköpostiosoitteellasi on jo tili. Kirjaudu sisään tai nollaa sen salasana.",
+    not_approved: "Tilisi odottaa hyväksyntää.",
+    approval_by_email: "Saat sähköpostin, kun se on tehty.",
     bad_email: "Anna osoite muodossa name@example.com.",
 
     allow_title: "Saako sovellus {app} käyttää tiliäsi?",

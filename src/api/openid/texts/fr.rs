@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "facultatif",
     taken: "Quelqu’un d’autre l’utilise déjà. Choisissez autre chose.",
     bad_name: "Utilisez uniquement des lettres (a-z), des chiffres et _ - . @ +",
+    bad_text: "Utilisez au plus 200 caractères, sans tabulation ni saut de ligne.",
+    if_invited: "Si vous avez reçu une invitation, ouvrez le lien qu’elle contient.",
+    invitation_expired: "Cette invitation a expiré. Demandez à la personne qui vous l’a envoyée de la renvoyer.",
+    has_account: "Un compte existe déjà avec votre adresse e-mail. Connectez-vous ou réinitialisez son mot de passe.",
+    not_approved: "Votre compte est en attente d’approbation.",
+    approval_by_email: "Vous recevrez alors un e-mail.",
     bad_email: "Saisissez une adresse comme name@example.com.",
 
     allow_title: "Autoriser {app} à utiliser votre compte ?",

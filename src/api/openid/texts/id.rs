@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "opsional",
     taken: "Ini sudah digunakan orang lain. Pilih yang lain.",
     bad_name: "Gunakan hanya huruf, angka, dan _ - . @ +",
+    bad_text: "Gunakan paling banyak 200 karakter, tanpa tab atau baris baru.",
+    if_invited: "Jika Anda diundang, buka tautan dalam undangan Anda.",
+    invitation_expired: "Undangan ini sudah kedaluwarsa. Minta orang yang mengundang Anda untuk mengirimnya lagi.",
+    has_account: "Sudah ada akun dengan alamat email Anda. Masuk, atau atur ulang kata sandinya.",
+    not_approved: "Akun Anda menunggu persetujuan.",
+    approval_by_email: "Anda akan menerima email setelah itu.",
     bad_email: "Masukkan alamat seperti name@example.com.",
 
     allow_title: "Izinkan {app} menggunakan akun Anda?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "facoltativo",
     taken: "È già in uso da parte di un’altra persona. Scegli qualcos’altro.",
     bad_name: "Usa solo lettere (a-z), cifre e _ - . @ +",
+    bad_text: "Usa al massimo 200 caratteri, senza tabulazioni né interruzioni di riga.",
+    if_invited: "Se hai ricevuto un invito, apri il link che contiene.",
+    invitation_expired: "Questo invito è scaduto. Chiedi a chi te lo ha mandato di inviarlo di nuovo.",
+    has_account: "Esiste già un account con il tuo indirizzo email. Accedi o reimposta la password.",
+    not_approved: "Il tuo account è in attesa di approvazione.",
+    approval_by_email: "A quel punto riceverai un’email.",
     bad_email: "Inserisci un indirizzo come name@example.com.",
 
     allow_title: "Vuoi che {app} usi il tuo account?",

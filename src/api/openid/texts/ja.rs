@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "省略可",
     taken: "すでにほかのユーザーが使用しています。別のものを入力してください。",
     bad_name: "使用できるのは半角の英字、数字、_ - . @ + のみです。",
+    bad_text: "タブや改行を含めず、200 文字以内で入力してください。",
+    if_invited: "招待されている場合は、招待メールのリンクを開いてください。",
+    invitation_expired: "この招待は有効期限が切れています。招待した人に再送を依頼してください。",
+    has_account: "このメールアドレスのアカウントはすでに存在します。ログインするか、パスワードを再設定してください。",
+    not_approved: "アカウントは承認待ちです。",
+    approval_by_email: "完了したらメールでお知らせします。",
     bad_email: "name@example.com のような形式で入力してください。",
 
     allow_title: "{app} にアカウントの使用を許可しますか？",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "선택 사항",
     taken: "이미 다른 사람이 사용 중입니다. 다른 것을 입력하세요.",
     bad_name: "영문자, 숫자, 기호(_ - . @ +)만 사용하세요",
+    bad_text: "탭이나 줄바꿈 없이 200자 이내로 입력하세요.",
+    if_invited: "초대를 받았다면 초대 메일의 링크를 여세요.",
+    invitation_expired: "이 초대는 만료되었습니다. 초대한 사람에게 다시 보내 달라고 요청하세요.",
+    has_account: "이 이메일 주소를 사용하는 계정이 이미 있습니다. 로그인하거나 비밀번호를 재설정하세요.",
+    not_approved: "계정이 승인 대기 중입니다.",
+    approval_by_email: "완료되면 이메일로 알려 드립니다.",
     bad_email: "name@example.com 형식의 주소를 입력하세요.",
 
     allow_title: "{app}에서 내 계정을 사용하도록 허용하시겠습니까?",

@@ -145,6 +145,12 @@ pub(super) struct Texts {
     pub(super) optional: &'static str,
     pub(super) taken: &'static str,
     pub(super) bad_name: &'static str,
+    pub(super) bad_text: &'static str,
+    pub(super) if_invited: &'static str,
+    pub(super) invitation_expired: &'static str,
+    pub(super) has_account: &'static str,
+    pub(super) not_approved: &'static str,
+    pub(super) approval_by_email: &'static str,
     pub(super) bad_email: &'static str,
 
     // Asking what an application may have

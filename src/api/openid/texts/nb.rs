@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "valgfritt",
     taken: "Dette brukes allerede av noen andre. Velg noe annet.",
     bad_name: "Bruk bare bokstavene a–z, tall og _ - . @ +",
+    bad_text: "Bruk høyst 200 tegn, uten tabulatorer eller linjeskift.",
+    if_invited: "Hvis du er invitert, åpner du lenken i invitasjonen.",
+    invitation_expired: "Denne invitasjonen er utløpt. Be den som inviterte deg, om å sende den på nytt.",
+    has_account: "Det finnes allerede en konto med e-postadressen din. Logg inn, eller tilbakestill passordet.",
+    not_approved: "Kontoen din venter på godkjenning.",
+    approval_by_email: "Du får en e-post når det er gjort.",
     bad_email: "Skriv inn en adresse som name@example.com.",
 
     allow_title: "Vil du la {app} bruke kontoen din?",

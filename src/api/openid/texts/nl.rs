@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "optioneel",
     taken: "Iemand anders gebruikt dit al. Kies iets anders.",
     bad_name: "Gebruik alleen de letters a–z, cijfers en _ - . @ +",
+    bad_text: "Gebruik maximaal 200 tekens, zonder tabs of regeleinden.",
+    if_invited: "Als je bent uitgenodigd, open dan de link in je uitnodiging.",
+    invitation_expired: "Deze uitnodiging is verlopen. Vraag degene die je heeft uitgenodigd om haar opnieuw te sturen.",
+    has_account: "Er is al een account met je e-mailadres. Log in of stel het wachtwoord opnieuw in.",
+    not_approved: "Je account wacht op goedkeuring.",
+    approval_by_email: "Je krijgt een e-mail zodra dat is gebeurd.",
     bad_email: "Vul een adres in zoals name@example.com.",
 
     allow_title: "Mag {app} je account gebruiken?",

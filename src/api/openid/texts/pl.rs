@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "opcjonalnie",
     taken: "Ktoś inny już tego używa. Wybierz coś innego.",
     bad_name: "Używaj tylko liter a–z, cyfr i znaków _ - . @ +",
+    bad_text: "Użyj najwyżej 200 znaków, bez tabulatorów i podziałów wiersza.",
+    if_invited: "Jeśli masz zaproszenie, otwórz zawarty w nim link.",
+    invitation_expired: "To zaproszenie wygasło. Poproś osobę, która je wysłała, o ponowne wysłanie.",
+    has_account: "Konto z Twoim adresem e-mail już istnieje. Zaloguj się lub zresetuj hasło.",
+    not_approved: "Twoje konto czeka na zatwierdzenie.",
+    approval_by_email: "Gdy to nastąpi, otrzymasz e-mail.",
     bad_email: "Wpisz adres w formacie name@example.com.",
 
     allow_title: "Zezwolić aplikacji {app} na korzystanie z Twojego konta?",

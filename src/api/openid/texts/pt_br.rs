@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "opcional",
     taken: "Outra pessoa já está usando isto. Escolha outra opção.",
     bad_name: "Use apenas letras sem acento, números e _ - . @ +",
+    bad_text: "Use no máximo 200 caracteres, sem tabulações nem quebras de linha.",
+    if_invited: "Se você recebeu um convite, abra o link dele.",
+    invitation_expired: "Este convite expirou. Peça a quem convidou você que o envie novamente.",
+    has_account: "Já existe uma conta com seu endereço de e-mail. Entre ou redefina a senha.",
+    not_approved: "Sua conta está aguardando aprovação.",
+    approval_by_email: "Você receberá um e-mail quando isso acontecer.",
     bad_email: "Digite um endereço como name@example.com.",
 
     allow_title: "Permitir que {app} use sua conta?",

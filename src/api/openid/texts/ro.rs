@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "opțional",
     taken: "Altcineva folosește deja aceste date. Alegeți altele.",
     bad_name: "Folosiți numai litere fără diacritice, cifre și _ - . @ +",
+    bad_text: "Folosește cel mult 200 de caractere, fără tabulatori sau rânduri noi.",
+    if_invited: "Dacă ai primit o invitație, deschide linkul din ea.",
+    invitation_expired: "Această invitație a expirat. Roagă persoana care te-a invitat să o trimită din nou.",
+    has_account: "Există deja un cont cu adresa ta de e-mail. Conectează-te sau resetează parola.",
+    not_approved: "Contul tău așteaptă aprobarea.",
+    approval_by_email: "Vei primi atunci un e-mail.",
     bad_email: "Introduceți o adresă precum name@example.com.",
 
     allow_title: "Permiteți ca {app} să vă folosească contul?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "valfritt",
     taken: "Någon annan använder redan detta. Välj något annat.",
     bad_name: "Använd bara bokstäverna a–z, siffror och _ - . @ +",
+    bad_text: "Använd högst 200 tecken, utan tabbar eller radbrytningar.",
+    if_invited: "Om du är inbjuden öppnar du länken i din inbjudan.",
+    invitation_expired: "Den här inbjudan har gått ut. Be den som bjöd in dig att skicka den igen.",
+    has_account: "Det finns redan ett konto med din e-postadress. Logga in eller återställ lösenordet.",
+    not_approved: "Ditt konto väntar på godkännande.",
+    approval_by_email: "Du får ett mejl när det är klart.",
     bad_email: "Ange en adress som name@example.com.",
 
     allow_title: "Vill du låta {app} använda ditt konto?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "isteğe bağlı",
     taken: "Bunu zaten başka biri kullanıyor. Başka bir tane seçin.",
     bad_name: "Yalnızca a–z harflerini, rakamları ve _ - . @ + karakterlerini kullanın",
+    bad_text: "Sekme veya satır sonu olmadan en fazla 200 karakter kullanın.",
+    if_invited: "Davet edildiyseniz davetinizdeki bağlantıyı açın.",
+    invitation_expired: "Bu davetin süresi doldu. Sizi davet eden kişiden yeniden göndermesini isteyin.",
+    has_account: "E-posta adresinizle zaten bir hesap var. Oturum açın veya parolayı sıfırlayın.",
+    not_approved: "Hesabınız onay bekliyor.",
+    approval_by_email: "Bu yapıldığında bir e-posta alacaksınız.",
     bad_email: "name@example.com gibi bir adres girin.",
 
     allow_title: "{app} uygulamasının hesabınızı kullanmasına izin verilsin mi?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "không bắt buộc",
     taken: "Người khác đang dùng thông tin này. Hãy chọn thông tin khác.",
     bad_name: "Chỉ dùng chữ cái không dấu, chữ số và _ - . @ +",
+    bad_text: "Dùng tối đa 200 ký tự, không có ký tự tab hay xuống dòng.",
+    if_invited: "Nếu bạn được mời, hãy mở liên kết trong lời mời.",
+    invitation_expired: "Lời mời này đã hết hạn. Hãy nhờ người đã mời bạn gửi lại.",
+    has_account: "Đã có tài khoản dùng địa chỉ email của bạn. Hãy đăng nhập hoặc đặt lại mật khẩu.",
+    not_approved: "Tài khoản của bạn đang chờ phê duyệt.",
+    approval_by_email: "Khi đó bạn sẽ nhận được email.",
     bad_email: "Hãy nhập địa chỉ có dạng name@example.com.",
 
     allow_title: "Cho phép {app} sử dụng tài khoản của bạn?",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "选填",
     taken: "已有其他人使用。请换一个。",
     bad_name: "只能使用英文字母、数字和 _ - . @ +",
+    bad_text: "最多 200 个字符，不能包含制表符或换行符。",
+    if_invited: "如果您收到了邀请，请打开邀请中的链接。",
+    invitation_expired: "此邀请已过期。请让邀请您的人重新发送。",
+    has_account: "已有账号使用您的电子邮件地址。请登录或重置密码。",
+    not_approved: "您的账号正在等待批准。",
+    approval_by_email: "完成后您会收到电子邮件。",
     bad_email: "请输入类似 name@example.com 的地址。",
 
     allow_title: "要允许 {app} 使用您的账号吗？",

@@ -107,6 +107,12 @@ pub(super) const TEXTS: Texts = Texts {
     optional: "選填",
     taken: "已有其他人使用。請換一個。",
     bad_name: "只能使用英文字母、數字和 _ - . @ +",
+    bad_text: "最多 200 個字元，不能包含定位字元或換行。",
+    if_invited: "如果您收到了邀請，請開啟邀請中的連結。",
+    invitation_expired: "此邀請已過期。請邀請您的人重新傳送。",
+    has_account: "已有帳戶使用您的電子郵件地址。請登入或重設密碼。",
+    not_approved: "您的帳戶正在等待核准。",
+    approval_by_email: "完成後您會收到電子郵件。",
     bad_email: "請輸入類似 name@example.com 的地址。",
 
     allow_title: "要允許 {app} 使用您的帳戶嗎？",

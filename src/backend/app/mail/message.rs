@@ -9,12 +9,12 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use askama::Template;
 use conclave_cluster::state::View;
+use lettre::Message;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart, SinglePart};
-use lettre::{Address, Message};
 
 use super::texts::{self, Texts, Words, fill};
-use super::{device, preview};
+use super::{device, preview, recipient};
 use crate::app::openid::IssuerUrls;
 use crate::app::{App, Failure, links};
 use crate::domain::factor::{self, FactorKind, Passkey};
@@ -228,9 +228,7 @@ impl RenderedMail {
 
     fn message(&self, id: &str, mail: &Mail, sender: &Sender) -> Result<Message, Failure> {
         let (text, page) = self.bodies()?;
-        let to: Address = mail.to.as_str().parse().map_err(|_| {
-            Rejection::invalid("email", "no mail server takes an address that is written like this")
-        })?;
+        let to = recipient::address(&mail.to)?;
         let sent_at = UNIX_EPOCH + Duration::from_millis(mail.created_at.0.min(LAST_DATE_MS));
         let header = HeaderName::new_from_ascii_str("Auto-Submitted");
         let mut message = Message::builder()
@@ -256,6 +254,10 @@ const LAST_DATE_MS: u64 = 253_402_214_400_000;
 fn own_page(place: &IssuerUrls, mail: &Mail, words: &Words, texts: &Texts) -> Button {
     let address = if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", place.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if mail.content == Content::Notice(Notice::ApprovalRequested) {
+        format!("{}/users?state=waiting", place.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if mail.content == Content::Notice(Notice::ApprovalGranted) {
+        place.endpoints.replacen("/oidc/", "/me/", 1)
     } else if mail.content == Content::Notice(Notice::FactorsReset) {
         format!("{}/factors", place.endpoints)
     } else {
@@ -282,7 +284,11 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::NewRecoveryCodes
             | Notice::CodesLocked
             | Notice::SignInLocked
-            | Notice::WebhookFails,
+            | Notice::WebhookFails
+            | Notice::ApprovalRequested
+            | Notice::ApprovalPending
+            | Notice::ApprovalGranted
+            | Notice::ApprovalDenied,
         )
         | Content::NewPassword
         | Content::AddressRestored

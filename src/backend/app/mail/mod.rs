@@ -17,6 +17,7 @@
 mod device;
 mod message;
 mod preview;
+pub mod recipient;
 mod round_robin;
 mod server;
 mod smtp;

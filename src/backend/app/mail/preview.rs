@@ -93,6 +93,10 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         TextKind::Test => Content::Test,
         TextKind::SignIn => Content::SignIn,
         TextKind::WebhookFails => Content::Notice(Notice::WebhookFails),
+        TextKind::ApprovalRequested => Content::Notice(Notice::ApprovalRequested),
+        TextKind::ApprovalPending => Content::Notice(Notice::ApprovalPending),
+        TextKind::ApprovalGranted => Content::Notice(Notice::ApprovalGranted),
+        TextKind::ApprovalDenied => Content::Notice(Notice::ApprovalDenied),
     };
     let until = content.purpose().map(|purpose| sample.created_at.plus(purpose.lifetime()));
     let expires_at = until.unwrap_or(sample.expires_at);

@@ -42,6 +42,10 @@ pub(super) struct Texts {
     pub(super) sign_in_locked: Words,
     pub(super) new_sign_in: Words,
     pub(super) webhook_fails: Words,
+    pub(super) approval_requested: Words,
+    pub(super) approval_pending: Words,
+    pub(super) approval_granted: Words,
+    pub(super) approval_denied: Words,
 
     pub(super) test: Words,
 
@@ -122,6 +126,10 @@ impl Texts {
             TextKind::Test => &self.test,
             TextKind::SignIn => &self.sign_in,
             TextKind::WebhookFails => &self.webhook_fails,
+            TextKind::ApprovalRequested => &self.approval_requested,
+            TextKind::ApprovalPending => &self.approval_pending,
+            TextKind::ApprovalGranted => &self.approval_granted,
+            TextKind::ApprovalDenied => &self.approval_denied,
         }
     }
 

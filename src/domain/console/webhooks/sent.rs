@@ -1,16 +1,15 @@
 //! The progress of each webhook, and the events that its receiver refused.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use super::super::super::audit::{self, Observation, Trail};
 use super::super::super::authority::permission;
-use super::super::super::mail::outbox::{self, Notice};
+use super::super::super::mail::administrators;
+use super::super::super::mail::outbox::Notice;
 use super::super::super::rows::tables;
 use super::super::super::{
-    AccountId, Actor, Context, Label, Lifetime, Noun, Origin, Principal, Read, Rejection, Reply, Resource,
-    Rows, Stored, Timestamp, UserId, WebhookId, account, membership, role,
+    AccountId, Actor, Context, Label, Lifetime, Noun, Origin, Read, Rejection, Reply, Resource, Rows, Stored,
+    Timestamp, WebhookId,
 };
 use super::super::work::{self, Work};
 use super::find;
@@ -100,8 +99,6 @@ const MAX_REPLAYS: usize = 10;
 const TOLD_AFTER: Lifetime = Lifetime::from_secs(86_400);
 /// After this time, the webhook is disabled.
 const DISABLED_AFTER: Lifetime = Lifetime::from_secs(30 * 86_400);
-/// The maximum number of users who are notified.
-const MAX_TOLD: usize = 20;
 
 impl WebhookState {
     pub(super) fn new(position: u64, ordered: u64) -> Self {
@@ -371,9 +368,7 @@ fn give_up(
     if detail.is_empty() {
         if !state.is_told && fails_for(TOLD_AFTER) {
             state.is_told = true;
-            for user in administrators(context)? {
-                outbox::notify(context, user, Notice::WebhookFails)?;
-            }
+            administrators::notify(context, permission::WRITE_WEBHOOKS, &Notice::WebhookFails)?;
         }
         return Ok(());
     }
@@ -390,21 +385,4 @@ fn give_up(
         used: None,
     };
     audit::observe(context, &[seen]).map(drop)
-}
-
-/// The root user, and users who may change webhooks.
-fn administrators(context: &Context<'_>) -> Result<BTreeSet<UserId>, Rejection> {
-    let (rows, id) = (&*context.rows, context.account);
-    let root = account::find(rows, id)?.and_then(|row| row.value.root());
-    let mut found: BTreeSet<UserId> = root.into_iter().collect();
-    for role in role::which_hold(rows, id, permission::WRITE_WEBHOOKS)? {
-        for member in membership::members_of(rows, id, &role, None, MAX_TOLD)? {
-            if let Principal::User(user) = member
-                && found.len() < MAX_TOLD
-            {
-                found.insert(user);
-            }
-        }
-    }
-    Ok(found)
 }

@@ -187,6 +187,42 @@ pub(super) static TEXTS: Texts = Texts {
         button: "Webhooks öffnen",
         after: &[],
     },
+    approval_requested: Words {
+        subject: "Eine Registrierung bei {{site}} wartet auf Freigabe",
+        before: &[
+            "Jemand hat sich am {{when}} bei {{site}} registriert und kann sich erst anmelden, wenn ein Administrator das Konto freigibt.",
+        ],
+        button: "Registrierungen prüfen",
+        after: &[
+            "Wenn sich viele registrieren, bekommen Sie nicht jedes Mal eine E-Mail. Die Liste zeigt alle.",
+        ],
+    },
+    approval_pending: Words {
+        subject: "Ihr Konto bei {{site}} wartet auf Freigabe",
+        before: &[
+            "Sie haben sich bei {{site}} registriert, aber Ihr Konto ist noch nicht freigegeben. Bis dahin können Sie sich nicht anmelden und Ihr Passwort nicht ändern.",
+            "Sie bekommen eine E-Mail, sobald Ihr Konto freigegeben ist.",
+        ],
+        button: "",
+        after: &[],
+    },
+    approval_granted: Words {
+        subject: "Ihr Konto bei {{site}} ist freigegeben",
+        before: &[
+            "Ein Administrator hat Ihr Konto bei {{site}} freigegeben. Sie können sich jetzt anmelden.",
+        ],
+        button: "Anmelden",
+        after: &[],
+    },
+    approval_denied: Words {
+        subject: "Ihre Registrierung bei {{site}} wurde abgelehnt",
+        before: &[
+            "Ein Administrator von {{site}} hat Ihre Registrierung abgelehnt. Sie können sich daher nicht anmelden.",
+            "Wenn Sie das für einen Irrtum halten, fragen Sie einen Administrator von {{site}}.",
+        ],
+        button: "",
+        after: &[],
+    },
 
     test: Words {
         subject: "E-Mails von {{site}} kommen an",

@@ -187,6 +187,38 @@ pub(super) static TEXTS: Texts = Texts {
         button: "Open the webhooks",
         after: &[],
     },
+    approval_requested: Words {
+        subject: "A registration at {{site}} needs approval",
+        before: &[
+            "Somebody registered at {{site}} on {{when}}, and cannot sign in until an administrator approves.",
+        ],
+        button: "Review registrations",
+        after: &["If many people register, you do not get an email for each. The list shows all of them."],
+    },
+    approval_pending: Words {
+        subject: "Your account at {{site}} is waiting for approval",
+        before: &[
+            "You have registered at {{site}}, but an administrator has not approved your account yet. Until then, you cannot sign in or change your password.",
+            "You will get an email when your account is approved.",
+        ],
+        button: "",
+        after: &[],
+    },
+    approval_granted: Words {
+        subject: "Your account at {{site}} is approved",
+        before: &["An administrator has approved your account at {{site}}. You can sign in now."],
+        button: "Sign in",
+        after: &[],
+    },
+    approval_denied: Words {
+        subject: "Your registration at {{site}} was not approved",
+        before: &[
+            "An administrator of {{site}} has declined your registration, so you cannot sign in.",
+            "If you think that this is a mistake, ask an administrator of {{site}}.",
+        ],
+        button: "",
+        after: &[],
+    },
 
     test: Words {
         subject: "Mails from {{site}} arrive",

@@ -1,0 +1,96 @@
+//! Removes what copying adds around a value: spaces, line ends, byte-order marks and direction marks.
+//!
+//! This happens once, before any handler reads a form of the console or of a hosted page. Passwords, protocol parameters and
+//! API requests stay as they are.
+
+use bytes::Bytes;
+
+use crate::app::links::visible;
+use crate::app::mail::recipient;
+use crate::domain::{Email, Read, Rejection, is_invisible};
+use crate::http::query::{decode, encode};
+
+/// The fields of hosted pages into which people type. All others carry the request of an application.
+const HOSTED_FIELDS: [&str; 9] =
+    ["login", "email", "name", "first_name", "last_name", "label", "code", "recovery_code", "user_code"];
+
+/// The query and the body of a request to this route, such as `POST /me/{account}/edit`, with typed values trimmed.
+pub(super) fn trim_request(route: &str, query: Option<String>, body: Bytes) -> (Option<String>, Bytes) {
+    let path = route.split_once(' ').map_or(route, |(_, path)| path);
+    let is_typed: fn(&str) -> bool =
+        if path == "/" || path.starts_with("/console") || path.starts_with("/me/") {
+            // `after` is a stored name, at which a list continues.
+            |name| !name.contains("password") && name != "after"
+        } else if path.starts_with("/oidc/") && !path.ends_with("/token") && !path.ends_with("/register") {
+            |name| HOSTED_FIELDS.contains(&name)
+        } else {
+            return (query, body);
+        };
+    let trimmed = std::str::from_utf8(&body).ok().map(|form| trim_pairs(form, is_typed));
+    (query.map(|query| trim_pairs(&query, is_typed)), trimmed.map_or(body, Bytes::from))
+}
+
+/// Leaves malformed pairs to the parser, which rejects them.
+fn trim_pairs(text: &str, is_typed: fn(&str) -> bool) -> String {
+    let trimmed = |pair: &str| {
+        let (name, value) = pair.split_once('=')?;
+        let name = decode(name, true).filter(|name| is_typed(name))?;
+        let value = decode(value, true)?;
+        let kept = trim(&value);
+        (kept.len() < value.len()).then(|| encode(&[(name.as_str(), kept)]))
+    };
+    text.split('&').map(|pair| trimmed(pair).unwrap_or_else(|| pair.to_owned())).collect::<Vec<_>>().join("&")
+}
+
+fn trim(text: &str) -> &str {
+    let is_padding = |c: char| c.is_whitespace() || is_invisible(c);
+    let text = text.trim_start_matches(is_padding);
+    let kept = text.trim_end_matches(is_padding);
+    if kept.ends_with(|c: char| c.is_ascii()) {
+        return kept;
+    }
+    // Joiners, variation selectors and tags belong to the letter or emoji before them.
+    let is_attached =
+        |c: &char| matches!(c, '\u{200c}' | '\u{200d}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0000}'..='\u{e01ef}');
+    let rest = text.strip_prefix(kept).unwrap_or_default();
+    let attached: usize = rest.chars().take_while(is_attached).map(char::len_utf8).sum();
+    text.get(..kept.len() + attached).unwrap_or(kept)
+}
+
+/// Parses a typed address to which a link will be sent.
+pub(super) fn recipient(rows: &dyn Read, typed: &str) -> Result<Email, Rejection> {
+    let email = Email::parse(&visible(typed))?;
+    recipient::check(rows, &email)?;
+    Ok(email)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_a_copy_adds_is_trimmed() {
+        for (typed, kept) in [
+            ("\u{feff} Ann  Lee\u{a0}\t\r\n", "Ann  Lee"),
+            ("\u{202a}ann@x\u{202c}\u{200d}", "ann@x"),
+            ("Team \u{2764}\u{fe0f}\u{200e} ", "Team \u{2764}\u{fe0f}"),
+            (" \u{200b}", ""),
+        ] {
+            assert_eq!(trim(typed), kept);
+        }
+    }
+
+    #[test]
+    fn passwords_and_protocol_parameters_stay_as_they_are() {
+        let form = "code=+1+&password=+p+&state=+s&bad=%f";
+        for (route, expected) in [
+            ("POST /console/{account}/new-user", "code=1&password=+p+&state=s&bad=%f"),
+            ("POST /oidc/{account}/sign-in", "code=1&password=+p+&state=+s&bad=%f"),
+            ("POST /oidc/{account}/token", form),
+            ("POST /api/v1/auth/login", form),
+        ] {
+            let trimmed = trim_request(route, Some(form.to_owned()), Bytes::from(form));
+            assert_eq!(trimmed, (Some(expected.to_owned()), Bytes::from(expected)), "{route}");
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! Which addresses emails can be sent to. This rule is stricter than [`Email`], which also holds addresses that only name a user.
+
+use lettre::Address;
+
+use crate::domain::mail::link::LinkCommand;
+use crate::domain::{Action, Command, Email, Read, Rejection, mail};
+
+/// The address as SMTP needs it.
+pub(super) fn address(email: &Email) -> Result<Address, Rejection> {
+    let rule = "no email can be sent to this address: check it for a misplaced dot, comma or bracket";
+    email.as_str().parse().map_err(|_| Rejection::invalid("email", rule))
+}
+
+/// Rejects an address to which an email would be queued, and then fail. A cluster without an SMTP server accepts all.
+///
+/// # Errors
+/// [`Rejection::Invalid`] for the field `email`.
+pub fn check(rows: &dyn Read, email: &Email) -> Result<(), Rejection> {
+    if mail::is_configured(rows)? { address(email).map(drop) } else { Ok(()) }
+}
+
+/// The same for all new addresses that a command sends a link to.
+pub(in crate::app) fn check_command(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
+    for action in command.action.each() {
+        if let Action::Link(LinkCommand::Invite { emails, .. }) = action {
+            emails.iter().try_for_each(|email| check(rows, email))?;
+        } else if let Action::Link(
+            LinkCommand::AskRegistration { email, .. } | LinkCommand::AskAddress { email, .. },
+        ) = action
+        {
+            check(rows, email)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,79 @@
+//! Emails about registrations that need approval: to the administrators, and to the person who waits.
+
+use super::outbox::{self, Content, Notice};
+use super::queue::{self, Recipient};
+use super::{administrators, is_configured, is_confirmed};
+use crate::authority::permission;
+use crate::console::deletions;
+use crate::user::{User, UserStatus};
+use crate::{AccountId, Context, Label, Read, Rejection, level, lockout, sign_in};
+
+/// Whether the user has registered and awaits approval.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row does not decode.
+pub fn is_pending(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    Ok(is_held(rows, account, user)? && sign_in::of(rows, account)?.needs_approval)
+}
+
+/// Whether the user is disabled, has never signed in, and is not being deleted.
+fn is_held(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    Ok(user.status == UserStatus::Disabled
+        && lockout::find(rows, account, user.id)?.last_success.is_none()
+        && deletions::find(rows, account, user.id)?.is_none())
+}
+
+fn sends_emails(context: &Context<'_>) -> Result<bool, Rejection> {
+    Ok(context.level >= level::INVITATIONS && is_configured(context.rows)?)
+}
+
+/// Tells the administrators that a new user awaits approval.
+pub(crate) fn request(context: &mut Context<'_>) -> Result<(), Rejection> {
+    if sends_emails(context)? {
+        administrators::notify(context, permission::WRITE_USERS, &Notice::ApprovalRequested)?;
+    }
+    Ok(())
+}
+
+/// Answers a waiting user who asks for a link or a code, and would otherwise get no email.
+pub(super) fn remind(
+    context: &mut Context<'_>,
+    user: &User,
+    language: Option<&Label>,
+) -> Result<(), Rejection> {
+    if sends_emails(context)?
+        && is_pending(context.rows, context.account, user)?
+        && let Some(email) = &user.email
+    {
+        let to = Recipient { user: Some(user.id), email, language };
+        queue::write(context, &to, Content::Notice(Notice::ApprovalPending))?;
+    }
+    Ok(())
+}
+
+/// Tells a waiting user who is about to be enabled.
+pub(crate) fn grant(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    // People who registered by email still wait after the account has stopped requiring approval.
+    if sends_emails(context)?
+        && is_held(rows, account, user)?
+        && (sign_in::of(rows, account)?.needs_approval || is_confirmed(rows, account, user)?)
+    {
+        outbox::notify(context, user.id, Notice::ApprovalGranted)?;
+    }
+    Ok(())
+}
+
+/// Tells a waiting user who is about to be deleted. An unconfirmed address gets nothing: it may be a stranger's.
+pub(crate) fn deny(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
+    if sends_emails(context)?
+        && is_pending(context.rows, context.account, user)?
+        && is_confirmed(context.rows, context.account, user)?
+        && let Some(email) = &user.email
+    {
+        // Emails to a user are deleted with the user.
+        let to = Recipient { user: None, email, language: None };
+        queue::write(context, &to, Content::Notice(Notice::ApprovalDenied))?;
+    }
+    Ok(())
+}

@@ -1,0 +1,71 @@
+//! Invitations in the console: the limits, and invitations that have expired.
+
+use std::sync::Arc;
+
+use serde_json::json;
+use tokio::time::Duration;
+
+use super::Visitor;
+use crate::clock::Forward;
+use crate::harness::sending::send_mails_to;
+use crate::harness::{Account, OPENID_BASE, Own, PASSWORD, World, eventually};
+use crate::mailbox::Mailbox;
+
+fn people(prefix: &str, count: usize) -> String {
+    (0..count).map(|number| format!("{prefix}{number}@x.example")).collect::<Vec<_>>().join(" ")
+}
+
+#[tokio::test]
+async fn a_list_beyond_the_daily_limit_invites_nobody_and_stays_in_the_form() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    for (batch, count) in [100, 100, 100, 100, 100, 100, 100, 100, 50].into_iter().enumerate() {
+        let body = json!({"emails": [people(&format!("a{batch}-"), count)]});
+        account.send(&world, 0, "POST", "/invitations", body).await.is(201);
+    }
+    let list = people("b", 200);
+    let page = ada.post("/invitations/send", &[("emails", &list)]).await;
+    page.answers(422, "Nobody was invited: the list has 200 addresses, and 150 of 1000")
+        .answers(422, &format!("{list}</textarea>"));
+    ada.post("/invitations/send", &[("emails", &people("b", 150))]).await.says("b149@x.example");
+}
+
+#[tokio::test]
+async fn an_expired_invitation_is_listed_and_sent_again() {
+    let clock = Arc::new(Forward::default());
+    let (own, mailbox) = (Own::start_by(1, &clock).await, Mailbox::open().await);
+    send_mails_to(&own.nodes[0], &mailbox.url()).await;
+    let account = Account::open(&own).await;
+    account.role(&own, "editor", &["docs:write"]).await;
+    account
+        .send(&own, 0, "POST", "/invitations", json!({"emails": ["bo@x.example"], "roles": ["editor"]}))
+        .await
+        .is(201);
+    let (_, mail) = eventually("the invitation", async || mailbox.mails().pop()).await;
+    let text = conclave::dev::ParsedMail::read(mail.as_bytes()).text;
+    let link = text.lines().find_map(|line| line.strip_prefix(OPENID_BASE)).unwrap();
+
+    clock.pass(Duration::from_hours(8 * 24));
+    let mut ada = Visitor::enter(&own, &account, &account.email).await;
+    ada.get(link).await.answers(410, "Ask the person who invited you");
+    let token = account.sign_in(&own, 0, &account.email, PASSWORD).await.is(200).text("access_token");
+    let listed = async |query: &str| {
+        own.get(0, account.at(&format!("/invitations{query}"))).by(&token).await.is(200).json["items"].clone()
+    };
+    assert_eq!(listed("").await, json!([]));
+    let id = listed("?status=expired").await[0]["id"].as_str().unwrap().to_owned();
+    ada.get("/invitations").await.says("bo@x.example</bdi> <span class=\"tag\">Expired");
+    ada.post("/invitations/again", &[("invitation", &id)]).await.says("bo@x.example is invited");
+    assert_eq!(
+        (&listed("").await[0]["roles"], listed("?status=expired").await),
+        (&json!(["editor"]), json!([]))
+    );
+
+    // The fourth invitation in 15 minutes is skipped, and stays in the form.
+    for _ in 0..2 {
+        ada.post("/invitations/send", &[("emails", "bo@x.example")]).await.says("is invited");
+    }
+    let page = ada.post("/invitations/send", &[("emails", "bo@x.example, cy@x.example")]).await;
+    page.says("cy@x.example is invited. Skipped: bo@x.example.").says(">bo@x.example</textarea>");
+}
