@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::console::operators::{self, Rights};
 use super::key::{self, NewSigningKey};
+use super::openid::logout;
 use super::role::{self, NewRole};
 use super::rows::{next_account, tables};
 use super::settings::{self, Registration, SettingsChanges};
@@ -288,6 +289,7 @@ pub(super) fn add(context: &mut Context<'_>, owner: Owner) -> Result<(), Rejecti
 pub(super) fn close(context: &mut Context<'_>) -> Result<(), Rejection> {
     let mut account = open_account(context.rows, context.account)?;
     account.state = AccountState::Closed { at: context.at };
+    logout::notify(context, logout::Scope::Account)?;
     tables::ACCOUNT.put(context.rows, context.account, &[], &account)
 }
 

@@ -108,6 +108,7 @@ pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
         Action::RaiseLevel { .. } => "a level is raised by a command of its own",
         Action::Trail(_) => "records leave a trail by a command of their own",
         Action::Console(command) if command.is_silent() => "it leaves no record, which others in it would",
+        Action::OpenId(command) if command.is_silent() => "it leaves no record, which others in it would",
         // Their replies must not tell who has an account, and what they count must not be undone.
         Action::Mail(_) | Action::Link(_) => "mails and links have commands of their own",
         // All variants are listed, so that a new one is not allowed by omission.
@@ -194,6 +195,7 @@ pub(super) fn is_silent(action: &Action) -> bool {
             | Action::Trail(_)
             | Action::ClearUp(_)
     ) || matches!(action, Action::Console(command) if command.is_silent())
+        || matches!(action, Action::OpenId(command) if command.is_silent())
 }
 
 fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {

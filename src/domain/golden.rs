@@ -97,6 +97,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("NewKind", variants::of::<super::session::NewKind>().len(), 2),
         ("NewRefresh", variants::of::<super::session::NewRefresh>().len(), 4),
         ("TokenProfile", variants::of::<super::session::TokenProfile>().len(), 4),
+        ("ClientSetting", variants::of::<super::openid::client::ClientSetting>().len(), 26),
         ("KeyAlgorithm", variants::of::<super::key::KeyAlgorithm>().len(), 1),
         ("Login", variants::of::<super::user::Login>().len(), 2),
         ("UserStatus", variants::of::<super::user::UserStatus>().len(), 3),
@@ -174,6 +175,9 @@ fn lines() -> String {
     variants_of("Algorithm", &openid::algorithms(), &mut text);
     variants_of("ClientType", &openid::types(), &mut text);
     variants_of("ClientSetting", &openid::settings(), &mut text);
+    variants_of("GroupsClaim", &openid::groups_claims(), &mut text);
+    variants_of("LogoutScope", &openid::logout_scopes(), &mut text);
+    one("Client/groups_claim", &openid::client_with_groups(), &mut text);
     variants_of("GrantType", &openid::grants(), &mut text);
     variants_of("ClientKeys", &openid::keys(), &mut text);
     variants_of("DeviceAnswer", &openid::answers(), &mut text);
@@ -300,6 +304,12 @@ fn rows(text: &mut String) {
         DEVICE(b"hash") = openid::stored_device();
         RESOURCE(b"uri") = openid::stored_owner();
         LOGOUT_NOTICE(b"key") = ();
+        LOGOUT_TARGET(b"key") = openid::stored_target();
+        LOGOUT_DUE(b"key") = ();
+        LOGOUT_SWEEP(b"scope") = openid::stored_sweep();
+        USED_ASSERTION(b"digest") = openid::stored_assertion();
+        CLIENT_CUTOFF(b"id") = openid::stored_cutoff();
+        OPENID_EXPIRY(b"key") = ();
         OWN_EMAIL(b"id") = sample::email();
         SIGN_IN(&[]) = mails::stored_policy();
         MAIL_LINK(b"path") = mails::stored_link();

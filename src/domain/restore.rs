@@ -16,6 +16,7 @@
 //! | recovery codes | none | as in the cluster |
 //! | mails, the links in them, invitations | none | none |
 //! | remembered devices | none | none |
+//! | logout targets, used client assertions | none | as in the cluster; applications get logout tokens |
 //! | signing keys, audit trails | as in the backup | as in the cluster |
 //! | webhooks | as in the backup, but paused | as in the cluster |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
@@ -54,6 +55,7 @@ use super::audit::{self, Observation, Trail};
 use super::authority::Caller;
 use super::console::deletions;
 use super::console::webhooks::{self, Webhook};
+use super::console::work::{self, Work};
 use super::factor::FactorKind;
 use super::holder::KeyHolder;
 use super::key::SigningKey;
@@ -176,6 +178,7 @@ pub fn renew(
         dropped.recovery_secrets += u64::from(drop_recovery(rows, account)?);
         webhooks::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;
         deletions::renew(rows, account)?;
+        work::set(rows, account, Work::Logouts, false)?;
     }
     for (account, _) in tables::RESTORE.scan(rows, &[])? {
         forget(rows, &account)?;
@@ -335,6 +338,8 @@ pub(super) fn finish(context: &mut Context<'_>, whole: &WholeRestore) -> Result<
         }
         deletions::renew(context.rows, context.account)?;
     }
+    // No session of a browser or an application is kept.
+    openid::logout::notify(context, openid::logout::Scope::Account)?;
     forget(context.rows, context.account.as_bytes())?;
     Ok(Reply::Done)
 }
@@ -413,12 +418,18 @@ fn all<V>(page: Result<Page<V>, Rejection>) -> Result<Vec<(Vec<u8>, V)>, Rejecti
 
 /// Tables that are never restored: data of sessions, apart from the sessions themselves; mails, which were already sent and whose
 /// links may have been used; and remembered devices, which may have been removed since.
-const DROPPED_TAGS: [u8; 12] = [
+const DROPPED_TAGS: [u8; 18] = [
     tables::MAIL.tag(),
     tables::MAIL_LINK.tag(),
     tables::INVITATION.tag(),
     tables::REMEMBERED.tag(),
     tables::LOGOUT_NOTICE.tag(),
+    tables::LOGOUT_TARGET.tag(),
+    tables::LOGOUT_DUE.tag(),
+    tables::LOGOUT_SWEEP.tag(),
+    tables::USED_ASSERTION.tag(),
+    tables::CLIENT_CUTOFF.tag(),
+    tables::OPENID_EXPIRY.tag(),
     tables::CLIENT_SESSION.tag(),
     tables::DEVICE.tag(),
     tables::SESSION_PROOF.tag(),

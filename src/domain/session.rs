@@ -354,6 +354,7 @@ pub(super) fn end(context: &mut Context<'_>, id: SessionId) -> Result<Reply, Rej
     }
     session.ended_at = Some(context.at);
     save(context, &session)?;
+    openid::logout::session_ended(context, &session)?;
     Ok(Reply::Changed(true))
 }
 

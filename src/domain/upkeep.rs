@@ -17,6 +17,7 @@ mod tests;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::openid::expiry;
 use super::openid::secret::ClientSecret;
 use super::rows::{Table, tables};
 use super::service::ApiKey;
@@ -69,7 +70,9 @@ pub fn find(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Optio
         subject_keys: ended(&tables::SUBJECT_KEY, rows, account, before)?,
         client_secrets: ended(&tables::CLIENT_SECRET, rows, account, before)?,
     };
-    let is_due = found != Leftovers::default() || has_old_sessions(rows, account, now)?;
+    let is_due = found != Leftovers::default()
+        || has_old_sessions(rows, account, now)?
+        || expiry::has_expired(rows, account, Timestamp(now.0.saturating_sub(DAY.0)))?;
     Ok(is_due.then_some(found))
 }
 
@@ -79,6 +82,7 @@ impl Leftovers {
         let (account, at) = (context.account, context.at);
         let before = kept_since(context.rows, account, at)?;
         let mut is_changed = session::prune(context.rows, account, at, AT_ONCE)?;
+        is_changed |= expiry::prune(context.rows, account, at, AT_ONCE)?;
         for rest in &self.api_keys {
             if let Some(key) = take(&tables::API_KEY, context.rows, account, rest, before)? {
                 tables::API_KEY_HASH.delete(context.rows, account, key.hash.as_bytes());

@@ -369,7 +369,7 @@ pub(super) fn set_status(
     }
     user.status = status;
     // When the user is enabled again, old sessions, links and remembered devices must stay invalid.
-    user.epoch += 1;
+    user.raise_epoch(context)?;
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
     factor::forget_devices(context, id)?;
@@ -437,7 +437,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     factor::forget_devices(context, id)?;
     openid::consent::forget(context, id)?;
     user.status = UserStatus::Deleted;
-    user.epoch += 1;
+    user.raise_epoch(context)?;
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
     Ok(Reply::Done)
@@ -480,7 +480,7 @@ pub(super) fn check_new_name(context: &Context<'_>, name: Option<&UserName>) -> 
 /// Ends all current sessions of the user and forgets all remembered devices.
 pub(super) fn next_epoch(context: &mut Context<'_>, id: UserId) -> Result<u64, Rejection> {
     let mut user = existing(context.rows, context.account, id)?;
-    user.epoch += 1;
+    user.raise_epoch(context)?;
     save(context.rows, context.account, &user)?;
     factor::forget_devices(context, id)?;
     Ok(user.epoch)

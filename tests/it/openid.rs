@@ -3,6 +3,7 @@
 mod account;
 mod expired;
 mod factors;
+mod lists;
 mod metadata;
 mod other_browsers;
 mod pages;
@@ -11,6 +12,7 @@ mod refusals;
 mod remembered;
 mod settings;
 mod signing_out;
+mod strictness;
 mod visitors;
 
 use std::collections::BTreeMap;

@@ -22,7 +22,7 @@ use crate::app::Permit;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
-use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType};
+use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, GroupsClaim};
 use crate::domain::openid::secret;
 use crate::domain::{AccountId, Action, Resource, Stored};
 use crate::http::problem::Problem;
@@ -177,7 +177,7 @@ async fn set_enabled(api: &Api, call: &Call, signed: &SignedIn, is_enabled: bool
     let (said, verb) = if is_enabled {
         (format!("{name} is enabled: its users can sign in again."), "disable")
     } else {
-        (format!("{name} is disabled: nobody can sign in to it, and its tokens are refused."), "enable")
+        (format!("{name} is disabled: nobody can sign in to it, and its tokens are revoked."), "enable")
     };
     let (action, opposite) = (enabling(&client.id, is_enabled), enabling(&client.id, !is_enabled));
     let undo = Undo { action: format!("{page}/{verb}"), fields: Vec::new() };

@@ -10,7 +10,9 @@ use super::find_service;
 use crate::api::permissions::must_exist;
 use crate::app::Caller;
 use crate::app::openid::keys::MAX_ACCESS_SECS;
-use crate::domain::openid::client::{ClientKeys, ClientSetting, ClientType, GrantType, parse_name};
+use crate::domain::openid::client::{
+    ClientKeys, ClientSetting, ClientType, GrantType, GroupsClaim, parse_name,
+};
 use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{Label, Lifetime, Permission, Rejection};
@@ -69,6 +71,14 @@ enum ReuseRequest {
 enum ClaimsRequest {
     All,
     Minimal,
+}
+
+/// The names in the claim `groups`: those of the user's roles, or of the user's groups.
+#[derive(Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum GroupsClaimRequest {
+    Roles,
+    Groups,
 }
 
 /// An exchange follows from `exchange_to`.
@@ -142,6 +152,7 @@ pub(super) struct ClientRequest {
     open_scopes: Vec<String>,
     assertion_reuse: Option<ReuseRequest>,
     id_token_claims: Option<ClaimsRequest>,
+    groups_claim: Option<GroupsClaimRequest>,
     refresh_token_seconds: Option<u64>,
 }
 
@@ -207,6 +218,9 @@ pub(super) struct ClientPatch {
     #[schema(value_type = ClaimsRequest)]
     id_token_claims: Patch<ClaimsRequest>,
     #[serde(default)]
+    #[schema(value_type = GroupsClaimRequest)]
+    groups_claim: Patch<GroupsClaimRequest>,
+    #[serde(default)]
     #[schema(value_type = Option<u64>)]
     refresh_token_seconds: Patch<u64>,
     #[serde(default)]
@@ -252,6 +266,7 @@ impl From<ClientRequest> for ClientPatch {
             open_scopes,
             assertion_reuse,
             id_token_claims,
+            groups_claim,
             refresh_token_seconds,
         } = new;
         Self {
@@ -279,6 +294,7 @@ impl From<ClientRequest> for ClientPatch {
             open_scopes: Some(open_scopes),
             assertion_reuse: set(assertion_reuse),
             id_token_claims: set(id_token_claims),
+            groups_claim: set(groups_claim),
             refresh_token_seconds: set(refresh_token_seconds),
             enabled: Patch::Keep,
         }
@@ -405,6 +421,12 @@ fn settings_of_tokens(patch: &mut ClientPatch) -> Result<Vec<ClientSetting>, Pro
     }
     if let Some(claims) = take(&mut patch.id_token_claims).kept("id_token_claims")? {
         settings.push(ClientSetting::HasSmallIdTokens(matches!(claims, ClaimsRequest::Minimal)));
+    }
+    if let Some(claim) = take(&mut patch.groups_claim).kept("groups_claim")? {
+        settings.push(ClientSetting::GroupsClaim(match claim {
+            GroupsClaimRequest::Roles => GroupsClaim::Roles,
+            GroupsClaimRequest::Groups => GroupsClaim::Groups,
+        }));
     }
     Ok(settings)
 }

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use crate::api::reply::time;
 use crate::domain::Lifetime;
-use crate::domain::openid::client::{Client, ClientKeys, ClientType};
+use crate::domain::openid::client::{Client, ClientKeys, ClientType, GroupsClaim};
 use crate::domain::openid::redirect::RedirectUri;
 
 #[derive(Serialize, ToSchema)]
@@ -66,6 +66,8 @@ pub(super) struct ClientView {
     refresh_token_seconds: Option<u64>,
     /// `all` or `minimal`.
     id_token_claims: &'static str,
+    /// `roles` or `groups`: whose names the claim `groups` has.
+    groups_claim: &'static str,
     /// What it gets where it asks for no scope. Empty: `openid`.
     default_scopes: Vec<String>,
     /// The API that its tokens are for where it names none.
@@ -115,6 +117,10 @@ impl ClientView {
             access_token_seconds: client.access.map(Lifetime::seconds),
             refresh_token_seconds: client.refresh.map(Lifetime::seconds),
             id_token_claims: if client.has_small_id_tokens { "minimal" } else { "all" },
+            groups_claim: match client.groups_claim {
+                GroupsClaim::Roles => "roles",
+                GroupsClaim::Groups => "groups",
+            },
             default_scopes: client.default_scopes.iter().map(ToString::to_string).collect(),
             default_resource: client.default_resource.as_ref().map(ToString::to_string),
             algorithm: crate::auth::jws::name(client.algorithm),

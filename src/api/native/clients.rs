@@ -15,9 +15,9 @@ use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::openid::clients::MintedSecret;
 use crate::app::permit::ReadClients;
-use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, ClientId, NewClient};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
+use crate::domain::openid::{OpenIdCommand, pattern};
 use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource};
 use crate::http::problem::Problem;
 
@@ -149,6 +149,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
     };
     let client_type = body.client_type();
     let settings = settings_of(body.into(), &api.app.rows_for(request).await?, caller)?;
+    pattern::check_settings(&settings, None)?;
     let new = NewClient { id: id.clone(), client_type, settings, secret: None };
     let (minted, done) = api.app.create_openid_client(caller, new, request).await?;
     let stored = client::find(&done.view, caller.account(), &id)?.ok_or_else(bad_id)?;
@@ -170,8 +171,11 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answ
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
     let Writer { caller, request, .. } = by;
-    let settings = settings_of(call.json::<ClientPatch>()?, &api.app.rows_for(request).await?, caller)?;
+    let (patch, rows) = (call.json::<ClientPatch>()?, api.app.rows_for(request).await?);
+    let settings = settings_of(patch, &rows, caller)?;
     let client = client_id(client)?;
+    let before = client::find(&rows, caller.account(), &client)?.map(|row| row.value);
+    pattern::check_settings(&settings, before.as_ref())?;
     let action = Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings });
     let command = signed_command(call, caller, request, Some(Resource::Client(client.clone())), action)?;
     let done = api.app.execute(&command, request).await?;

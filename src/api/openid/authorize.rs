@@ -7,7 +7,7 @@ use warp::reply::Response;
 use super::pages::Consent;
 use super::redirect;
 use super::sign_in::{Refusal, in_time, refusal};
-use super::texts::{Texts, fill};
+use super::texts::fill;
 use super::visit::{MessagePage, Visit, host_of};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
@@ -15,6 +15,7 @@ use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused, SCOPES};
 use crate::domain::audit::Observation;
+use crate::domain::openid::client::{self, ClientId, GroupsClaim};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::OFFLINE_ACCESS;
 use crate::domain::{Actor, Label, Principal, user};
@@ -65,8 +66,10 @@ pub(super) async fn authorize_by_form(api: &Api, call: &Call, account: &str) -> 
 }
 
 fn check_length(request: &str) -> Result<(), Problem> {
+    // An ID token can be longer by itself, and is not part of the sealed request.
+    let hint = request.split('&').find(|pair| pair.starts_with("id_token_hint=")).map_or(0, str::len);
     // A request that our pages send back is already sealed.
-    if request.len() <= MAX_QUERY_BYTES || request.contains("request_uri=urn") {
+    if request.len() - hint <= MAX_QUERY_BYTES || request.contains("request_uri=urn") {
         return Ok(());
     }
     let how = "The authorization request is longer than 5 KB. Send less, mostly in `state`.";
@@ -340,7 +343,7 @@ fn consent_page(
         code: None,
         about: &[fill(t.allow_back_to, &[("host", host_of(&authorization.to.uri))])],
         warnings: &warnings,
-        rights: &rights(t, &authorization.scopes, &authorization.resources),
+        rights: &rights(visit, &client.row.id, &authorization.scopes, &authorization.resources),
         action: "consent",
         hidden: &hidden,
         error: refusal.map(|refusal| refusal.text.as_str()),
@@ -359,7 +362,15 @@ pub(super) fn signed_in_as(visit: &Visit<'_>, browser: &Browser) -> Result<Strin
 }
 
 /// What scopes and resources mean to the user.
-pub(super) fn rights(t: &Texts, scopes: &[Label], resources: &[Label]) -> Vec<String> {
+pub(super) fn rights(
+    visit: &Visit<'_>,
+    client: &ClientId,
+    scopes: &[Label],
+    resources: &[Label],
+) -> Vec<String> {
+    let t = visit.texts;
+    let stored = client::find(&visit.view, visit.account, client).ok().flatten();
+    let sees_groups = stored.is_some_and(|row| row.value.groups_claim == GroupsClaim::Groups);
     let mut rights: Vec<String> = Vec::new();
     for scope in scopes {
         let right = match scope.as_str() {
@@ -372,6 +383,9 @@ pub(super) fn rights(t: &Texts, scopes: &[Label], resources: &[Label]) -> Vec<St
         };
         if !rights.contains(&right) {
             rights.push(right);
+        }
+        if sees_groups && scope.as_str() == "groups" {
+            rights.push(t.see_groups.to_owned());
         }
     }
     rights.extend(resources.iter().map(|resource| fill(t.act_at, &[("resource", resource.as_str())])));

@@ -98,7 +98,7 @@ fn question_page(
         code: Some(&shown_code(typed)),
         about: &[],
         warnings: &warnings,
-        rights: &rights(t, &device.scopes, &device.resources),
+        rights: &rights(visit, &device.client, &device.scopes, &device.resources),
         action: "device",
         hidden: &[("user_code", typed.to_owned()), ("question", question)],
         error: refusal.map(|refusal| refusal.text.as_str()),

@@ -10,7 +10,8 @@ use super::{redirect, with_query};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::openid::access::IdHint;
-use crate::domain::Label;
+use crate::domain::session::Session;
+use crate::domain::{Label, SessionId};
 use crate::http::problem::Problem;
 
 #[derive(Deserialize)]
@@ -22,86 +23,123 @@ struct LogoutRequest {
     ui_locales: Option<String>,
     /// Set by our own page.
     confirmed: Option<String>,
+    /// Set by our own redirect after a form: the session of the hint was live until that form ended it.
+    ended: Option<String>,
+}
+
+/// The result of ending the session that `id_token_hint` names.
+enum Hinted {
+    /// There is no hint, or we did not sign it.
+    Nothing,
+    /// The hint belongs to another client than `client_id`. Nothing was ended.
+    OtherClient,
+    Ended {
+        hint: IdHint,
+        was_live: bool,
+    },
 }
 
 pub(super) async fn logout(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let logout_request: LogoutRequest = call.query()?;
     visit.speak(logout_request.ui_locales.as_deref());
-    let hint = match &logout_request.id_token_hint {
-        Some(token) => api.app.openid_hint(&visit.view, visit.account, token)?,
-        None => None,
-    };
-    let is_other =
-        |hint: &IdHint| logout_request.client_id.as_ref().is_some_and(|client| *client != hint.aud);
-    if hint.as_ref().is_some_and(is_other) {
-        return visit.error_page(None, visit.texts.unknown_client, visit.texts.unknown_client_hint);
-    }
-    let application = hint.as_ref().map(|hint| hint.aud.clone());
-    let is_meant = match (&hint, &visit.browser) {
-        (Some(hint), Some(browser)) => {
-            browser.session.id == hint.sid || !api.app.is_signed_in(&visit.view, visit.account, hint.sid)?
+    let t = visit.texts;
+    match end_hinted(&visit, &logout_request).await? {
+        Hinted::OtherClient => visit.error_page(None, t.unknown_client, t.unknown_client_hint),
+        Hinted::Ended { hint, was_live } => {
+            // Anybody can keep an old ID token, so it ends no session of another user (RP-Initiated Logout, section 2).
+            let is_successor = |session: &Session| {
+                !was_live && logout_request.ended.is_none() && session.principal.id() == hint.sub
+            };
+            match visit.browser.as_ref().map(|browser| &browser.session) {
+                Some(session) if session.id != hint.sid && !is_successor(session) => {
+                    ask(&visit, logout_request, Some(hint.aud))
+                }
+                Some(_) | None => sign_out(&visit, &logout_request, &hint.aud, Some(hint.sid)).await,
+            }
         }
-        (Some(_), None) => true,
-        (None, _) => false,
-    };
-    match hint.filter(|_| is_meant) {
-        Some(hint) => sign_out(&visit, &logout_request, &hint.aud).await,
+        Hinted::Nothing if visit.browser.is_some() => ask(&visit, logout_request, None),
         // No user is signed in, so there is nothing to ask. But any site may have sent the browser here, so it returns only by a
         // button.
-        None if visit.browser.is_none() => {
+        Hinted::Nothing => {
             let client = logout_request.client_id.as_deref().unwrap_or_default();
-            signed_out_page(&visit, way_back(&visit, &logout_request, client)?)
-        }
-        None => {
-            let back = [
-                ("client_id", logout_request.client_id.or(application)),
-                ("post_logout_redirect_uri", logout_request.post_logout_redirect_uri),
-                ("state", logout_request.state),
-            ];
-            let hidden: Vec<_> = back.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-            let frame = visit.frame(Some(("logout", &hidden)))?;
-            let t = visit.texts;
-            let question = Question {
-                frame,
-                title: t.sign_out_title,
-                texts: &[t.sign_out_hint],
-                action: "logout",
-                hidden: &hidden,
-                yes: t.sign_out,
-                no: t.stay,
-                back: "apps",
-            };
-            visit.show(StatusCode::OK, &question)
+            let back = way_back(&visit, &logout_request, client)?;
+            if logout_request.id_token_hint.is_none() {
+                return signed_out_page(&visit, back);
+            }
+            // The session that was meant may still be live.
+            page(&visit, StatusCode::BAD_REQUEST, (t.went_wrong, t.sign_out_failed), back)
         }
     }
 }
 
 /// Handles the answer from our own page, or a logout request that an application sends as a form. Such a request is
-/// redirected: browsers send no cookies with a cross-site form, but with a redirect.
+/// redirected: browsers send no cookies with a cross-site form, but with a redirect. A server may not follow the redirect, so
+/// the session of the hint ends first.
 pub(super) async fn confirm(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let (logout_request, _) = call.form_with_resources::<LogoutRequest>()?;
     visit.speak(logout_request.ui_locales.as_deref());
-    if logout_request.confirmed.is_some() && !visit.is_foreign {
+    if logout_request.confirmed.is_some() && logout_request.id_token_hint.is_none() && !visit.is_foreign {
         let client = logout_request.client_id.clone().unwrap_or_default();
-        return sign_out(&visit, &logout_request, &client).await;
+        return sign_out(&visit, &logout_request, &client, None).await;
     }
+    let was_live = matches!(end_hinted(&visit, &logout_request).await?, Hinted::Ended { was_live: true, .. });
     let again = [
-        ("id_token_hint", &logout_request.id_token_hint),
-        ("client_id", &logout_request.client_id),
-        ("post_logout_redirect_uri", &logout_request.post_logout_redirect_uri),
-        ("state", &logout_request.state),
-        ("ui_locales", &logout_request.ui_locales),
+        ("id_token_hint", logout_request.id_token_hint.as_deref()),
+        ("client_id", logout_request.client_id.as_deref()),
+        ("post_logout_redirect_uri", logout_request.post_logout_redirect_uri.as_deref()),
+        ("state", logout_request.state.as_deref()),
+        ("ui_locales", logout_request.ui_locales.as_deref()),
+        ("ended", was_live.then_some("yes")),
     ];
     let parameters: Vec<(&str, &str)> =
-        again.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?))).collect();
+        again.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     visit.go_to("logout", &parameters)
 }
 
-/// Ends the browser's session, and redirects to the client if the address is registered for it.
-async fn sign_out(visit: &Visit<'_>, logout_request: &LogoutRequest, client: &str) -> Answer {
-    if let Some(browser) = &visit.browser {
+/// Ends the session of a hint that we signed, expired or not. That needs no cookie: the server of an application has none.
+async fn end_hinted(visit: &Visit<'_>, logout_request: &LogoutRequest) -> Result<Hinted, Problem> {
+    let (app, view) = (&visit.api.app, &visit.view);
+    let Some(token) = &logout_request.id_token_hint else { return Ok(Hinted::Nothing) };
+    let Some(hint) = app.openid_hint(view, visit.account, token)? else { return Ok(Hinted::Nothing) };
+    if logout_request.client_id.as_ref().is_some_and(|client| *client != hint.aud) {
+        return Ok(Hinted::OtherClient);
+    }
+    let was_live = app.end_hinted_session(view, visit.account, &hint, &visit.call.request_once()).await?;
+    Ok(Hinted::Ended { hint, was_live })
+}
+
+/// Asks whether the session in the cookie should end.
+fn ask(visit: &Visit<'_>, logout_request: LogoutRequest, application: Option<String>) -> Answer {
+    let back = [
+        ("client_id", logout_request.client_id.or(application)),
+        ("post_logout_redirect_uri", logout_request.post_logout_redirect_uri),
+        ("state", logout_request.state),
+    ];
+    let hidden: Vec<_> = back.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    let t = visit.texts;
+    let question = Question {
+        frame: visit.frame(Some(("logout", &hidden)))?,
+        title: t.sign_out_title,
+        texts: &[t.sign_out_hint],
+        action: "logout",
+        hidden: &hidden,
+        yes: t.sign_out,
+        no: t.stay,
+        back: "apps",
+    };
+    visit.show(StatusCode::OK, &question)
+}
+
+/// Ends the browser's session unless it is `ended` already, and redirects to the client if the address is registered for it.
+async fn sign_out(
+    visit: &Visit<'_>,
+    logout_request: &LogoutRequest,
+    client: &str,
+    ended: Option<SessionId>,
+) -> Answer {
+    if let Some(browser) = visit.browser.as_ref().filter(|browser| Some(browser.session.id) != ended) {
         let request = visit.call.request_once();
         visit.api.app.end_browser_session(visit.account, &browser.session, &request).await?;
     }
@@ -127,11 +165,19 @@ fn way_back(
 }
 
 fn signed_out_page(visit: &Visit<'_>, back: Option<(String, Label)>) -> Answer {
-    let t = visit.texts;
-    let back = back.map(|(to, app)| (to, fill(t.back_to, &[("app", app.as_str())])));
-    let on = back.as_ref().map(|(to, label)| (to.as_str(), label.as_str()));
-    let mut response =
-        visit.message_page(StatusCode::OK, MessagePage { title: t.signed_out, text: t.close_page, on })?;
+    let mut response = page(visit, StatusCode::OK, (visit.texts.signed_out, visit.texts.close_page), back)?;
     visit.sign_out(&mut response)?;
     Ok(response)
+}
+
+/// A message, with a button back to the application.
+fn page(
+    visit: &Visit<'_>,
+    status: StatusCode,
+    (title, text): (&str, &str),
+    back: Option<(String, Label)>,
+) -> Answer {
+    let back = back.map(|(to, app)| (to, fill(visit.texts.back_to, &[("app", app.as_str())])));
+    let on = back.as_ref().map(|(to, label)| (to.as_str(), label.as_str()));
+    visit.message_page(status, MessagePage { title, text, on })
 }

@@ -219,7 +219,7 @@ fn connected(visit: &Visit<'_>, principal: Principal) -> Result<Vec<App>, Proble
     let app = |(id, consent): (ClientId, Consent)| App {
         id: id.to_string(),
         name: consent.client_name.to_string(),
-        rights: rights(visit.texts, &consent.scopes, &consent.resources),
+        rights: rights(visit, &id, &consent.scopes, &consent.resources),
     };
     Ok(found.into_iter().map(app).collect())
 }

@@ -17,7 +17,7 @@ use crate::app::openid::registration::Registration;
 use crate::app::openid::request::OAuthError;
 use crate::domain::openid::client::{ClientType, GrantType, parse_name};
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::openid::settings;
+use crate::domain::openid::{pattern, settings};
 use crate::domain::{AccountId, Rejection};
 use crate::http::json::{or_default, set};
 use crate::http::problem::Problem;
@@ -119,7 +119,8 @@ pub(super) async fn introspect(api: &Api, call: &Call, account: &str) -> Answer 
     if let Err(error) = api.app.read_document_of(&view, account, &from.proof.id, shown).await? {
         return Ok(refused(error));
     }
-    let told = api.app.prove_client(&view, account, &from.proof).await.and_then(|client| {
+    let request = call.request_once();
+    let told = api.app.prove_client(&view, account, &from.proof, &request).await.and_then(|client| {
         // A client without a secret must not learn about tokens.
         if client.row.client_type == ClientType::Public {
             return Err(Rejection::BadCredentials.into());
@@ -145,12 +146,12 @@ pub(super) async fn revoke(api: &Api, call: &Call, account: &str) -> Answer {
     if let Err(error) = api.app.read_document_of(&view, account, &from.proof.id, shown).await? {
         return Ok(refused(error));
     }
-    let client = match api.app.prove_client(&view, account, &from.proof).await {
+    let request = call.request_once();
+    let client = match api.app.prove_client(&view, account, &from.proof, &request).await {
         Ok(client) => client,
         Err(failure) => return from.answer(api, call, account, Err(failure)),
     };
     let Some(token) = &from.parameters.token else { return Ok(refused(NO_TOKEN)) };
-    let request = call.request_once();
     let done = api.app.revoke_openid(&view, account, &client, token.expose(), &request).await;
     from.answer(api, call, account, done.map(|()| Ok(unkept(StatusCode::OK, &json!({})))))
 }
@@ -178,10 +179,14 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
     let metadata: ClientMetadata = call.json()?;
     let wrong = |description| Ok(refused(OAuthError("invalid_client_metadata", description)));
     let schemes = settings::of(&view, account)?.redirect_schemes;
-    let uris: Result<Vec<RedirectUri>, _> =
-        metadata.redirect_uris.iter().map(|uri| RedirectUri::parse_with(uri, &schemes)).collect();
-    let uris = match uris {
-        Ok(uris) if !uris.is_empty() => uris,
+    let parse = |uri: &String| {
+        pattern::check("redirect_uris", uri).and_then(|()| RedirectUri::parse_with(uri, &schemes))
+    };
+    let asks_for = |grant: GrantType| metadata.grant_types.iter().any(|one| one == grant.name());
+    // Only flows with a redirect need redirect URIs (RFC 7591, section 2).
+    let is_device_only = asks_for(GrantType::DeviceCode) && !asks_for(GrantType::AuthorizationCode);
+    let uris = match metadata.redirect_uris.iter().map(parse).collect::<Result<Vec<_>, _>>() {
+        Ok(uris) if !uris.is_empty() || is_device_only => uris,
         Ok(_) => return Ok(refused(OAuthError("invalid_redirect_uri", "`redirect_uris` is missing."))),
         Err(rejection) => {
             let why = format!("{rejection}.");
@@ -198,14 +203,15 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
         return wrong("`response_types` is `code` and nothing else.");
     }
     let name = metadata.client_name.as_deref().map(str::trim).filter(|name| !name.is_empty());
-    let host =
-        || uris.first().map(|uri| uri.as_str().chars().take(100).collect::<String>()).unwrap_or_default();
+    let host = || uris.first().map_or("Device", RedirectUri::as_str).chars().take(100).collect::<String>();
     let Ok(name) = parse_name(&name.map_or_else(host, str::to_owned)) else {
         return wrong("`client_name` has at most 200 characters, none of them invisible.");
     };
-    // Every client may use authorization codes and refresh tokens, even if it did not ask for them.
-    let is_asked = |grant: &GrantType| {
-        *grant != GrantType::DeviceCode || metadata.grant_types.iter().any(|one| one == grant.name())
+    // A client gets refresh tokens, and codes if it has a redirect URI, even if it did not ask for them.
+    let is_asked = |grant: &GrantType| match grant {
+        GrantType::AuthorizationCode => !uris.is_empty(),
+        GrantType::RefreshToken => true,
+        GrantType::DeviceCode => asks_for(*grant),
     };
     let grants: Vec<_> = GRANTS.into_iter().filter(is_asked).collect();
     let registration =
@@ -231,7 +237,7 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
         "redirect_uris": registration.redirect_uris.iter().map(RedirectUri::as_str).collect::<Vec<_>>(),
         "token_endpoint_auth_method": method,
         "grant_types": grants.iter().map(|grant| grant.name()).collect::<Vec<_>>(),
-        "response_types": ["code"],
+        "response_types": Vec::from_iter(grants.contains(&GrantType::AuthorizationCode).then_some("code")),
         "application_type": metadata.application_type.as_deref().unwrap_or("web"),
     });
     if let Some(scope) = &metadata.scope {

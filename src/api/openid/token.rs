@@ -53,6 +53,7 @@ struct Credentials {
 }
 
 const ASSERTION: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
+const ACCESS_TOKEN: &str = "urn:ietf:params:oauth:token-type:access_token";
 
 impl<T: DeserializeOwned> FromClient<T> {
     /// Reads the form, and the client's id and secret from the header or from the form.
@@ -155,6 +156,8 @@ struct TokenRequest {
     device_code: Option<String>,
     subject_token: Option<Secret<String>>,
     subject_token_type: Option<String>,
+    actor_token: Option<Secret<String>>,
+    actor_token_type: Option<String>,
     scope: Option<String>,
 }
 
@@ -215,14 +218,19 @@ fn grant(parameters: &TokenRequest) -> Result<Grant<'_>, OAuthError> {
         Some("client_credentials") => Ok(Grant::Client),
         Some("urn:ietf:params:oauth:grant-type:token-exchange") => {
             let token = parameters.subject_token.as_ref().ok_or(missing("`subject_token` is missing."))?;
-            if parameters.subject_token_type.as_deref()
-                != Some("urn:ietf:params:oauth:token-type:access_token")
-            {
+            if parameters.subject_token_type.as_deref() != Some(ACCESS_TOKEN) {
                 return Err(missing(
                     "`subject_token_type` must be urn:ietf:params:oauth:token-type:access_token.",
                 ));
             }
-            Ok(Grant::Exchange { token: token.expose() })
+            let actor = parameters.actor_token.as_ref().map(|actor| actor.expose().as_str());
+            if parameters.actor_token_type.as_deref() != actor.map(|_| ACCESS_TOKEN) {
+                return Err(missing(
+                    "Send `actor_token` together with the `actor_token_type` urn:ietf:params:oauth:token-type:access_token, \
+                     or neither.",
+                ));
+            }
+            Ok(Grant::Exchange { token: token.expose(), actor })
         }
         Some(_) => Err(OAuthError(
             "unsupported_grant_type",
@@ -240,7 +248,7 @@ fn granted(tokens: &OpenIdTokens, is_exchanged: bool) -> Response {
         "scope": tokens.scope,
     });
     if is_exchanged {
-        set(&mut value, "issued_token_type", "urn:ietf:params:oauth:token-type:access_token");
+        set(&mut value, "issued_token_type", ACCESS_TOKEN);
     }
     if let Some(id) = &tokens.id {
         set(&mut value, "id_token", id.expose().as_str());
@@ -307,7 +315,9 @@ pub(super) async fn push(api: &Api, call: &Call, account: &str) -> Answer {
             Err(error) => return with_nonce(api, call, account, refused(error)),
         }
     }
-    let pushed = api.app.push_request(&view, account, &client.proof, parameters, &client.resources).await;
+    let request = call.request_once();
+    let pushed =
+        api.app.push_request(&view, account, &client.proof, parameters, &client.resources, &request).await;
     let response = client.answer(
         api,
         call,
@@ -339,8 +349,8 @@ const NO_ID: &str = "Send `client_id` in the form, or id and secret in the heade
 const BAD_SECRET: &str = "The client is unknown or switched off, or its secret is wrong or has expired.";
 const BAD_ASSERTION: &str = "The client is unknown or switched off, or `client_assertion` is not valid: `iss` and `sub` are \
      the client id, `aud` is the issuer (the token endpoint, if the client's `assertion_audience` says so), it has not \
-     expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes ahead), and `jti` is new (unless \
-     the client's `assertion_reuse` is `until_expiry`).";
+     expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes ahead), `nbf` is not in the \
+     future, the header has no `crit`, and `jti` is new (unless the client's `assertion_reuse` is `until_expiry`).";
 
 fn no_client(is_basic: bool, description: &str) -> Response {
     let mut response = refused_with(StatusCode::UNAUTHORIZED, "invalid_client", description);

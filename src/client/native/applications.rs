@@ -131,6 +131,30 @@ pub struct ApplicationSettings {
     pub id_token_claims: Option<String>,
 }
 
+/// The names in the claim `groups` of an application's tokens.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum GroupsClaim {
+    /// The names of the user's roles.
+    #[default]
+    Roles,
+    /// The names of the user's groups.
+    Groups,
+    /// A value that this version does not know.
+    #[serde(other, skip_serializing)]
+    Unknown,
+}
+
+/// The settings of an application for the claims in its tokens.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ApplicationClaims {
+    /// The names in the claim `groups`.
+    pub groups_claim: GroupsClaim,
+}
+
 /// A new application.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct NewApplication {
@@ -162,7 +186,7 @@ pub struct ApplicationChanges {
     /// Another name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Whether users can sign in to it. With `false`, its tokens are refused until it is `true` again.
+    /// Whether users can sign in to it. `false` also revokes its tokens.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
     /// Changes to the settings.
@@ -329,6 +353,20 @@ impl Applications {
     /// Changes an application.
     pub fn update(&self, id: impl Display, changes: &ApplicationChanges) -> Call<Answer<Application>, Write> {
         self.0.write(Method::PATCH, self.one(id)).json(changes)
+    }
+
+    /// Shows the settings for the claims of an application.
+    pub fn claims(&self, id: impl Display) -> Call<Answer<ApplicationClaims>, Read> {
+        self.0.get(self.one(id))
+    }
+
+    /// Sets the names in the claim `groups`.
+    pub fn set_groups_claim(
+        &self,
+        id: impl Display,
+        claim: GroupsClaim,
+    ) -> Call<Answer<ApplicationClaims>, Write> {
+        self.0.write(Method::PATCH, self.one(id)).json(&serde_json::json!({"groups_claim": claim}))
     }
 
     /// Deletes an application, its secrets and its sessions.

@@ -32,9 +32,9 @@ mod webhooks;
 
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
 pub use applications::{
-    Application, ApplicationChanges, ApplicationKind, ApplicationSecret, ApplicationSettings, Applications,
-    Brand, ConnectedApplication, CreatedApplication, ListedSecret, NewApplication, NewApplicationSecret,
-    OpenIdBase, OpenIdSettings, OpenIdSettingsChanges,
+    Application, ApplicationChanges, ApplicationClaims, ApplicationKind, ApplicationSecret,
+    ApplicationSettings, Applications, Brand, ConnectedApplication, CreatedApplication, GroupsClaim,
+    ListedSecret, NewApplication, NewApplicationSecret, OpenIdBase, OpenIdSettings, OpenIdSettingsChanges,
 };
 pub use audit::{Audit, AuditHead, AuditQuery, AuditRecord, Trail};
 pub use checks::{Checks, Holder, Holders, Question, Run, Runners, Verdict, WorkflowQuestion};

@@ -10,6 +10,8 @@ pub enum Work {
     Webhooks,
     /// Deletes users whose deletion is due.
     Deletions,
+    /// Sends logout tokens to applications.
+    Logouts,
 }
 
 impl Work {
@@ -18,6 +20,7 @@ impl Work {
         match self {
             Self::Webhooks => b'w',
             Self::Deletions => b'd',
+            Self::Logouts => b'l',
         }
     }
 }

@@ -188,6 +188,11 @@ fn opens_applications(context: &Context<'_>, command: &OpenIdCommand) -> Result<
         | OpenIdCommand::OpenProgram(_)
         | OpenIdCommand::VoidTokens { .. }
         | OpenIdCommand::ForgetNotices { .. }
+        | OpenIdCommand::UseAssertion { .. }
+        | OpenIdCommand::RefreshWithKey { .. }
+        | OpenIdCommand::SignOutExpired { .. }
+        | OpenIdCommand::ContinueLogouts
+        | OpenIdCommand::SettleLogouts { .. }
         | OpenIdCommand::RequestDevice(_)
         | OpenIdCommand::DecideDevice { .. }
         | OpenIdCommand::Withdraw { .. } => false,
@@ -199,6 +204,7 @@ fn widens(client: &Client, setting: &ClientSetting) -> bool {
         ClientSetting::RedirectUris(uris) => has_new(uris, &client.redirect_uris),
         ClientSetting::Scopes(scopes) => has_new(scopes, &client.scopes),
         ClientSetting::OpenScopes(scopes) => has_new(scopes, &client.open_scopes),
+        ClientSetting::GroupsClaim(claim) => *claim != client.groups_claim,
         ClientSetting::Keys(keys) => *keys != client.keys,
         ClientSetting::ActsAs(service) => service.is_some() && *service != client.acts_as,
         ClientSetting::IsEnabled(is_enabled) => *is_enabled && !client.is_enabled,

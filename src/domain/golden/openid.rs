@@ -1,12 +1,15 @@
 //! Samples of the OpenID Provider.
 
+use super::super::openid::assertion::UsedAssertion;
 use super::super::openid::brand::{Brand, Logo};
 use super::super::openid::client::{
-    Client, ClientId, ClientKeys, ClientSetting, ClientType, GrantType, NewClient,
+    Client, ClientId, ClientKeys, ClientSetting, ClientType, GrantType, GroupsClaim, NewClient,
 };
 use super::super::openid::consent::Consent;
+use super::super::openid::cutoff::Cutoff;
 use super::super::openid::device::{DeviceAnswer, DeviceRequest, NewDeviceRequest};
 use super::super::openid::key::{Algorithm, Key, NewKey};
+use super::super::openid::logout::{Logout, Scope, Sweep, Target, TargetKey};
 use super::super::openid::notice::NoticeKey;
 use super::super::openid::redirect::RedirectUri;
 use super::super::openid::resource::ResourceOwner;
@@ -14,7 +17,7 @@ use super::super::openid::secret::{ClientSecret, ClientSecretId, NewClientSecret
 use super::super::openid::session::{ClientSession, Factor, Program, Redemption, SessionProof};
 use super::super::openid::settings::{OpenIdSetting, OpenIdSettings};
 use super::super::openid::{Base, OpenIdCommand};
-use super::super::session::NewRefresh;
+use super::super::session::{NewRefresh, RefreshHash, Succession};
 use super::super::{Lifetime, Permission, ServiceId, SessionId};
 use super::samples::{account, at, label, sealed, secret, session, user, uuid};
 use super::sessions::new_session;
@@ -69,10 +72,10 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
         OpenIdCommand::CreateClient(NewClient {
             id: client.clone(),
             client_type: ClientType::Public,
-            settings: settings(),
+            settings: first_settings(),
             secret: Some(new_secret()),
         }),
-        OpenIdCommand::UpdateClient { client: client.clone(), settings: settings() },
+        OpenIdCommand::UpdateClient { client: client.clone(), settings: first_settings() },
         OpenIdCommand::DeleteClient { client: client.clone() },
         OpenIdCommand::AddSecret { client: client.clone(), secret: new_secret() },
         OpenIdCommand::RevokeSecret { client: client.clone(), secret: ClientSecretId(uuid(0xc1)) },
@@ -123,10 +126,26 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
             terms: SecretTerms { label: Some(label()), lifetime: Some(Lifetime(300)) },
         },
         OpenIdCommand::Withdraw { user: user(), client },
+        OpenIdCommand::UseAssertion { id: [7; 16], expires_at: at() },
+        OpenIdCommand::RefreshWithKey {
+            succession: Succession {
+                presented: RefreshHash { whole: secret(), family: secret() },
+                next: secret(),
+            },
+            key: label(),
+        },
+        OpenIdCommand::SignOutExpired { user: user(), browser: browser() },
+        OpenIdCommand::ContinueLogouts,
+        OpenIdCommand::SettleLogouts { logouts: vec![Logout { revision: 300, target: target_key() }] },
     ]
 }
 
 pub(super) fn settings() -> Vec<ClientSetting> {
+    [first_settings(), vec![ClientSetting::GroupsClaim(GroupsClaim::Groups)]].concat()
+}
+
+/// The settings in the samples of commands, whose bytes must not change.
+fn first_settings() -> Vec<ClientSetting> {
     vec![
         ClientSetting::Name(label()),
         ClientSetting::RedirectUris(uris()),
@@ -221,6 +240,7 @@ pub(super) fn stored_client() -> Client {
         refresh: Some(Lifetime(301)),
         repeats_assertions: true,
         has_small_id_tokens: false,
+        groups_claim: GroupsClaim::Roles,
     }
 }
 
@@ -305,4 +325,43 @@ pub(super) fn stored_device() -> DeviceRequest {
 
 pub(super) fn stored_owner() -> ResourceOwner {
     ResourceOwner { client: client_id(), resource: label(), others: vec![client_id()] }
+}
+
+pub(super) fn groups_claims() -> Vec<GroupsClaim> {
+    vec![GroupsClaim::Roles, GroupsClaim::Groups]
+}
+
+pub(super) fn client_with_groups() -> Client {
+    Client { groups_claim: GroupsClaim::Groups, ..stored_client() }
+}
+
+fn target_key() -> TargetKey {
+    TargetKey { user: user(), browser: browser(), client: client_id() }
+}
+
+pub(super) fn logout_scopes() -> Vec<Scope> {
+    vec![
+        Scope::Session(target_key()),
+        Scope::Browser(user(), browser()),
+        Scope::Consent(user(), client_id()),
+        Scope::User(user()),
+        Scope::Client(client_id()),
+        Scope::Account,
+    ]
+}
+
+pub(super) fn stored_target() -> Target {
+    Target { revision: 300, expires_at: at(), offline_until: at(), is_signed_out: true }
+}
+
+pub(super) fn stored_sweep() -> Sweep {
+    Sweep { scope: Scope::User(user()), revision: 300, after: Some(vec![4, 5]) }
+}
+
+pub(super) fn stored_assertion() -> UsedAssertion {
+    UsedAssertion { expires_at: at() }
+}
+
+pub(super) fn stored_cutoff() -> Cutoff {
+    Cutoff { at: at() }
 }

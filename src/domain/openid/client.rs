@@ -7,13 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::super::rows::{self, tables};
 use super::super::{
     AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
-    Timestamp, address, service,
+    Timestamp, address, level, service,
 };
 pub use super::grant::GrantType;
 use super::key::{self, Algorithm};
+use super::logout::{self, Scope};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
-use super::{resource, settings};
+use super::{cutoff, resource, settings};
 
 /// The id that a client sends in each request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -91,6 +92,24 @@ pub struct Client {
     /// Whether its ID tokens contain only the identity of the user, without further claims.
     #[serde(deserialize_with = "rows::added")]
     pub has_small_id_tokens: bool,
+    /// The default is not stored, so that earlier releases can read the row.
+    #[serde(deserialize_with = "rows::added", skip_serializing_if = "GroupsClaim::is_default")]
+    pub groups_claim: GroupsClaim,
+}
+
+/// The names in the claim `groups`. It never has both kinds, or a new group could pass for a role.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum GroupsClaim {
+    #[default]
+    Roles,
+    Groups,
+}
+
+impl GroupsClaim {
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    pub(crate) fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// The public keys of a client that authenticates with signed assertions (`private_key_jwt`). New variants go at the end.
@@ -142,6 +161,13 @@ pub enum ClientSetting {
     Refresh(Option<Lifetime>),
     RepeatsAssertions(bool),
     HasSmallIdTokens(bool),
+    GroupsClaim(GroupsClaim),
+}
+
+/// The feature level that these settings require.
+pub(super) fn level_of(settings: &[ClientSetting]) -> u32 {
+    let is_new = settings.iter().any(|setting| matches!(setting, ClientSetting::GroupsClaim(_)));
+    if is_new { level::CLIENT_SESSIONS } else { level::OPENID }
 }
 
 /// The most entries of each list of a client.
@@ -290,6 +316,11 @@ pub(super) fn update(
     client.updated_at = context.at;
     resource::release(context, id, &before.resources)?;
     save(context, &client)?;
+    if client.is_enabled && !before.is_enabled {
+        cutoff::set(context, id)?;
+    } else if before.is_enabled && !client.is_enabled {
+        logout::notify(context, Scope::Client(id.clone()))?;
+    }
     Ok(Reply::Changed(true))
 }
 
@@ -327,6 +358,7 @@ impl Client {
             refresh: None,
             repeats_assertions: false,
             has_small_id_tokens: false,
+            groups_claim: GroupsClaim::default(),
         }
     }
 
@@ -357,6 +389,7 @@ impl Client {
             ClientSetting::Refresh(lifetime) => self.refresh = lifetime,
             ClientSetting::RepeatsAssertions(repeats) => self.repeats_assertions = repeats,
             ClientSetting::HasSmallIdTokens(has_small) => self.has_small_id_tokens = has_small,
+            ClientSetting::GroupsClaim(claim) => self.groups_claim = claim,
         }
     }
 }
@@ -369,6 +402,12 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
         secret::forget(context, id, one.id);
     }
     tables::OPENID_CLIENT.delete(context.rows, context.account, id.as_str().as_bytes());
+    // Without the row that disabled it, a self-registered client is enabled again.
+    if id.is_self_made() && !client.is_enabled {
+        cutoff::set(context, id)?;
+    }
+    // This only deletes the targets, so that a new client with the same id does not inherit them.
+    logout::notify(context, Scope::Client(id.clone()))?;
     Ok(Reply::Done)
 }
 

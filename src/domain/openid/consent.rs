@@ -10,6 +10,7 @@ use super::super::{
     AccountId, Context, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId, user,
 };
 use super::client::{self, ClientId};
+use super::logout::{self, Scope};
 use super::{session, signed_in};
 
 /// The access that a user granted to one client.
@@ -161,6 +162,7 @@ pub(super) fn withdraw(context: &mut Context<'_>, user: UserId, id: &ClientId) -
     }
     let mut is_changed = tables::CONSENT.has(context.rows, context.account, &key(user, id));
     tables::CONSENT.delete(context.rows, context.account, &key(user, id));
+    is_changed |= logout::notify(context, Scope::Consent(user, id.clone()))?;
     for one in sessions::list(context.rows, context.account, &Principal::User(user), context.at)? {
         let own = session::find(context.rows, context.account, one.id)?;
         if own.is_some_and(|own| own.client == *id) {

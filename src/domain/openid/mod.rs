@@ -5,14 +5,19 @@
 //! OpenID Connect requires RS256, and the older APIs must not accept the token of an application. So these keys have no other
 //! use, and the older key set does not change.
 
+pub mod assertion;
 pub mod brand;
 pub mod client;
 pub mod consent;
+pub mod cutoff;
 pub mod device;
 pub mod email;
+pub(crate) mod expiry;
 mod grant;
 pub mod key;
+pub mod logout;
 pub mod notice;
+pub mod pattern;
 pub mod redirect;
 pub mod resource;
 pub mod secret;
@@ -27,14 +32,16 @@ use super::audit::session_of;
 use super::authority::{Caller, Me, permission};
 use super::factor::FactorKind;
 use super::rows::tables;
-use super::session::NewSession;
+use super::session::{NewSession, Succession};
 use super::{
     AccountId, Context, Label, Principal, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, UserId,
     account, level,
 };
+use assertion::AssertionId;
 use client::{ClientId, ClientSetting, NewClient};
 use device::NewDeviceRequest;
 use key::NewKey;
+use logout::{Logout, Scope};
 use notice::NoticeKey;
 use secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use session::{Program, Redemption};
@@ -153,6 +160,27 @@ pub enum OpenIdCommand {
         user: UserId,
         client: ClientId,
     },
+    /// Accepts a client assertion, unless it was used before.
+    UseAssertion {
+        id: AssertionId,
+        expires_at: Timestamp,
+    },
+    /// Exchanges the refresh token of a public client that proves a `DPoP` key for the first time.
+    RefreshWithKey {
+        succession: Succession,
+        key: Label,
+    },
+    /// Notifies the applications of a browser session that had already expired when its user signed out.
+    SignOutExpired {
+        user: UserId,
+        browser: SessionId,
+    },
+    /// Queues more of the logout tokens that earlier commands left.
+    ContinueLogouts,
+    /// Removes logout tokens that were delivered or given up.
+    SettleLogouts {
+        logouts: Vec<Logout>,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -178,8 +206,6 @@ impl OpenIdCommand {
             | Self::AddKeys { .. }
             | Self::RotateKeys { .. }
             | Self::ChangeSettings(_)
-            | Self::CreateClient(_)
-            | Self::UpdateClient { .. }
             | Self::DeleteClient { .. }
             | Self::AddSecret { .. }
             | Self::RevokeSecret { .. }
@@ -194,6 +220,14 @@ impl OpenIdCommand {
             | Self::AddSecretOnTerms { .. }
             | Self::Withdraw { .. } => level::OPENID,
             Self::SignInBrowser { new, .. } => new.level().max(level::OPENID),
+            Self::CreateClient(NewClient { settings, .. }) | Self::UpdateClient { settings, .. } => {
+                client::level_of(settings)
+            }
+            Self::UseAssertion { .. }
+            | Self::RefreshWithKey { .. }
+            | Self::SignOutExpired { .. }
+            | Self::ContinueLogouts
+            | Self::SettleLogouts { .. } => level::CLIENT_SESSIONS,
         }
     }
 
@@ -205,6 +239,11 @@ impl OpenIdCommand {
             | Self::OpenProgram(_)
             | Self::VoidTokens { .. }
             | Self::ForgetNotices { .. }
+            | Self::UseAssertion { .. }
+            | Self::RefreshWithKey { .. }
+            | Self::SignOutExpired { .. }
+            | Self::ContinueLogouts
+            | Self::SettleLogouts { .. }
             | Self::RequestDevice(_) => By::System,
             Self::SignInBrowser { .. } => By::Bearer,
             Self::GiveConsent { .. } | Self::Disconnect { .. } | Self::DecideDevice { .. } => By::Anybody,
@@ -233,6 +272,11 @@ impl OpenIdCommand {
     /// Whether the command can open a session. Such a command is not allowed in a transaction.
     pub(super) fn opens_session(&self) -> bool {
         matches!(self, Self::SignInBrowser { .. } | Self::RedeemCode(_) | Self::OpenProgram(_))
+    }
+
+    /// Whether the command leaves no audit record of its own.
+    pub(super) fn is_silent(&self) -> bool {
+        matches!(self, Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts)
     }
 
     /// Refuses the command if the signed-in caller may not run it.
@@ -316,6 +360,13 @@ impl OpenIdCommand {
             Self::ForgetNotices { notices } => Ok(notice::forget(context, notices)),
             Self::RequestDevice(new) => device::request(context, new),
             Self::DecideDevice { code, is_allowed } => device::decide(context, code, *is_allowed),
+            Self::UseAssertion { id, expires_at } => assertion::consume(context, id, *expires_at),
+            Self::RefreshWithKey { succession, key } => session::refresh_with_key(context, succession, key),
+            Self::SignOutExpired { user, browser } => {
+                logout::notify(context, Scope::Browser(*user, *browser)).map(Reply::Changed)
+            }
+            Self::ContinueLogouts => logout::resume(context),
+            Self::SettleLogouts { logouts } => logout::settle(context, logouts),
         }
     }
 
@@ -355,10 +406,11 @@ impl OpenIdCommand {
                 ("client.open-session", format!("{} {}", of_client(&program.client), session_of(reply)))
             }
             Self::VoidTokens { session, .. } => ("client.void-tokens", format!("session/{session}")),
-            Self::ForgetNotices { notices } => {
-                let clients: Vec<String> =
-                    notices.iter().take(NAMED).map(|notice| of_client(&notice.client)).collect();
-                ("client.forget-notices", clients.join(","))
+            Self::ForgetNotices { notices } => notified(notices.iter().map(|notice| &notice.client)),
+            Self::SettleLogouts { logouts } => notified(logouts.iter().map(|logout| &logout.target.client)),
+            Self::SignOutExpired { browser, .. } => ("session.end", format!("session/{browser}")),
+            Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
+                ("", String::new())
             }
             Self::RequestDevice(new) => ("client.request-device", of_client(&new.client)),
             Self::DecideDevice { is_allowed, .. } => {
@@ -366,6 +418,10 @@ impl OpenIdCommand {
             }
         }
     }
+}
+
+fn notified<'c>(clients: impl Iterator<Item = &'c ClientId>) -> (&'static str, String) {
+    ("client.forget-notices", clients.take(NAMED).map(of_client).collect::<Vec<_>>().join(","))
 }
 
 fn of_client(client: &ClientId) -> String {

@@ -10,15 +10,16 @@
 use serde::{Deserialize, Serialize};
 
 use super::super::rows::tables;
-use super::super::session::{self, Grant, Method, NewRefresh, Session, TokenProfile};
+use super::super::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
 use super::super::{
     AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, account,
     level,
 };
 use super::client::{self, Client, ClientId};
-use super::consent;
+use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
+use super::{consent, cutoff};
 
 /// The data of an application's session in addition to [`session::Session`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -225,6 +226,9 @@ fn may_go_on(
     if client.as_ref().is_some_and(|client| session.opened_at < client.created_at) {
         return Err(Rejection::BadCredentials);
     }
+    if cutoff::applies(rows, account, &own.client, session.opened_at)? {
+        return Err(Rejection::BadCredentials);
+    }
     let Some(parent) = own.parent else {
         let acts_as = client.and_then(|client| client.acts_as).map(Principal::Service);
         return if acts_as == Some(session.principal) { Ok(()) } else { Err(Rejection::BadCredentials) };
@@ -303,8 +307,12 @@ pub(super) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
     put(context, code.session, &own)?;
     hand_down_proof(context, code.browser, code.session)?;
     if client.is_some_and(|client| client.notice_uri.is_some()) {
-        let key = NoticeKey { browser: code.browser, client: code.client.clone() };
-        notice::add(context, &key)?;
+        if context.level < level::CLIENT_SESSIONS {
+            notice::add(context, &NoticeKey { browser: code.browser, client: code.client.clone() })?;
+        } else if let Principal::User(user) = opening.principal {
+            let key = TargetKey { user, browser: code.browser, client: code.client.clone() };
+            logout::track(context, &key, code.lifetime, own.is_offline())?;
+        }
     }
     session::open_as(context, opening, &code.refresh)
 }
@@ -365,6 +373,23 @@ fn check_exchanges(rows: &dyn Read, account: AccountId, own: &ClientSession) -> 
         return Ok(());
     }
     Err(Rejection::LimitReached { what: "exchanges of one token".to_owned(), limit: MAX_EXCHANGES })
+}
+
+/// Exchanges a refresh token, and binds its successors to the key that the client proved (RFC 9449, section 5).
+pub(super) fn refresh_with_key(
+    context: &mut Context<'_>,
+    succession: &Succession,
+    key: &Label,
+) -> Result<Reply, Rejection> {
+    let reply = session::succeed(context, succession)?;
+    if let Reply::SessionOpened { session: id, .. } = reply {
+        let mut own = find(context.rows, context.account, id)?.ok_or(Rejection::BadRefreshToken)?;
+        if own.key.get_or_insert_with(|| key.clone()) != key {
+            return Err(Rejection::BadRefreshToken);
+        }
+        put(context, id, &own)?;
+    }
+    Ok(reply)
 }
 
 pub(super) fn void(context: &mut Context<'_>, id: SessionId, until: Timestamp) -> Result<Reply, Rejection> {

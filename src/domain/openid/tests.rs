@@ -2,6 +2,8 @@
 
 mod clients;
 mod factors;
+mod logouts;
+mod tokens;
 
 use uuid::Uuid;
 
@@ -428,22 +430,6 @@ fn programs_that_register_anew_do_not_fill_the_list() {
     let left = consent::list(&world.rows, account(), user(2)).unwrap();
     assert_eq!(left.len(), 200);
     assert!(left.iter().any(|(client, _)| client.as_str() == "doc_204"));
-}
-
-#[test]
-fn whom_to_tell_of_a_sign_out_is_remembered() {
-    let uri = redirect::RedirectUri::parse("https://orders.example.com/signed-out").unwrap();
-    let mut world = World::new(vec![ClientSetting::NoticeUri(Some(uri))]);
-    world.sign_in(2, 1);
-    for id in [10, 11] {
-        world.redeem(&world.code(id, 1, &["openid"])).unwrap();
-    }
-    let key = NoticeKey { browser: session(1), client: orders() };
-    assert_eq!(notice::list(&world.rows, account()), Ok(vec![key.clone()]));
-    let forget = OpenIdCommand::ForgetNotices { notices: vec![key] };
-    assert_eq!(world.system(forget.clone()), Ok(Reply::Changed(true)));
-    assert_eq!(world.system(forget), Ok(Reply::Changed(false)));
-    assert_eq!(notice::list(&world.rows, account()), Ok(Vec::new()));
 }
 
 #[test]

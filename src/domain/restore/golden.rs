@@ -44,7 +44,9 @@ fn tag_of(table: &str) -> (char, u8) {
 }
 
 fn restore_of(tag: u8) -> &'static str {
-    if DROPPED_TAGS.contains(&tag) {
+    if DROPPED_TAGS.contains(&tag) && CLUSTER_TAGS.contains(&tag) {
+        "only-current"
+    } else if DROPPED_TAGS.contains(&tag) {
         "never"
     } else if CREDENTIAL_TAGS.contains(&tag) {
         "merge"

@@ -336,7 +336,13 @@ pub(super) const CREDENTIAL_TAGS: [u8; 9] = [
 ];
 
 /// Tables that keep the rows of the cluster.
-pub(super) const CLUSTER_TAGS: [u8; 10] = [
+pub(super) const CLUSTER_TAGS: [u8; 16] = [
+    tables::LOGOUT_TARGET.tag(),
+    tables::LOGOUT_DUE.tag(),
+    tables::LOGOUT_SWEEP.tag(),
+    tables::USED_ASSERTION.tag(),
+    tables::CLIENT_CUTOFF.tag(),
+    tables::OPENID_EXPIRY.tag(),
     tables::DELETION.tag(),
     tables::WEBHOOK.tag(),
     tables::WEBHOOK_STATE.tag(),

@@ -199,7 +199,7 @@ has_times! {
     Client { created_at, updated_at } but {
         id, name, client_type, redirect_uris, logout_uris, notice_uri, home_page, grants, asks_consent, is_without_pkce, scopes, resources,
         exchanges_for, keys, names_endpoint, is_pushed_only, is_key_bound, acts_as, algorithm, access, is_enabled,
-        open_scopes, default_resource, default_scopes, refresh, repeats_assertions, has_small_id_tokens
+        open_scopes, default_resource, default_scopes, refresh, repeats_assertions, has_small_id_tokens, groups_claim
     };
     Consent { given_at } but { client_name, scopes, resources, together };
     ClientSecret { created_at, expires_at } but { id, hash, label };

@@ -10,7 +10,7 @@ use super::super::factor::{Factor, FailedAttempts, RememberedDevice};
 use super::super::group::Group;
 use super::super::holder::KeyHolder;
 use super::super::key::SigningKey;
-use super::super::level::{CONSOLE, FACTORS, GROUPS, HISTORY, MAILS, OPENID};
+use super::super::level::{CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, MAILS, OPENID};
 use super::super::lockout::Attempts;
 use super::super::mail::ConfirmedEmail;
 use super::super::mail::invitation::Invitation;
@@ -20,10 +20,13 @@ use super::super::mail::server::MailServer;
 use super::super::mail::text::MailText;
 use super::super::membership::Membership;
 use super::super::openid::Base;
+use super::super::openid::assertion::UsedAssertion;
 use super::super::openid::client::Client;
 use super::super::openid::consent::Consent;
+use super::super::openid::cutoff::Cutoff;
 use super::super::openid::device::DeviceRequest;
 use super::super::openid::key::Key;
+use super::super::openid::logout::{Sweep, Target};
 use super::super::openid::resource::ResourceOwner;
 use super::super::openid::secret::ClientSecret;
 use super::super::openid::session::{ClientSession, SessionProof};
@@ -143,6 +146,18 @@ pub(crate) const LOGOUT_NOTICE: Table<()> = Table::new(0x98);
 pub(crate) const OWN_EMAIL: Table<Email> = Table::new(0x99);
 /// By the normalized resource URI.
 pub(crate) const RESOURCE: Table<ResourceOwner> = Table::new(0x97);
+/// By user id, then the id of the browser's session, then client id.
+pub(crate) const LOGOUT_TARGET: Table<Target> = Table::new(0x9a);
+/// By revision (big endian), then the key of the target.
+pub(crate) const LOGOUT_DUE: Table<()> = Table::new(0x9b);
+/// By scope.
+pub(crate) const LOGOUT_SWEEP: Table<Sweep> = Table::new(0x9c);
+/// By the digest of the assertion.
+pub(crate) const USED_ASSERTION: Table<UsedAssertion> = Table::new(0x9d);
+/// By client id.
+pub(crate) const CLIENT_CUTOFF: Table<Cutoff> = Table::new(0x9e);
+/// By expiry (big endian), then the tag and key of the row that expires.
+pub(crate) const OPENID_EXPIRY: Table<()> = Table::new(0x9f);
 
 /// By id with all bits inverted, so that the newest comes first.
 pub(crate) const MAIL: Table<Mail> = Table::new(0xa0);
@@ -180,7 +195,7 @@ pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
 
 /// All tables with rows of accounts. Rows of other tables are not restored from a backup.
-pub(crate) const OF_ACCOUNTS: [Kind; 56] = [
+pub(crate) const OF_ACCOUNTS: [Kind; 62] = [
     ACCOUNT.kind(),
     HOLDER.kind(),
     SETTINGS.kind(),
@@ -224,7 +239,7 @@ pub(crate) const OF_ACCOUNTS: [Kind; 56] = [
     DEAD_LETTER.kind().since(CONSOLE),
     DELETION.kind().since(CONSOLE),
     OPENID_KEY.kind().since(OPENID),
-    OPENID_CLIENT.kind().since(OPENID),
+    OPENID_CLIENT.kind().since(OPENID).read_by(is_client),
     CLIENT_SECRET.kind().since(OPENID),
     CLIENT_SESSION.kind().since(OPENID),
     SESSION_PROOF.kind().since(OPENID).read_by(is_proof),
@@ -233,6 +248,12 @@ pub(crate) const OF_ACCOUNTS: [Kind; 56] = [
     DEVICE.kind().since(OPENID),
     RESOURCE.kind().since(OPENID),
     LOGOUT_NOTICE.kind().since(OPENID),
+    LOGOUT_TARGET.kind().since(CLIENT_SESSIONS),
+    LOGOUT_DUE.kind().since(CLIENT_SESSIONS),
+    LOGOUT_SWEEP.kind().since(CLIENT_SESSIONS),
+    USED_ASSERTION.kind().since(CLIENT_SESSIONS),
+    CLIENT_CUTOFF.kind().since(CLIENT_SESSIONS),
+    OPENID_EXPIRY.kind().since(CLIENT_SESSIONS),
     OWN_EMAIL.kind().since(OPENID),
     MAIL.kind().since(MAILS),
     INVITATION.kind().since(MAILS),
@@ -244,6 +265,12 @@ pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 /// Sessions have new variants that nodes of an older release cannot decode.
 fn is_session(value: &[u8], level: u32) -> bool {
     from_bytes::<Session>(value).is_ok_and(|session| session.level() <= level)
+}
+
+/// Nodes of an older release cannot decode a client with `groups_claim`.
+fn is_client(value: &[u8], level: u32) -> bool {
+    let Ok(client) = from_bytes::<Client>(value) else { return false };
+    level >= CLIENT_SESSIONS || client.groups_claim.is_default()
 }
 
 /// The same applies to the proofs of their users.

@@ -7,12 +7,12 @@ use conclave::auth::authenticator::Authenticator;
 use conclave::auth::kek::Kek;
 use conclave_client::native::{
     Account, AccountState, ApiKeyStatus, ApplicationChanges, ApplicationKind, AssuranceLevel, AuditQuery,
-    FactorKind, Factors, GroupChanges, JoinTokenState, LockoutRule, NewAccount, NewAdmin, NewApiKey,
-    NewApplication, NewApplicationSecret, NewGroup, NewJoinToken, NewMailServer, NewRole, NewServiceAccount,
-    NewUser, NodeRole, OpenIdBase, OpenIdSettingsChanges, OperatorRights, Principal, PrincipalKind, Question,
-    RegistrationRule, RoleChanges, SealingRole, ServiceStatus, SessionRefresh, SettingsChanges, Setup,
-    SignInMethod, SignInOptions, StatisticsPeriod, Step, Trail, Transaction, UserChanges, UserStatus,
-    WorkflowQuestion,
+    FactorKind, Factors, GroupChanges, GroupsClaim, JoinTokenState, LockoutRule, NewAccount, NewAdmin,
+    NewApiKey, NewApplication, NewApplicationSecret, NewGroup, NewJoinToken, NewMailServer, NewRole,
+    NewServiceAccount, NewUser, NodeRole, OpenIdBase, OpenIdSettingsChanges, OperatorRights, Principal,
+    PrincipalKind, Question, RegistrationRule, RoleChanges, SealingRole, ServiceStatus, SessionRefresh,
+    SettingsChanges, Setup, SignInMethod, SignInOptions, StatisticsPeriod, Step, Trail, Transaction,
+    UserChanges, UserStatus, WorkflowQuestion,
 };
 use conclave_client::{Client, Consistency, Error, Session};
 use uuid::Uuid;
@@ -316,6 +316,9 @@ async fn applications(root: &Session) {
     assert!(made.client_secret.is_some());
     let id = &made.application.id;
     assert_eq!(applications.get(id).await.unwrap().value, made.application);
+    assert_eq!(applications.claims(id).await.unwrap().value.groups_claim, GroupsClaim::Roles);
+    let claims = applications.set_groups_claim(id, GroupsClaim::Groups).await.unwrap().value;
+    assert_eq!(claims.groups_claim, GroupsClaim::Groups);
     let changes = ApplicationChanges { name: Some("Shop".to_owned()), ..ApplicationChanges::default() };
     let changed = applications.update(id, &changes).await.unwrap().value;
     assert_eq!((changed.name.as_str(), &changed.settings), ("Shop", &made.application.settings));

@@ -131,3 +131,26 @@ async fn applications_are_for_those_who_may_see_them() {
         ben.post(path, &form).await.answers(403, "iam:clients:write");
     }
 }
+
+#[tokio::test]
+async fn a_new_application_gets_group_names_and_no_patterns() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    ada.get("/new-application").await.says("value=\"Groups\" checked");
+    let pattern = [("name", "Orders"), ("redirect_uris", "https://orders.stories.test/*")];
+    ada.post("/new-application", &pattern)
+        .await
+        .answers(422, "list each URI")
+        .answers(422, "test/*</textarea>");
+    let form = [("name", "Orders"), ("redirect_uris", CALLBACK)];
+    let id = copied(&ada.post("/new-application", &form).await, "Client ID");
+    let here = format!("/applications/{id}");
+    ada.get(&here).await.says("has group names");
+    let revision = ada.get(&format!("{here}/edit")).await.field("revision");
+    let change = [form[0], form[1], ("groups_claim", "Roles"), ("revision", &revision)];
+    let saved = ada.post(&format!("{here}/edit"), &change).await.says("has role names");
+    ada.post(&format!("{here}/restore"), &[("revision", &saved.field("revision"))])
+        .await
+        .says("has group names");
+}

@@ -1,10 +1,23 @@
-//! Where a browser goes that is signed out.
+//! Which sessions a sign-out ends, who is notified, and where the browser goes.
 
+use std::sync::Arc;
+use std::time::Duration;
+
+use conclave::app::Request;
+use conclave::clock::Clock;
+use conclave::domain::openid::Base;
+use conclave::domain::{Label, Origin};
 use conclave::http::query::encode;
+use conclave::node::Node;
+use conclave::telemetry::Metrics;
 use serde_json::json;
+use tokio::net::TcpListener;
+use tokio::time::{Instant, timeout};
 
-use super::{Application, Browser, CALLBACK};
-use crate::harness::{Account, World};
+use super::{Application, Browser, CALLBACK, posted};
+use crate::client::Client;
+use crate::clock::Forward;
+use crate::harness::{Account, OPENID_BASE, Prepared, TEST_TIMEOUT, World, eventually};
 
 const AFTER: &str = "https://orders.stories.test/bye";
 
@@ -71,4 +84,102 @@ async fn who_is_signed_out_already_goes_back_by_a_button() {
         let button = format!("href=\"{AFTER}?state=1\">Back to Orders</a>");
         assert_eq!(page.contains(&button), has_button, "{client} {back}: {page}");
     }
+}
+
+/// A browser in which this user is signed in, and its ID token.
+async fn signed_in(application: &Application, login: &str) -> (Browser, String) {
+    let mut browser = Browser::new(&application.client);
+    let code = application.sign_in(&mut browser, login).await;
+    (browser, application.redeem(0, &code).await.is(200).text("id_token"))
+}
+
+async fn is_signed_in(application: &Application, browser: &mut Browser) -> bool {
+    let back = browser.go("GET", &application.request(&[("prompt", "none")]), &[]).await.unwrap_err();
+    !back.contains("login_required")
+}
+
+#[tokio::test]
+async fn the_server_of_an_application_ends_a_session_without_its_cookie() {
+    let world = World::new();
+    let account = world.account().await;
+    let application = application(&world, &account).await;
+    let path = format!("{}/logout", application.issuer);
+    let get = |form: &[(&str, &str)]| world.get(1, format!("{path}?{}", encode(form)));
+    let (mut browser, hint) = signed_in(&application, &account.email).await;
+    let forged = format!("{}AAAA", &hint[..hint.len() - 4]);
+    for form in
+        [&[("id_token_hint", forged.as_str())][..], &[("id_token_hint", &hint), ("client_id", "other")]]
+    {
+        let page = get(form).await.is(400);
+        assert!(!String::from_utf8_lossy(&page.body).contains("You are signed out"));
+        assert!(is_signed_in(&application, &mut browser).await);
+    }
+    let page = get(&[("id_token_hint", &hint)]).await.is(200);
+    assert!(String::from_utf8_lossy(&page.body).contains("You are signed out"));
+    assert!(!is_signed_in(&application, &mut browser).await);
+
+    // It need not follow the redirect.
+    let (mut browser, hint) = signed_in(&application, &account.email).await;
+    posted(world.post(2, &path), &[("id_token_hint", &hint)]).await.is(303);
+    assert!(!is_signed_in(&application, &mut browser).await);
+}
+
+#[tokio::test]
+async fn a_hint_ends_another_session_only_as_the_successor_of_its_own() {
+    let world = World::new();
+    let account = world.account().await;
+    let application = application(&world, &account).await;
+    for name in ["ada", "bob"] {
+        account.user(&world, name, &[]).await;
+    }
+    let path = format!("{}/logout", application.issuer);
+    for method in ["GET", "POST"] {
+        for (owner, is_over, is_asked) in
+            [("bob", true, true), ("bob", false, true), ("ada", false, true), ("ada", true, false)]
+        {
+            let ((mut hinted, hint), (mut ada, _)) =
+                (signed_in(&application, owner).await, signed_in(&application, "ada").await);
+            let form = [("id_token_hint", hint.as_str())];
+            let url = format!("{path}?{}", encode(&form));
+            if is_over {
+                hinted.go("GET", &url, &[]).await.unwrap();
+            }
+            let page = ada.go(method, if method == "GET" { &url } else { &path }, &form).await.unwrap();
+            let seen = (page.contains("Sign out?"), is_signed_in(&application, &mut ada).await);
+            assert_eq!(seen, (is_asked, is_asked), "{method} {owner} {is_over}");
+            assert!(!is_signed_in(&application, &mut hinted).await, "{method} {owner} {is_over}");
+        }
+    }
+}
+
+/// `scripts/clients.sh flows` reads the logout token itself, which takes a certificate that the nodes trust.
+#[tokio::test]
+async fn an_application_is_called_long_after_the_browser_session_expired() {
+    let folder = tempfile::tempdir().unwrap();
+    let prepared = Prepared::new(folder.path(), 1, "outbound_allow = ['127.0.0.1']\n");
+    let clock = Arc::new(Forward::default());
+    let by = Arc::clone(&clock) as Arc<dyn Clock>;
+    let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
+    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    let base = Base::new(Label::parse(OPENID_BASE).unwrap());
+    let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
+    node.app().set_openid_base(Some(base), &request).await.unwrap();
+    let client = Client::new(prepared.http.clone());
+    let account = Account::open(&client).await;
+    let listening = async |user: &str| {
+        let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let uri = format!("https://{}/logout", server.local_addr().unwrap());
+        account.user(&client, user, &[]).await;
+        let application = Application::of(&client, &account, json!({"backchannel_logout_uri": uri})).await;
+        (server, signed_in(&application, user).await.1)
+    };
+    let ((of_dan, _), (of_eve, hint)) = (listening("dan").await, listening("eve").await);
+    clock.pass(Duration::from_hours(14));
+
+    let root = account.sign_in(&client, 0, &account.email, crate::harness::PASSWORD).await.is(200);
+    client.ask(0, "DELETE", &account.at("/users/dan")).by(&root.text("access_token")).await.is(204);
+    timeout(TEST_TIMEOUT, of_dan.accept()).await.unwrap().unwrap();
+    client.get(0, format!("/oidc/{}/logout?id_token_hint={hint}", account.id)).await.is(200);
+    timeout(TEST_TIMEOUT, of_eve.accept()).await.unwrap().unwrap();
+    node.stop().await;
 }

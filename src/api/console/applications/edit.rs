@@ -16,12 +16,12 @@ use crate::api::{Answer, Api};
 use crate::app::Failure;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
-use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{
-    self, Client, ClientId, ClientSetting, ClientType, NewClient, parse_name,
+    self, Client, ClientId, ClientSetting, ClientType, GroupsClaim, NewClient, parse_name,
 };
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::{Action, Expectation, Rejection, Reply, Resource, Stored};
+use crate::domain::openid::{OpenIdCommand, pattern};
+use crate::domain::{Action, Expectation, Rejection, Reply, Resource, Stored, level};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 
@@ -33,6 +33,8 @@ struct ApplicationForm {
     here: String,
     back: String,
     is_new: bool,
+    /// False until all nodes are upgraded.
+    has_groups_claim: bool,
     /// The id of the edited application.
     id: String,
     typed: Fields,
@@ -51,6 +53,8 @@ struct Fields {
     redirect_uris: String,
     logout_uris: String,
     asks_consent: bool,
+    /// Missing in a form from before the upgrade.
+    groups_claim: Option<GroupsClaim>,
     revision: u64,
 }
 
@@ -63,12 +67,18 @@ impl Fields {
             redirect_uris: lines(&client.redirect_uris),
             logout_uris: lines(&client.logout_uris),
             asks_consent: client.asks_consent,
+            groups_claim: Some(client.groups_claim),
             revision: stored.revision,
         }
     }
 
+    /// Whether the claim `groups` has role names. New applications get group names.
+    fn sends_roles(&self) -> bool {
+        self.groups_claim == Some(GroupsClaim::Roles)
+    }
+
     /// The label and the value of each field, to compare two versions.
-    fn words(&self) -> [(&'static str, String); 4] {
+    fn words(&self) -> [(&'static str, String); 5] {
         let asks = if self.asks_consent { "yes" } else { "no" };
         let listed = |uris: &str| uris.split_whitespace().collect::<Vec<_>>().join(" ");
         [
@@ -76,6 +86,7 @@ impl Fields {
             ("Redirect URIs", listed(&self.redirect_uris)),
             ("Addresses after signing out", listed(&self.logout_uris)),
             ("Asks its users", asks.to_owned()),
+            ("Groups claim", if self.sends_roles() { "Role names" } else { "Group names" }.to_owned()),
         ]
     }
 }
@@ -84,9 +95,12 @@ fn lines(uris: &[RedirectUri]) -> String {
     uris.iter().map(RedirectUri::as_str).collect::<Vec<_>>().join("\n")
 }
 
-/// The addresses in a text, separated by whitespace.
-fn uris(text: &str) -> Result<Vec<RedirectUri>, String> {
+/// The addresses in a text, separated by whitespace. Only `stored` ones may look like patterns.
+fn uris(text: &str, stored: &[RedirectUri]) -> Result<Vec<RedirectUri>, String> {
     let read = |word: &str| {
+        if !stored.iter().any(|uri| uri.as_str() == word) {
+            pattern::check("", word).map_err(rule)?;
+        }
         let named = |rejection| format!("{} Look at {}.", rule(rejection), quoted(word));
         RedirectUri::of_administrator(word).map_err(named)
     };
@@ -111,6 +125,7 @@ impl ApplicationForm {
                 None => format!("/console/{account}/applications"),
             },
             is_new: client.is_none(),
+            has_groups_claim: level::of(&signed.view)? >= level::CLIENT_SESSIONS,
             id: client.map(ToString::to_string).unwrap_or_default(),
             typed,
             errors: Errors::default(),
@@ -119,17 +134,25 @@ impl ApplicationForm {
     }
 
     /// The values of the fields, if all are valid.
-    fn read(&mut self) -> Option<Vec<ClientSetting>> {
-        let Self { typed, errors, .. } = self;
+    fn read(&mut self, stored: Option<&Client>) -> Option<Vec<ClientSetting>> {
+        let Self { typed, errors, has_groups_claim, .. } = self;
+        let unchanged = stored.map_or(GroupsClaim::Groups, |client| client.groups_claim);
+        let groups_claim = *typed.groups_claim.get_or_insert(unchanged);
         let name = errors.check("name", parse_name(&typed.name).map_err(rule));
-        let redirects = errors.check("redirect_uris", uris(&typed.redirect_uris));
-        let logouts = errors.check("logout_uris", uris(&typed.logout_uris));
-        Some(vec![
+        let redirects = errors.check(
+            "redirect_uris",
+            uris(&typed.redirect_uris, stored.map_or(&[], |client| &client.redirect_uris)),
+        );
+        let logouts = errors
+            .check("logout_uris", uris(&typed.logout_uris, stored.map_or(&[], |client| &client.logout_uris)));
+        let mut settings = vec![
             ClientSetting::Name(name?),
             ClientSetting::RedirectUris(redirects?),
             ClientSetting::LogoutUris(logouts?),
             ClientSetting::AsksConsent(typed.asks_consent),
-        ])
+        ];
+        settings.extend(has_groups_claim.then_some(ClientSetting::GroupsClaim(groups_claim)));
+        Some(settings)
     }
 
     /// Shows the form next to the version of another user. Saving the form now replaces that version.
@@ -160,7 +183,7 @@ pub(super) async fn create(api: &Api, call: &Call, signed: &SignedIn) -> Answer 
     must_hold(signed, permission::WRITE_CLIENTS)?;
     let request = signed.request(call)?;
     let mut page = ApplicationForm::new(api, call, signed, None, fields_of(call)?)?;
-    let Some(settings) = page.read() else { return again(signed, call, &page) };
+    let Some(settings) = page.read(None) else { return again(signed, call, &page) };
     if page.typed.redirect_uris.trim().is_empty() {
         let needed = "Enter the address to which the application wants its users back.";
         let errors = Errors::one("redirect_uris", needed);
@@ -192,7 +215,7 @@ pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let stored = existing(&permit, call)?;
     let id = stored.value.id.clone();
     let mut page = ApplicationForm::new(api, call, signed, Some(&id), fields_of(call)?)?;
-    let Some(settings) = page.read() else { return again(signed, call, &page) };
+    let Some(settings) = page.read(Some(&stored.value)) else { return again(signed, call, &page) };
     if page.typed.revision != stored.revision && page.typed.words() != Fields::of(&stored).words() {
         return page.beside(signed, call, &stored);
     }
@@ -211,19 +234,22 @@ pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         return done(signed, &back, "Nothing was changed: it was so already.", None);
     }
     let undo = undo_of(&saved, format!("{back}/restore"));
-    let undo = offered(api, signed, &saved.view, &as_before(&stored.value), undo, None);
+    let undo = offered(api, signed, &saved.view, &as_before(signed, &stored.value)?, undo, None);
     done(signed, &back, "The application is saved.", undo)
 }
 
 /// The command that restores the values of all fields.
-fn as_before(before: &Client) -> Action {
-    let settings = vec![
+fn as_before(signed: &SignedIn, before: &Client) -> Result<Action, Rejection> {
+    let mut settings = vec![
         ClientSetting::Name(before.name.clone()),
         ClientSetting::RedirectUris(before.redirect_uris.clone()),
         ClientSetting::LogoutUris(before.logout_uris.clone()),
         ClientSetting::AsksConsent(before.asks_consent),
     ];
-    Action::OpenId(OpenIdCommand::UpdateClient { client: before.id.clone(), settings })
+    if level::of(&signed.view)? >= level::CLIENT_SESSIONS {
+        settings.push(ClientSetting::GroupsClaim(before.groups_claim));
+    }
+    Ok(Action::OpenId(OpenIdCommand::UpdateClient { client: before.id.clone(), settings }))
 }
 
 /// Undoes the change of this revision.
@@ -233,7 +259,7 @@ pub(super) async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer
     let before = existing(&permit, call)?.value;
     let resource = Resource::Client(before.id.clone());
     let expect = vec![Expectation { resource, revision: change.revision }];
-    carry_out(api, call, signed, expect, as_before(&before)).await?;
+    carry_out(api, call, signed, expect, as_before(signed, &before)?).await?;
     done(signed, &page_of(signed.account, &before.id), "The application is as it was before.", None)
 }
 
@@ -243,8 +269,8 @@ mod tests {
 
     #[test]
     fn a_wrong_address_is_named() {
-        assert_eq!(uris(" https://a.example/cb\r\n\r\nhttp://localhost/cb ").unwrap().len(), 2);
-        let wrong = uris("https://a.example/cb javascript:alert(1)").unwrap_err();
+        assert_eq!(uris(" https://a.example/cb\r\n\r\nhttp://localhost/cb ", &[]).unwrap().len(), 2);
+        let wrong = uris("https://a.example/cb javascript:alert(1)", &[]).unwrap_err();
         assert!(wrong.contains("javascript:alert(1)") && wrong.ends_with('.'), "{wrong}");
     }
 }

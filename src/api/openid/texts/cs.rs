@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "zobrazit vaše jméno",
     see_email: "zobrazit vaši e-mailovou adresu",
     see_roles: "zobrazit vaše role",
+    see_groups: "zobrazit vaše skupiny",
     go_on: "využívat přístup, dokud ho nezrušíte",
     have_permission: "používat vaše oprávnění {scope}",
     act_at: "jednat vaším jménem na adrese {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Odhlásíte se ze všech aplikací v tomto prohlížeči.",
     stay: "Neodhlašovat se",
     signed_out: "Odhlásili jste se",
+    sign_out_failed: "Požadavek na odhlášení není platný. Otevřete tuto stránku v prohlížeči, ve kterém jste přihlášeni, a odhlaste se tam.",
     close_page: "Tuto stránku můžete zavřít.",
 
     no_page: "Tato stránka neexistuje",

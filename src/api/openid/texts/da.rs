@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "se dit navn",
     see_email: "se din mailadresse",
     see_roles: "se dine roller",
+    see_groups: "se dine grupper",
     go_on: "beholde adgangen, indtil du fjerner den",
     have_permission: "bruge din tilladelse {scope}",
     act_at: "udføre handlinger for dig på {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Du bliver logget ud af alle apps i denne browser.",
     stay: "Forbliv logget ind",
     signed_out: "Du er logget ud",
+    sign_out_failed: "Anmodningen om at logge ud er ugyldig. Åbn denne side i den browser, hvor du er logget ind, og log ud der.",
     close_page: "Du kan lukke denne side.",
 
     no_page: "Siden findes ikke",

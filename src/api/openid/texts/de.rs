@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "Ihren Namen sehen",
     see_email: "Ihre E-Mail-Adresse sehen",
     see_roles: "Ihre Rollen sehen",
+    see_groups: "Ihre Gruppen sehen",
     go_on: "den Zugriff behalten, bis Sie ihn widerrufen",
     have_permission: "Ihre Berechtigung {scope} nutzen",
     act_at: "bei {resource} in Ihrem Namen handeln",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Sie werden in diesem Browser von allen Apps abgemeldet.",
     stay: "Angemeldet bleiben",
     signed_out: "Sie sind abgemeldet",
+    sign_out_failed: "Die Anfrage zum Abmelden ist ungültig. Öffnen Sie diese Seite in dem Browser, in dem Sie angemeldet sind, und melden Sie sich dort ab.",
     close_page: "Sie können diese Seite schließen.",
 
     no_page: "Diese Seite gibt es nicht",

@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "see your name",
     see_email: "see your email address",
     see_roles: "see your roles",
+    see_groups: "see your groups",
     go_on: "keep this access until you remove it",
     have_permission: "use your permission {scope}",
     act_at: "act for you at {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "You will be signed out of all applications in this browser.",
     stay: "Stay signed in",
     signed_out: "You are signed out",
+    sign_out_failed: "The sign-out request is not valid. Open this page in the browser where you are signed in, and sign out there.",
     close_page: "You can close this page.",
 
     no_page: "This page does not exist",

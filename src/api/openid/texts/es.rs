@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "ver tu nombre",
     see_email: "ver tu dirección de correo electrónico",
     see_roles: "ver tus roles",
+    see_groups: "ver tus grupos",
     go_on: "mantener el acceso hasta que se lo retires",
     have_permission: "usar tu permiso {scope}",
     act_at: "actuar en tu nombre en {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Se cerrará tu sesión en todas las aplicaciones de este navegador.",
     stay: "Seguir conectado",
     signed_out: "Has cerrado sesión",
+    sign_out_failed: "La solicitud de cierre de sesión no es válida. Abre esta página en el navegador en el que has iniciado sesión y ciérrala allí.",
     close_page: "Puedes cerrar esta página.",
 
     no_page: "Esta página no existe",

@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "nähdä nimesi",
     see_email: "nähdä sähköpostiosoitteesi",
     see_roles: "nähdä roolisi",
+    see_groups: "nähdä ryhmäsi",
     go_on: "säilyttää käyttöoikeuden, kunnes poistat sen",
     have_permission: "käyttää oikeuttasi {scope}",
     act_at: "toimia puolestasi osoitteessa {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Sinut kirjataan ulos kaikista sovelluksista tässä selaimessa.",
     stay: "Pysy kirjautuneena",
     signed_out: "Olet kirjautunut ulos",
+    sign_out_failed: "Uloskirjautumispyyntö ei kelpaa. Avaa tämä sivu selaimessa, jossa olet kirjautuneena, ja kirjaudu ulos siellä.",
     close_page: "Voit sulkea tämän sivun.",
 
     no_page: "Sivua ei ole olemassa",

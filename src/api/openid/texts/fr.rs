@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "voir votre nom",
     see_email: "voir votre adresse e-mail",
     see_roles: "voir vos rôles",
+    see_groups: "voir vos groupes",
     go_on: "conserver cet accès jusqu’à ce que vous le retiriez",
     have_permission: "utiliser votre autorisation {scope}",
     act_at: "agir en votre nom sur {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Vous serez déconnecté de toutes les applications dans ce navigateur.",
     stay: "Rester connecté",
     signed_out: "Vous êtes déconnecté",
+    sign_out_failed: "La demande de déconnexion n’est pas valide. Ouvrez cette page dans le navigateur où vous êtes connecté, puis déconnectez-vous.",
     close_page: "Vous pouvez fermer cette page.",
 
     no_page: "Cette page n’existe pas",

@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "לראות את השם שלך",
     see_email: "לראות את כתובת האימייל שלך",
     see_roles: "לראות את התפקידים שלך",
+    see_groups: "לראות את הקבוצות שלך",
     go_on: "להמשיך לגשת לחשבון עד לביטול הגישה",
     have_permission: "להשתמש בהרשאה {scope} שלך",
     act_at: "לבצע פעולות בשמך ב-{resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "תתבצע יציאה מכל האפליקציות בדפדפן הזה.",
     stay: "להישאר בחשבון",
     signed_out: "יצאת מהחשבון",
+    sign_out_failed: "בקשת היציאה אינה תקינה. יש לפתוח את הדף הזה בדפדפן שבו נכנסת לחשבון ולצאת שם.",
     close_page: "אפשר לסגור את הדף הזה.",
 
     no_page: "הדף הזה לא קיים",

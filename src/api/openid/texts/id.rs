@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "melihat nama Anda",
     see_email: "melihat alamat email Anda",
     see_roles: "melihat peran Anda",
+    see_groups: "melihat grup Anda",
     go_on: "tetap memiliki akses sampai Anda mencabutnya",
     have_permission: "menggunakan izin {scope} Anda",
     act_at: "bertindak atas nama Anda di {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Anda akan keluar dari semua aplikasi di browser ini.",
     stay: "Tetap masuk",
     signed_out: "Anda telah keluar",
+    sign_out_failed: "Permintaan keluar tidak valid. Buka halaman ini di browser tempat Anda masuk, lalu keluar di sana.",
     close_page: "Anda dapat menutup halaman ini.",
 
     no_page: "Halaman ini tidak ada",

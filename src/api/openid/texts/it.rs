@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "vedere il tuo nome",
     see_email: "vedere il tuo indirizzo email",
     see_roles: "vedere i tuoi ruoli",
+    see_groups: "vedere i tuoi gruppi",
     go_on: "mantenere l’accesso finché non lo revochi",
     have_permission: "usare la tua autorizzazione {scope}",
     act_at: "agire per tuo conto su {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Uscirai dall’account in tutte le app di questo browser.",
     stay: "Non uscire",
     signed_out: "Hai effettuato la disconnessione",
+    sign_out_failed: "La richiesta di disconnessione non è valida. Apri questa pagina nel browser in cui hai effettuato l’accesso ed esci da lì.",
     close_page: "Puoi chiudere questa pagina.",
 
     no_page: "Questa pagina non esiste",

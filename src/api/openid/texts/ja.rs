@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "名前を参照する",
     see_email: "メールアドレスを参照する",
     see_roles: "ロールを参照する",
+    see_groups: "グループを参照する",
     go_on: "許可が取り消されるまでアクセスを続ける",
     have_permission: "権限 {scope} を使用する",
     act_at: "{resource} であなたの代わりに操作する",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "このブラウザで使用しているすべてのアプリからログアウトします。",
     stay: "ログインしたままにする",
     signed_out: "ログアウトしました",
+    sign_out_failed: "ログアウトのリクエストが無効です。ログインしているブラウザでこのページを開き、そこでログアウトしてください。",
     close_page: "このページは閉じてかまいません。",
 
     no_page: "このページは存在しません",

@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "내 이름 보기",
     see_email: "내 이메일 주소 보기",
     see_roles: "내 역할 보기",
+    see_groups: "내 그룹 보기",
     go_on: "허용을 취소할 때까지 계속 액세스",
     have_permission: "내 {scope} 권한 사용",
     act_at: "{resource}에서 나를 대신하여 작업",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "이 브라우저의 모든 앱에서 로그아웃됩니다.",
     stay: "로그인 상태 유지",
     signed_out: "로그아웃되었습니다",
+    sign_out_failed: "로그아웃 요청이 유효하지 않습니다. 로그인한 브라우저에서 이 페이지를 열고 로그아웃하세요.",
     close_page: "이 페이지를 닫아도 됩니다.",
 
     no_page: "존재하지 않는 페이지입니다",

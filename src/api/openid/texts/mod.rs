@@ -163,6 +163,7 @@ pub(super) struct Texts {
     pub(super) see_name: &'static str,
     pub(super) see_email: &'static str,
     pub(super) see_roles: &'static str,
+    pub(super) see_groups: &'static str,
     pub(super) go_on: &'static str,
     pub(super) have_permission: &'static str,
     pub(super) act_at: &'static str,
@@ -196,6 +197,7 @@ pub(super) struct Texts {
     pub(super) sign_out_hint: &'static str,
     pub(super) stay: &'static str,
     pub(super) signed_out: &'static str,
+    pub(super) sign_out_failed: &'static str,
     pub(super) close_page: &'static str,
 
     // When something is wrong

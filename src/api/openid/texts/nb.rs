@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "se navnet ditt",
     see_email: "se e-postadressen din",
     see_roles: "se rollene dine",
+    see_groups: "se gruppene dine",
     go_on: "beholde tilgangen til du fjerner den",
     have_permission: "bruke tillatelsen {scope}",
     act_at: "utføre handlinger for deg på {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Du logges av alle apper i denne nettleseren.",
     stay: "Forbli pålogget",
     signed_out: "Du er logget av",
+    sign_out_failed: "Forespørselen om å logge av er ugyldig. Åpne denne siden i nettleseren der du er logget på, og logg av der.",
     close_page: "Du kan lukke denne siden.",
 
     no_page: "Siden finnes ikke",

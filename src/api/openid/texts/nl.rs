@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "je naam zien",
     see_email: "je e-mailadres zien",
     see_roles: "je rollen zien",
+    see_groups: "je groepen zien",
     go_on: "toegang houden totdat je die intrekt",
     have_permission: "je machtiging {scope} gebruiken",
     act_at: "namens jou handelen bij {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Je wordt in deze browser uitgelogd bij alle apps.",
     stay: "Ingelogd blijven",
     signed_out: "Je bent uitgelogd",
+    sign_out_failed: "Het verzoek om uit te loggen is ongeldig. Open deze pagina in de browser waarin je bent ingelogd en log daar uit.",
     close_page: "Je kunt deze pagina sluiten.",
 
     no_page: "Deze pagina bestaat niet",

@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "zobaczyć Twoje imię i nazwisko",
     see_email: "zobaczyć Twój adres e-mail",
     see_roles: "zobaczyć Twoje role",
+    see_groups: "zobaczyć Twoje grupy",
     go_on: "zachować dostęp, dopóki go nie cofniesz",
     have_permission: "korzystać z Twojego uprawnienia {scope}",
     act_at: "działać w Twoim imieniu pod adresem {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Nastąpi wylogowanie ze wszystkich aplikacji w tej przeglądarce.",
     stay: "Nie wylogowuj mnie",
     signed_out: "Wylogowano Cię",
+    sign_out_failed: "Żądanie wylogowania jest nieprawidłowe. Otwórz tę stronę w przeglądarce, w której się zalogowano, i tam się wyloguj.",
     close_page: "Możesz zamknąć tę stronę.",
 
     no_page: "Ta strona nie istnieje",

@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "ver seu nome",
     see_email: "ver seu endereço de e-mail",
     see_roles: "ver suas funções",
+    see_groups: "ver seus grupos",
     go_on: "manter o acesso até que você o remova",
     have_permission: "usar sua permissão {scope}",
     act_at: "agir em seu nome em {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Você sairá de todos os aplicativos neste navegador.",
     stay: "Continuar conectado",
     signed_out: "Você saiu da sua conta",
+    sign_out_failed: "A solicitação de saída não é válida. Abra esta página no navegador em que você entrou e saia por lá.",
     close_page: "Você pode fechar esta página.",
 
     no_page: "Esta página não existe",

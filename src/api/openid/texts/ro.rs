@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "să vă vadă numele",
     see_email: "să vă vadă adresa de e-mail",
     see_roles: "să vă vadă rolurile",
+    see_groups: "să vă vadă grupurile",
     go_on: "să păstreze accesul până când îl retrageți",
     have_permission: "să folosească permisiunea dvs. {scope}",
     act_at: "să acționeze în numele dvs. pe {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Vă veți deconecta de la toate aplicațiile din acest browser.",
     stay: "Rămâneți conectat",
     signed_out: "V-ați deconectat",
+    sign_out_failed: "Cererea de deconectare nu este validă. Deschideți această pagină în browserul în care v-ați conectat și deconectați-vă acolo.",
     close_page: "Puteți închide această pagină.",
 
     no_page: "Această pagină nu există",

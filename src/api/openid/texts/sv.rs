@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "se ditt namn",
     see_email: "se din e-postadress",
     see_roles: "se dina roller",
+    see_groups: "se dina grupper",
     go_on: "behålla åtkomsten tills du tar bort den",
     have_permission: "använda din behörighet {scope}",
     act_at: "utföra åtgärder åt dig på {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Du loggas ut från alla appar i den här webbläsaren.",
     stay: "Förbli inloggad",
     signed_out: "Du är utloggad",
+    sign_out_failed: "Begäran om utloggning är ogiltig. Öppna den här sidan i webbläsaren där du är inloggad och logga ut där.",
     close_page: "Du kan stänga den här sidan.",
 
     no_page: "Sidan finns inte",

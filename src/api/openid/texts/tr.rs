@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "adınızı görme",
     see_email: "e-posta adresinizi görme",
     see_roles: "rollerinizi görme",
+    see_groups: "gruplarınızı görme",
     go_on: "siz kaldırana kadar erişimi sürdürme",
     have_permission: "{scope} izninizi kullanma",
     act_at: "{resource} adresinde sizin adınıza işlem yapma",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Bu tarayıcıda tüm uygulamalardaki oturumunuz kapatılacak.",
     stay: "Oturumu açık tut",
     signed_out: "Oturumunuz kapatıldı",
+    sign_out_failed: "Oturum kapatma isteği geçerli değil. Bu sayfayı oturum açtığınız tarayıcıda açın ve oturumu orada kapatın.",
     close_page: "Bu sayfayı kapatabilirsiniz.",
 
     no_page: "Böyle bir sayfa yok",

@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "xem tên của bạn",
     see_email: "xem địa chỉ email của bạn",
     see_roles: "xem vai trò của bạn",
+    see_groups: "xem nhóm của bạn",
     go_on: "giữ quyền truy cập cho đến khi bạn thu hồi",
     have_permission: "sử dụng quyền {scope} của bạn",
     act_at: "thay mặt bạn thực hiện thao tác tại {resource}",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "Bạn sẽ đăng xuất khỏi tất cả ứng dụng trong trình duyệt này.",
     stay: "Duy trì đăng nhập",
     signed_out: "Bạn đã đăng xuất",
+    sign_out_failed: "Yêu cầu đăng xuất không hợp lệ. Hãy mở trang này trong trình duyệt mà bạn đã đăng nhập và đăng xuất ở đó.",
     close_page: "Bạn có thể đóng trang này.",
 
     no_page: "Trang này không tồn tại",

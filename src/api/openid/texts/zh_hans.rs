@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "查看您的姓名",
     see_email: "查看您的电子邮件地址",
     see_roles: "查看您的角色",
+    see_groups: "查看您的群组",
     go_on: "持续访问，直到您取消授权",
     have_permission: "使用您的 {scope} 权限",
     act_at: "在 {resource} 上代表您执行操作",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "您将退出此浏览器中的所有应用。",
     stay: "保持登录状态",
     signed_out: "您已退出登录",
+    sign_out_failed: "退出登录的请求无效。请在您已登录的浏览器中打开此页面，并在那里退出登录。",
     close_page: "您可以关闭此页面。",
 
     no_page: "此页面不存在",

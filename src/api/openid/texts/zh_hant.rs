@@ -124,6 +124,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_name: "查看您的姓名",
     see_email: "查看您的電子郵件地址",
     see_roles: "查看您的角色",
+    see_groups: "查看您的群組",
     go_on: "持續存取，直到您取消授權",
     have_permission: "使用您的 {scope} 權限",
     act_at: "在 {resource} 上代表您執行操作",
@@ -154,6 +155,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_out_hint: "您將登出這個瀏覽器中的所有應用程式。",
     stay: "保持登入狀態",
     signed_out: "您已登出",
+    sign_out_failed: "登出要求無效。請在您已登入的瀏覽器中開啟此頁面，並在該處登出。",
     close_page: "您可以關閉這個頁面。",
 
     no_page: "這個頁面不存在",

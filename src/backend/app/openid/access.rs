@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::clients::KnownClient;
 use super::grants::session_of_refresh;
 use super::keys::AccountKeys;
+use super::lists::Lists;
 use super::token::{AccessClaims, still_granted};
 use super::{by_system, claims};
 use crate::app::terms::scopes_of;
@@ -20,7 +21,7 @@ use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::session as client_session;
 use crate::domain::session::{self, Live, TokenProfile};
-use crate::domain::{AccountId, Action, Label, Permission, Rejection, SessionId, Timestamp, membership};
+use crate::domain::{AccountId, Action, Label, Permission, Rejection, SessionId, Timestamp};
 
 /// The claims that are read from an ID token which a client sends back.
 #[derive(Clone, Debug, Deserialize)]
@@ -98,10 +99,9 @@ impl App {
     pub fn userinfo(&self, view: &View, account: AccountId, token: &GoodToken) -> Result<Value, Failure> {
         let (principal, scope) = (&token.live.session.principal, &token.claims.scope);
         let mut told = claims::of(view, account, principal, scope)?;
-        if claims::wants_roles(scope) {
-            let roles = membership::roles_of(view, account, principal)?;
-            claims::add_roles(&mut told, scope, roles.iter().map(ToString::to_string).collect());
-        }
+        let client = self.find_client(view, account, &token.claims.client_id)?;
+        let groups_claim = client.map(|client| client.row.groups_claim).unwrap_or_default();
+        Lists::read(view, account, principal, scope, groups_claim, usize::MAX)?.add_to_userinfo(&mut told);
         Ok(Value::Object(told))
     }
 
@@ -129,6 +129,8 @@ impl App {
                 Err(Failure::Rejected(Rejection::BadRefreshToken)) => return Ok(inactive),
                 Err(failure) => return Err(failure),
             };
+            // Nobody has vetted such a client, so it learns only what the user has consented to.
+            let may_see_name = !client.is_self_made() || scope.split(' ').any(|scope| scope == "profile");
             let claims = AccessClaims { scope, scopes_omitted: false, ..(*good.claims).clone() };
             let told = serde_json::to_value(&claims);
             let mut told = told.map_err(|_| Failure::Internal("claims that are no JSON"))?;
@@ -136,7 +138,9 @@ impl App {
                 let kind = if good.claims.cnf.is_some() { "DPoP" } else { "Bearer" };
                 members.insert("active".to_owned(), true.into());
                 members.insert("token_type".to_owned(), kind.into());
-                members.insert("username".to_owned(), good.live.standing.name.into());
+                if may_see_name {
+                    members.insert("username".to_owned(), good.live.standing.name.into());
+                }
             }
             return Ok(told);
         }

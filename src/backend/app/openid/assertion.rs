@@ -4,16 +4,19 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::state::View;
 use jsonwebtoken::jwk::JwkSet;
-use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header};
+use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
+use super::by_system;
 use super::clients::KnownClient;
+use super::jose::{self, milliseconds};
 use super::seen::id_of;
-use crate::app::{App, Failure};
+use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::domain::openid::client::ClientKeys;
-use crate::domain::{AccountId, Lifetime, Timestamp};
+use crate::domain::openid::{OpenIdCommand, assertion};
+use crate::domain::{AccountId, Action, Lifetime, Rejection, Timestamp, level};
 
 #[derive(Deserialize)]
 struct Assertion {
@@ -23,6 +26,7 @@ struct Assertion {
     /// Some libraries write fractions.
     exp: f64,
     iat: Option<f64>,
+    nbf: Option<f64>,
     jti: String,
 }
 
@@ -62,6 +66,7 @@ impl App {
         account: AccountId,
         client: &KnownClient,
         token: &str,
+        request: &Request,
     ) -> Result<Option<[u8; 16]>, Failure> {
         let Some(place) = self.openid_place(view, account)? else { return Ok(None) };
         // The claims are checked first, so that an invalid token never causes a request for the client's keys.
@@ -77,7 +82,9 @@ impl App {
         };
         let Some(until) = said.until() else { return Ok(None) };
         let until = self.ahead(view).time(until).plus(Lifetime(SKEW_MS));
-        let is_in_time = now < until && until <= now.plus(Lifetime(LONGEST_MS + 2 * SKEW_MS));
+        let Some(from) = said.nbf.map_or(Some(0), milliseconds) else { return Ok(None) };
+        let has_begun = Timestamp(from) <= self.ahead(view).date(now).plus(Lifetime(SKEW_MS));
+        let is_in_time = has_begun && now < until && until <= now.plus(Lifetime(LONGEST_MS + 2 * SKEW_MS));
         if !is_for_us || !is_in_time || said.iss != client.name || said.sub != client.name {
             return Ok(None);
         }
@@ -99,8 +106,22 @@ impl App {
             return Ok(Some(*Mint::random().session_id()?.as_bytes()));
         }
         let parts = [account.as_str(), &client.name, &said.jti];
-        let is_new = self.openid.assertions.is_new(account, &parts, until, now);
-        Ok(is_new.then(|| id_of(&parts)))
+        let id = id_of(&parts);
+        if level::of(view)? < level::CLIENT_SESSIONS {
+            return Ok(self.openid.assertions.is_new(account, &parts, until, now).then_some(id));
+        }
+        // A replay that this node can see needs no log entry.
+        if assertion::is_used(view, account, &id, now)? {
+            return Ok(None);
+        }
+        let action = Action::OpenId(OpenIdCommand::UseAssertion { id, expires_at: until });
+        // A separate request, because the original request may run a command of its own.
+        let request = Request::once(request.deadline, request.origin.clone());
+        match self.execute(&by_system(account, action, &request), &request).await {
+            Ok(_) => Ok(Some(id)),
+            Err(Failure::Rejected(Rejection::BadCredentials)) => Ok(None),
+            Err(failure) => Err(failure),
+        }
     }
 }
 
@@ -112,7 +133,7 @@ fn claims_of(token: &str) -> Option<Assertion> {
 /// Whether one of the keys has signed the token. The caller checks the times, by the clock of the cluster.
 fn is_signed_with(token: &str, keys: &str) -> bool {
     crate::auth::keys::install_provider();
-    let Some(header) = decode_header(token).ok().filter(|header| ALGORITHMS.contains(&header.alg)) else {
+    let Some(header) = jose::header(token).filter(|header| ALGORITHMS.contains(&header.alg)) else {
         return false;
     };
     let Ok(keys) = serde_json::from_str::<JwkSet>(keys) else { return false };
@@ -124,17 +145,6 @@ fn is_signed_with(token: &str, keys: &str) -> bool {
     keys.keys.iter().filter(|key| is_named(&key.common.key_id)).any(|key| {
         DecodingKey::from_jwk(key).is_ok_and(|key| decode::<IgnoredAny>(token, &key, &rules).is_ok())
     })
-}
-
-/// Converts seconds, which may have a fraction, to milliseconds.
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "within the range that is looked at"
-)]
-fn milliseconds(seconds: f64) -> Option<u64> {
-    let milliseconds = (seconds * 1_000.0) as u64;
-    (0.0..1e12).contains(&seconds).then_some(milliseconds)
 }
 
 #[cfg(test)]
@@ -180,7 +190,7 @@ mod tests {
         ] {
             let text = || "c".to_owned();
             let aud = OneOrMore::One(text());
-            let said = Assertion { iss: text(), sub: text(), aud, exp, iat, jti: text() };
+            let said = Assertion { iss: text(), sub: text(), aud, exp, iat, nbf: None, jti: text() };
             assert_eq!(said.until(), until_ms.map(Timestamp), "{exp} {iat:?}");
         }
     }

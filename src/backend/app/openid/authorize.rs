@@ -114,18 +114,6 @@ impl App {
         }
     }
 
-    /// Whether a session is still live.
-    ///
-    /// # Errors
-    /// When a row does not decode.
-    pub fn is_signed_in(&self, view: &View, account: AccountId, session: SessionId) -> Result<bool, Failure> {
-        match session::live(view, account, session, self.now(view)) {
-            Ok(_) => Ok(true),
-            Err(Rejection::Unauthenticated) => Ok(false),
-            Err(rejection) => Err(rejection.into()),
-        }
-    }
-
     /// A browser session, with the time and the assurance of its user's last authentication.
     ///
     /// # Errors

@@ -7,7 +7,7 @@ use crate::app::Failure;
 use crate::domain::openid::email;
 use crate::domain::{AccountId, Principal, Rejection, user};
 
-/// The claims of these scopes according to the rows, without the roles.
+/// The claims of these scopes according to the rows, without `roles` and `groups`.
 pub(super) fn of(
     view: &View,
     account: AccountId,
@@ -46,22 +46,4 @@ pub(super) fn of(
         tell("email_verified", email::is_verified(view, account, &user)?.into());
     }
     Ok(claims)
-}
-
-/// The scopes for the roles of a user. Many applications expect them as groups.
-const OF_ROLES: [&str; 2] = ["roles", "groups"];
-
-/// Whether one of these scopes is for the roles of the user.
-pub(super) fn wants_roles(scopes: &str) -> bool {
-    scopes.split(' ').any(|scope| OF_ROLES.contains(&scope))
-}
-
-/// Adds the names of roles, under the claims of these scopes.
-pub(super) fn add_roles(claims: &mut Map<String, Value>, scopes: &str, names: Vec<String>) {
-    let names = Value::from(names);
-    for scope in OF_ROLES {
-        if scopes.split(' ').any(|given| given == scope) {
-            claims.insert(scope.to_owned(), names.clone());
-        }
-    }
 }

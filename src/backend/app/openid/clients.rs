@@ -8,6 +8,7 @@ use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientType, NewClient};
+use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret, SecretTerms};
 use crate::domain::{AccountId, Action, Rejection};
 use crate::secret::Secret;
@@ -33,6 +34,17 @@ impl KnownClient {
     #[must_use]
     pub fn is_self_made(&self) -> bool {
         self.name != self.row.id.as_str()
+    }
+
+    /// Whether an earlier consent does not count for this redirect URI: any program on the user's device can receive the code
+    /// there, and use the id of a public client (RFC 8252, section 8.6).
+    pub(super) fn always_needs_consent(&self, redirect_uri: &str) -> bool {
+        let host = redirect_uri.strip_prefix("https://");
+        let is_local = host.is_none_or(|rest| {
+            RedirectUri::parse(&format!("http://{}", rest.to_ascii_lowercase()))
+                .is_ok_and(|uri| uri.is_loopback())
+        });
+        self.is_self_made() && self.row.client_type == ClientType::Public && is_local
     }
 
     /// What is wrong with a redirect URI, if it is not registered.
@@ -131,10 +143,12 @@ impl App {
         view: &View,
         account: AccountId,
         proof: &ClientProof,
+        request: &Request,
     ) -> Result<KnownClient, Failure> {
         let mut client = self.find_client(view, account, &proof.id)?.ok_or(Rejection::BadCredentials)?;
         if let (Some(assertion), None) = (&proof.assertion, &proof.secret) {
-            client.assertion = self.check_assertion(view, account, &client, assertion.expose()).await?;
+            client.assertion =
+                self.check_assertion(view, account, &client, assertion.expose(), request).await?;
             return if client.assertion.is_some() {
                 Ok(client)
             } else {

@@ -68,7 +68,7 @@ impl App {
         wanted: Wanted<'_>,
         request: &Request,
     ) -> Result<Result<DeviceCodes, OAuthError>, Failure> {
-        let client = self.prove_client(view, account, proof).await?;
+        let client = self.prove_client(view, account, proof, request).await?;
         if !client.row.grants.contains(&GrantType::DeviceCode) {
             let description =
                 "This client may not use this grant type: an administrator can add it to its `grant_types`.";

@@ -1,9 +1,9 @@
 //! Clients that describe themselves: their id is the address of a document (OAuth Client ID Metadata Document).
 //!
-//! A node reads the document when a signed-in browser sends such an id, so an unauthenticated client cannot make a node send
-//! requests. After that, the sealed request and the code contain what is necessary, whichever node continues. Only the document
-//! contains the keys of a client that authenticates by a signature: a node without it reads it when a request presents a code
-//! or token of that client.
+//! A node reads the document when a signed-in browser sends such an id. After that, the sealed request and the code contain
+//! what is necessary, whichever node continues. Only the document contains the keys of a client that authenticates by a
+//! signature: a node without it reads it when a request presents a code or token of that client, or is a pushed authorization
+//! request. Only the latter lets an unauthenticated caller make a node send a request.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError, RwLock};
@@ -237,6 +237,16 @@ impl App {
         if !self.wants_document(view, account, id)? || !self.needs_signature(view, account, id, shown)? {
             return Ok(Ok(()));
         }
+        self.require_document(view, account, id).await
+    }
+
+    /// Reads the document of a client that must be authenticated. A copy that expired recently is enough.
+    pub(super) async fn require_document(
+        &self,
+        view: &View,
+        account: AccountId,
+        id: &str,
+    ) -> Result<Result<(), OAuthError>, Failure> {
         if let Err(why) = self.read_document(view, account, id).await?
             && self.openid.documents.lately(&(account, id.to_owned())).is_none()
         {

@@ -21,7 +21,7 @@ use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::resource::resource_key;
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME, ClientSession, Redemption};
 use crate::domain::session::{self, NewRefresh, Refresh, Session};
-use crate::domain::{AccountId, Action, Label, Rejection};
+use crate::domain::{AccountId, Action, Label, Rejection, level};
 use crate::secret::Secret;
 
 /// What an application presents to get tokens.
@@ -43,6 +43,8 @@ pub enum Grant<'r> {
     /// A token that another client received, and sent to this one.
     Exchange {
         token: &'r str,
+        /// A token of the client itself, if it sends one.
+        actor: Option<&'r str>,
     },
 }
 
@@ -84,6 +86,10 @@ const NO_PROOF: OAuthError = OAuthError(
     "invalid_dpop_proof",
     "The tokens of this client are good only with a key: send a proof in the header DPoP.",
 );
+const BAD_ACTOR: OAuthError = OAuthError(
+    "invalid_request",
+    "`actor_token` is expired or revoked, or is not an access token of this client. It can be left out: the client is the actor.",
+);
 const BAD_REFRESH: OAuthError = OAuthError(
     "invalid_grant",
     "The refresh token is expired or revoked, was used before, or is of another client.",
@@ -108,7 +114,7 @@ impl App {
         {
             return Ok(Err(error));
         }
-        let client = self.prove_client(view, account, proof).await?;
+        let client = self.prove_client(view, account, proof, request).await?;
         let key = match wanted.proof {
             Some(proof) => match self.proven_key(view, account, proof, ("POST", "token"), None)? {
                 Ok(key) => Some(key),
@@ -159,7 +165,16 @@ impl App {
             }
             Grant::Device { code } => self.redeem_device(view, account, client, code, sought, request).await,
             Grant::Client => self.open_program(view, account, client, sought, request).await,
-            Grant::Exchange { token } => self.exchange(view, account, client, token, sought, request).await,
+            Grant::Exchange { token, actor } => {
+                if let Some(actor) = actor
+                    && self
+                        .openid_access(view, account, actor)?
+                        .is_none_or(|good| good.claims.client_id != client.name)
+                {
+                    return Ok(Err(BAD_ACTOR));
+                }
+                self.exchange(view, account, client, token, sought, request).await
+            }
         }
     }
 
@@ -309,7 +324,12 @@ impl App {
             };
             return self.openid_tokens(view, account, given, now).map(Ok);
         }
-        let (next, action) = successor(&session, token, &mut self.repeatable(account, token)?)?;
+        let (next, mut action) = successor(&session, token, &mut self.repeatable(account, token)?)?;
+        if let (&Action::ContinueSession(succession), None, Some(key)) = (&action, &own.key, &sought.key)
+            && level::of(view)? >= level::CLIENT_SESSIONS
+        {
+            action = Action::OpenId(OpenIdCommand::RefreshWithKey { succession, key: key.clone() });
+        }
         let done = self.execute(&by_system(account, action, request), request).await;
         let refreshed = done.and_then(|done| opened(&done, account).map(|session| (done, session)));
         let (done, session) = match refreshed {

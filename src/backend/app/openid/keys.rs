@@ -139,9 +139,11 @@ impl App {
     /// When a row does not decode.
     pub fn openid_jwks(&self, view: &View, account: AccountId) -> Result<Value, Failure> {
         let (keys, now) = (key::list(view, account)?, self.now(view));
-        let published = keys.iter().filter(|key| is_published(&keys, key, now));
+        let mut published: Vec<&Key> = keys.iter().filter(|key| is_published(&keys, key, now)).collect();
+        // Some libraries take the first key, and RS256 is the default.
+        published.sort_by_key(|key| (key.algorithm, key::current(&keys, key.algorithm, now) != Some(*key)));
         let published: Result<Vec<Value>, _> =
-            published.map(|key| jws::jwk(&key.id, key.algorithm, &key.public)).collect();
+            published.iter().map(|key| jws::jwk(&key.id, key.algorithm, &key.public)).collect();
         Ok(json!({"keys": published.map_err(|_| Failure::Internal("a stored signing key is malformed"))?}))
     }
 }

@@ -12,7 +12,9 @@ pub mod clients;
 pub mod device;
 mod documents;
 pub mod grants;
+mod jose;
 pub mod keys;
+mod lists;
 mod notices;
 mod programs;
 pub mod proof;
@@ -31,9 +33,9 @@ use super::{App, Done, Failure, REMEMBERED_TOKENS, Request};
 use crate::auth::cache::TokenCache;
 use crate::auth::mint::MintKey;
 use crate::domain::openid::client::ClientId;
-use crate::domain::openid::{self, Base, OpenIdCommand};
-use crate::domain::session::Session;
-use crate::domain::{AccountId, Action, Actor, Command, Rejection, account};
+use crate::domain::openid::{self, Base, OpenIdCommand, logout};
+use crate::domain::session::{self, Session};
+use crate::domain::{AccountId, Action, Actor, Command, Rejection, UserId, account};
 
 /// The memory of this node for the OpenID Provider. Other nodes do not need it.
 #[derive(Default)]
@@ -41,7 +43,7 @@ pub(super) struct Memory {
     keys: keys::OpenIdKeys,
     tokens: KnownTokens,
     published: published::AllPublished,
-    /// Assertions that were used.
+    /// Assertions that were used, until the feature level lets the log remember them.
     assertions: seen::Seen,
     /// Proofs of keys that were used.
     proofs: seen::Seen,
@@ -141,6 +143,34 @@ impl App {
             Ok(_) | Err(Failure::Rejected(Rejection::Unauthenticated)) => Ok(()),
             Err(failure) => Err(failure),
         }
+    }
+
+    /// Signs out the browser session that an ID token names. Returns whether that session was live.
+    ///
+    /// # Errors
+    /// If the cluster cannot be written.
+    pub async fn end_hinted_session(
+        &self,
+        view: &View,
+        account: AccountId,
+        hint: &access::IdHint,
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        match session::live(view, account, hint.sid, self.now(view)) {
+            Ok(live) => {
+                return self.end_browser_session(account, &live.session, request).await.map(|()| true);
+            }
+            Err(Rejection::Unauthenticated) => {}
+            Err(rejection) => return Err(rejection.into()),
+        }
+        // Other applications may still have their sessions from it.
+        if let Ok(user) = hint.sub.parse().map(UserId::new)
+            && logout::awaits_sign_out(view, account, user, hint.sid)?
+        {
+            let action = Action::OpenId(OpenIdCommand::SignOutExpired { user, browser: hint.sid });
+            self.execute(&by_system(account, action, request), request).await?;
+        }
+        Ok(false)
     }
 
     /// Ends the sessions and the consent of a browser's user at an application.

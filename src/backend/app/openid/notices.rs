@@ -1,10 +1,10 @@
-//! Notifies applications that a browser was signed out (OpenID Connect Back-Channel Logout).
+//! Sends logout tokens to applications (OpenID Connect Back-Channel Logout).
 //!
-//! The leader checks which browser sessions have ended that applications want to know about. A new leader starts from the
-//! beginning, so a notice may be sent twice, but none is skipped.
+//! The leader delivers the queue of [`logout`]. A new leader starts from its beginning, so a token may be sent twice, but none
+//! is skipped.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use conclave_cluster::state::View;
@@ -17,204 +17,240 @@ use crate::app::outbound::NamedBy;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
 use crate::domain::audit::{Observation, Trail};
+use crate::domain::console::work::{self, Work};
 use crate::domain::openid::OpenIdCommand;
-use crate::domain::openid::client::{self, Client};
-use crate::domain::openid::notice::{self, NoticeKey};
-use crate::domain::session::{self, Session};
-use crate::domain::{AccountId, Action, Actor, Origin, Rejection, account, level};
+use crate::domain::openid::client::{self, Client, ClientId};
+use crate::domain::openid::logout::{self, Logout, TargetKey};
+use crate::domain::openid::notice::{self, BrowserState, NoticeKey};
+use crate::domain::{AccountId, Action, Actor, Origin, account, level};
 
-/// The next step for a notice.
-enum Due {
-    /// The browser is still signed in.
-    Later,
-    /// The session expired without a sign-out, or the application wants no notices any more.
-    Never,
-    Now(Box<Notice>),
-}
+/// A logout token that must be sent, and its account.
+type Due = (AccountId, Logout);
 
-/// A notice that must be sent.
-struct Notice {
-    account: AccountId,
-    key: NoticeKey,
-    uri: String,
-    client: Client,
-    session: Session,
-}
+/// The clients that gave no response in this round, each with the error. Their other tokens fail without a request, or the
+/// timeouts of one application would delay all others.
+type Unreachable = Mutex<BTreeMap<(AccountId, ClientId), String>>;
 
-/// How often a notice has failed, and when it is tried again.
+/// How often a delivery has failed, and when it is tried again.
 #[derive(Clone, Copy)]
 struct Tries {
     count: usize,
     next: Instant,
 }
 
-type Memory = BTreeMap<(AccountId, NoticeKey), Tries>;
+/// What the leader keeps between its rounds.
+#[derive(Default)]
+struct Memory {
+    failed: BTreeMap<Due, Tries>,
+    /// Whether no account has notices of an earlier release left. No new ones appear after the upgrade.
+    is_converted: bool,
+}
 
-/// The pauses before a failed notice is sent again. After the last one, it is given up.
+/// The work of one round.
+#[derive(Default)]
+struct Round {
+    due: Vec<Due>,
+    /// Commands that need no delivery first.
+    commands: Vec<(AccountId, OpenIdCommand)>,
+}
+
+/// The pauses before a failed token is sent again. After the last one, it is given up.
 const AGAIN: [Duration; 4] =
     [Duration::from_secs(5), Duration::from_secs(30), Duration::from_mins(3), Duration::from_mins(10)];
-/// The minimum pause between two checks of the rows.
+/// The minimum pause between two rounds.
 const PAUSE: Duration = Duration::from_secs(2);
-/// The checks take at most a fiftieth of the time.
+/// Reading the rows takes at most a fiftieth of the time.
 const SHARE: u32 = 50;
 /// The maximum number of applications that are notified at the same time.
 const AT_ONCE: usize = 16;
 /// The timeout of one command.
 const STEP_TIMEOUT: Duration = Duration::from_secs(5);
-/// The maximum number of notices in one command.
-const MAX_FORGOTTEN: usize = 1_000;
+/// The maximum number of tokens for one account in a round, and of notices in one command.
+const MAX_OF_ACCOUNT: usize = 1_000;
 /// The lifetime of a logout token.
 const TOKEN_SECS: u64 = 120;
 
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 
+impl Memory {
+    fn is_ready(&self, due: &Due) -> bool {
+        self.failed.get(due).is_none_or(|tries| tries.next <= Instant::now())
+    }
+}
+
 impl App {
-    /// Notifies applications of sign-outs until the future is dropped.
+    /// Sends logout tokens until the future is dropped.
     pub async fn send_notices(self: Arc<Self>) {
-        let mut memory = Memory::new();
+        let mut memory = Memory::default();
         loop {
-            let begun = Instant::now();
-            let mut looked = Duration::ZERO;
-            let is_due = self.is_open()
-                && self.cluster.is_leader()
-                && self.level().is_ok_and(|level| level >= level::OPENID);
-            if is_due {
-                let view = self.cluster.view();
-                let (over, due) = self.to_do(&view, &memory);
-                // Without the time for the requests to applications.
-                looked = begun.elapsed();
-                self.forget_notices(over).await;
-                let sent = self.send_all(&view, due, &mut memory).await;
-                self.forget_notices(sent).await;
+            let mut reading = Duration::ZERO;
+            let level = self.level().unwrap_or(level::FIRST);
+            if self.is_open() && self.cluster.is_leader() && level >= level::OPENID {
+                let (begun, view) = (Instant::now(), self.cluster.view());
+                let has_queue = level >= level::CLIENT_SESSIONS;
+                let round = if has_queue { queued(&view, &mut memory) } else { self.noticed(&view, &memory) };
+                reading = begun.elapsed();
+                for (account, command) in round.commands {
+                    self.run_logout_command(account, command).await;
+                }
+                let settled = self.send_all(&view, round.due, &mut memory).await;
+                for (account, logouts) in settled {
+                    self.run_logout_command(account, settling(logouts, has_queue)).await;
+                }
             } else {
-                memory.clear();
+                memory.failed.clear();
             }
-            sleep(PAUSE.max(looked * SHARE)).await;
+            sleep(PAUSE.max(reading * SHARE)).await;
         }
     }
 
-    /// The notices that are not needed any more, and those to send.
-    fn to_do(&self, view: &View, memory: &Memory) -> (Vec<(AccountId, NoticeKey)>, Vec<Notice>) {
-        let (mut over, mut due) = (Vec::new(), Vec::new());
-        let mut next = account::next(view, None);
-        while let Some(account) = next {
+    /// The round during a rolling upgrade, while commands do not fill the queue yet.
+    fn noticed(&self, view: &View, memory: &Memory) -> Round {
+        let (mut round, now) = (Round::default(), self.now(view));
+        for account in accounts(view) {
+            let (mut due, mut notices) = (Vec::new(), Vec::new());
             for key in notice::list(view, account).unwrap_or_default() {
-                let tries = memory.get(&(account, key.clone()));
-                if tries.is_some_and(|tries| Instant::now() < tries.next) {
-                    continue;
-                }
-                match self.due(view, account, &key) {
-                    Ok(Due::Later) => {}
-                    Ok(Due::Never) => over.push((account, key)),
-                    Ok(Due::Now(notice)) => due.push(*notice),
-                    Err(failure) => tracing::debug!(%account, %failure, "a notice of a sign-out waits"),
+                match key.browser_state(view, account, now) {
+                    Ok(Some((user, BrowserState::Ended))) => {
+                        let target = TargetKey { user, browser: key.browser, client: key.client };
+                        due.push((account, Logout { revision: 0, target }));
+                    }
+                    Ok(Some((_, BrowserState::Live | BrowserState::Expired))) => {}
+                    Ok(None) => notices.push(key),
+                    Err(rejection) => tracing::debug!(%account, %rejection, "a logout notice is unreadable"),
                 }
             }
-            next = account::next(view, Some(account));
+            round.due.extend(due.into_iter().filter(|due| memory.is_ready(due)).take(MAX_OF_ACCOUNT));
+            notices.truncate(MAX_OF_ACCOUNT);
+            if !notices.is_empty() {
+                round.commands.push((account, OpenIdCommand::ForgetNotices { notices }));
+            }
         }
-        (over, due)
+        round
     }
 
-    /// Sends notices, and returns those that do not have to be sent again.
+    /// Sends tokens, and returns those that do not have to be sent again.
     async fn send_all(
         &self,
         view: &View,
-        due: Vec<Notice>,
+        due: Vec<Due>,
         memory: &mut Memory,
-    ) -> Vec<(AccountId, NoticeKey)> {
-        let sent = stream::iter(due).map(|notice| async move {
-            let why = match self.send_notice(view, &notice).await {
-                Ok(200 | 204) => None,
-                Ok(answer) => Some(format!("it answers {answer}")),
-                Err(failure) => Some(failure),
-            };
-            (notice, why)
+    ) -> BTreeMap<AccountId, Vec<Logout>> {
+        let unreachable = &Unreachable::default();
+        let sent = stream::iter(due).map(|due| async move {
+            let failure = self.deliver(view, due.0, &due.1.target, unreachable).await.err();
+            (due, failure)
         });
         let mut sent = sent.buffer_unordered(AT_ONCE);
-        let mut over = Vec::new();
-        while let Some((notice, why)) = sent.next().await {
-            let Notice { account, key, uri, .. } = notice;
-            let id = (account, key);
-            let client = &id.1.client;
-            let count = memory.get(&id).map_or(0, |tries| tries.count);
-            if let (Some(why), Some(pause)) = (&why, AGAIN.get(count)) {
-                tracing::info!(%account, %client, uri, why, "a notice of a sign-out failed");
-                memory.insert(id, Tries { count: count + 1, next: Instant::now() + *pause });
-                continue;
-            }
-            if let Some(why) = why {
-                tracing::warn!(%account, %client, uri, why, "a notice of a sign-out is given up");
-                self.observe(account, given_up(&id.1, &why));
-            }
-            memory.remove(&id);
-            over.push(id);
-        }
-        over
-    }
-
-    /// Signs the token only now, because it is valid for two minutes.
-    async fn send_notice(&self, view: &View, notice: &Notice) -> Result<u16, String> {
-        let token = self.notice_token(view, notice).map_err(|failure| failure.to_string())?;
-        let form = format!("logout_token={token}");
-        let answer = self.outbound.post_form(&notice.uri, form, NamedBy::Administrator).await;
-        answer.map(|answer| answer.status).map_err(|failure| failure.to_string())
-    }
-
-    async fn forget_notices(&self, mut over: Vec<(AccountId, NoticeKey)>) {
-        over.sort_unstable();
-        for of_account in over.chunk_by(|one, other| one.0 == other.0) {
-            for part in of_account.chunks(MAX_FORGOTTEN) {
-                let Some((account, _)) = part.first() else { continue };
-                let notices = part.iter().map(|(_, key)| key.clone()).collect();
-                let action = Action::OpenId(OpenIdCommand::ForgetNotices { notices });
-                let request = Self::own_request(STEP_TIMEOUT);
-                if let Err(failure) = self.execute(&by_system(*account, action, &request), &request).await {
-                    tracing::debug!(%account, %failure, "notices of sign-outs stay");
+        let mut settled: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        while let Some((due, failure)) = sent.next().await {
+            let count = memory.failed.remove(&due).map_or(0, |tries| tries.count);
+            let (account, client) = (due.0, &due.1.target.client);
+            if let Some(why) = failure {
+                if let Some(pause) = AGAIN.get(count) {
+                    tracing::info!(%account, %client, why, "a notice of a sign-out failed");
+                    memory.failed.insert(due, Tries { count: count + 1, next: Instant::now() + *pause });
+                    continue;
                 }
+                tracing::warn!(%account, %client, why, "a notice of a sign-out is given up");
+                self.observe(account, given_up(&due.1.target, &why));
             }
+            settled.entry(account).or_default().push(due.1);
+        }
+        settled
+    }
+
+    /// Signs the token only now, because it is valid for two minutes. A client that has lost its URI meanwhile needs none.
+    async fn deliver(
+        &self,
+        view: &View,
+        account: AccountId,
+        target: &TargetKey,
+        unreachable: &Unreachable,
+    ) -> Result<(), String> {
+        let errors = || unreachable.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(error) = errors().get(&(account, target.client.clone())) {
+            return Err(error.clone());
+        }
+        let client =
+            client::find(view, account, &target.client).map_err(|rejection| rejection.to_string())?;
+        let Some(client) = client.map(|row| row.value) else { return Ok(()) };
+        let Some(uri) = &client.notice_uri else { return Ok(()) };
+        let token =
+            self.logout_token(view, account, &client, target).map_err(|failure| failure.to_string())?;
+        let form = format!("logout_token={token}");
+        let response = self.outbound.post_form(uri.as_str(), form, NamedBy::Administrator).await;
+        match response.map(|response| response.status) {
+            Ok(200 | 204) => Ok(()),
+            Ok(status) => Err(format!("it answers {status}")),
+            Err(error) => Err(errors().entry((account, client.id)).or_insert(error.to_string()).clone()),
         }
     }
 
-    fn due(&self, view: &View, account: AccountId, key: &NoticeKey) -> Result<Due, Failure> {
-        let now = self.now(view);
-        match session::live(view, account, key.browser, now) {
-            Ok(_) => return Ok(Due::Later),
-            Err(Rejection::Unauthenticated) => {}
-            Err(other) => return Err(other.into()),
+    async fn run_logout_command(&self, account: AccountId, command: OpenIdCommand) {
+        let request = Self::own_request(STEP_TIMEOUT);
+        let command = by_system(account, Action::OpenId(command), &request);
+        if let Err(failure) = self.execute(&command, &request).await {
+            tracing::debug!(%account, %failure, "the logout queue was not updated");
         }
-        let ended = session::find(view, account, key.browser)?.map(|row| row.value);
-        let was_ended = |session: &Session| session.ended_at.is_some() || now < session.expires_at;
-        let Some(session) = ended.filter(was_ended) else { return Ok(Due::Never) };
-        let client = client::find(view, account, &key.client)?.map(|row| row.value);
-        let Some((client, uri)) =
-            client.and_then(|client| client.notice_uri.clone().map(|uri| (client, uri)))
-        else {
-            return Ok(Due::Never);
-        };
-        let key = key.clone();
-        Ok(Due::Now(Box::new(Notice { account, key, uri: uri.to_string(), client, session })))
     }
 
-    fn notice_token(&self, view: &View, notice: &Notice) -> Result<String, Failure> {
-        let Notice { account, key, client, session, .. } = notice;
+    fn logout_token(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &Client,
+        target: &TargetKey,
+    ) -> Result<String, Failure> {
         // Also works for a closed account, whose sessions have ended with it.
         let base = self.openid_base(view)?.ok_or(Failure::Internal("no issuer for a notice"))?;
-        let issuer = IssuerUrls::of(&base, *account).issuer;
+        let issuer = IssuerUrls::of(&base, account).issuer;
         let now = self.now(view);
         let date = self.ahead(view).date(now).seconds();
         let claims = json!({
-            "iss": issuer, "aud": client.id.as_str(), "sub": session.principal.id(), "sid": key.browser,
+            "iss": issuer, "aud": client.id.as_str(), "sub": target.user.to_string(), "sid": target.browser,
             "iat": date, "exp": date + TOKEN_SECS, "jti": Mint::random().jti()?,
             "events": { EVENT: {} },
         });
-        let keys = self.openid_keys(view, *account)?;
+        let keys = self.openid_keys(view, account)?;
         let token = keys.signing(client.algorithm, now)?.sign("logout+jwt", &claims);
         token.map_err(|_| Failure::Internal("a notice could not be signed"))
     }
 }
 
+/// The round for the accounts that have queued tokens or sweeps.
+fn queued(view: &View, memory: &mut Memory) -> Round {
+    let mut round = Round::default();
+    let busy = work::accounts_with(view, Work::Logouts).unwrap_or_default();
+    for account in busy.iter().copied() {
+        // Failed tokens stay at the front of the queue, and must not hide the others.
+        let queue = logout::due(view, account, MAX_OF_ACCOUNT + memory.failed.len()).unwrap_or_default();
+        let ready = queue.into_iter().map(|logout| (account, logout)).filter(|due| memory.is_ready(due));
+        round.due.extend(ready.take(MAX_OF_ACCOUNT));
+    }
+    let candidates = if memory.is_converted { busy } else { accounts(view).collect() };
+    let unfinished =
+        candidates.into_iter().filter(|account| logout::can_continue(view, *account) == Ok(true));
+    round.commands.extend(unfinished.map(|account| (account, OpenIdCommand::ContinueLogouts)));
+    memory.is_converted |= round.commands.is_empty();
+    round
+}
+
+fn accounts(view: &View) -> impl Iterator<Item = AccountId> {
+    std::iter::successors(account::next(view, None), |last| account::next(view, Some(*last)))
+}
+
+/// The command that removes tokens which need no further delivery.
+fn settling(logouts: Vec<Logout>, has_queue: bool) -> OpenIdCommand {
+    if has_queue {
+        return OpenIdCommand::SettleLogouts { logouts };
+    }
+    let key = |Logout { target, .. }| NoticeKey { browser: target.browser, client: target.client };
+    OpenIdCommand::ForgetNotices { notices: logouts.into_iter().map(key).collect() }
+}
+
 /// A record for the administrators of the application, who do not see the logs of nodes: the user may still be signed in there.
-fn given_up(key: &NoticeKey, why: &str) -> Observation {
+fn given_up(key: &TargetKey, why: &str) -> Observation {
     Observation {
         trail: Trail::Acts,
         by: Actor::System,
@@ -231,13 +267,13 @@ fn given_up(key: &NoticeKey, why: &str) -> Observation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::SessionId;
     use crate::domain::openid::client::ClientId;
+    use crate::domain::{SessionId, UserId};
 
     #[test]
     fn a_notice_that_is_given_up_is_a_record_of_its_own() {
-        let browser = SessionId::new(uuid::Uuid::from_u128(7));
-        let key = NoticeKey { browser, client: ClientId::parse("orders").unwrap() };
+        let (user, browser) = (UserId::new(uuid::Uuid::nil()), SessionId::new(uuid::Uuid::from_u128(7)));
+        let key = TargetKey { user, browser, client: ClientId::parse("orders").unwrap() };
         let record = given_up(&key, &"x".repeat(300));
         assert_eq!((record.action.as_str(), record.success), ("client.notice-failed", false));
         assert_eq!(record.target, "client/orders session/00000000-0000-0000-0000-000000000007");

@@ -6,9 +6,10 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::state::View;
 use jsonwebtoken::jwk::ThumbprintHash;
-use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header};
+use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
 use serde::Deserialize;
 
+use super::jose::{self, milliseconds};
 use super::request::OAuthError;
 use crate::app::{App, Failure};
 use crate::auth::mint::{MintKey, NoRandomness};
@@ -20,7 +21,7 @@ use crate::domain::{AccountId, Label, Lifetime, Timestamp};
 struct Proof {
     htm: String,
     htu: String,
-    iat: u64,
+    iat: f64,
     jti: String,
     ath: Option<String>,
     nonce: Option<String>,
@@ -37,7 +38,7 @@ const NONCE_MS: u64 = 300_000;
 
 const BAD_PROOF: OAuthError = OAuthError(
     "invalid_dpop_proof",
-    "The header DPoP must be a new proof for this method and address, signed with ES256 or EdDSA by the key in its header.",
+    "The header DPoP must be a new proof for this method and address, signed with ES256 or EdDSA by the public key in its header, without `crit`.",
 );
 
 /// The error for a client that has no nonce yet, or whose nonce is too old.
@@ -63,15 +64,15 @@ impl App {
         let Some(place) = self.openid_place(view, account)? else { return Ok(Err(BAD_PROOF)) };
         let Some((said, key)) = opened(proof) else { return Ok(Err(BAD_PROOF)) };
         let now = self.now(view);
-        let made = self.ahead(view).time(Timestamp(said.iat.saturating_mul(1_000)));
-        let at = said.htu.split(['?', '#']).next().unwrap_or_default();
+        let Some(made) = milliseconds(said.iat) else { return Ok(Err(BAD_PROOF)) };
+        let made = self.ahead(view).time(Timestamp(made));
         let is_for_token = token.is_none_or(|token| {
             let hash = URL_SAFE_NO_PAD.encode(digest::digest(&digest::SHA256, token.as_bytes()));
             let shown = said.ath.as_deref().unwrap_or_default();
             verify_slices_are_equal(shown.as_bytes(), hash.as_bytes()).is_ok()
         });
         let is_good = said.htm == method
-            && at == format!("{}/{endpoint}", place.endpoints)
+            && normalized(&said.htu) == normalized(&format!("{}/{endpoint}", place.endpoints))
             && made.0.abs_diff(now.0) <= WITHIN_MS
             && is_for_token;
         if is_good && settings::of(view, account)?.needs_nonce {
@@ -102,6 +103,16 @@ impl App {
     }
 }
 
+/// A URL without query, fragment and default port, with scheme and host in lower case (RFC 9449, section 4.3).
+fn normalized(url: &str) -> String {
+    let url = url.split(['?', '#']).next().unwrap_or_default();
+    let (scheme, rest) = url.split_once("://").unwrap_or_default();
+    let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
+    let default_port = if scheme.eq_ignore_ascii_case("https") { ":443" } else { ":80" };
+    let host = host.strip_suffix(default_port).unwrap_or(host);
+    format!("{}://{}/{path}", scheme.to_ascii_lowercase(), host.to_ascii_lowercase())
+}
+
 /// The current time, sealed.
 fn nonce(key: &MintKey, account: AccountId, now: Timestamp) -> Result<String, NoRandomness> {
     sealed_value::seal(key, Purpose::Nonce, account.as_str(), &now)
@@ -115,7 +126,7 @@ fn is_nonce(key: &MintKey, account: AccountId, text: &str, now: Timestamp) -> bo
 /// The claims of a proof, and the thumbprint of the key that signed it.
 fn opened(proof: &str) -> Option<(Proof, String)> {
     crate::auth::keys::install_provider();
-    let header = decode_header(proof).ok()?;
+    let header = jose::header(proof)?;
     let is_kind = header.typ.as_deref() == Some("dpop+jwt")
         && matches!(header.alg, Algorithm::ES256 | Algorithm::EdDSA);
     let key = header.jwk.filter(|_| is_kind)?;

@@ -6,10 +6,11 @@ use serde::{Deserialize, Serialize};
 use super::authorize::REQUEST_LIFETIME_MS;
 use super::clients::ClientProof;
 use super::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused};
-use crate::app::{App, Failure};
+use crate::app::{App, Failure, Request};
 use crate::auth::mint::{MintKey, NoRandomness};
 use crate::auth::sealed_value::{self, Purpose};
 use crate::domain::{AccountId, Lifetime, Timestamp};
+use crate::leader::Gate;
 
 /// The beginning of the `request_uri` of such a request.
 pub(super) const URN: &str = "urn:ietf:params:oauth:request_uri:";
@@ -59,17 +60,16 @@ impl App {
         proof: &ClientProof,
         mut authorization: Parameters,
         resources: &[String],
+        request: &Request,
     ) -> Result<Result<String, OAuthError>, Failure> {
-        // Before the browser arrives, this node may not have read the document that says how the client authenticates.
-        let unread = if self.wants_document(view, account, &proof.id)? {
-            self.find_client(view, account, &proof.id)?
-        } else {
-            None
-        };
-        let client = match unread {
-            Some(client) => client,
-            None => self.prove_client(view, account, proof).await?,
-        };
+        // Only its document says how such a client authenticates. Anybody can ask for that, so it is rate-limited.
+        if self.wants_document(view, account, &proof.id)? {
+            self.admit(Gate::Service, None, request).await?;
+            if let Err(error) = self.require_document(view, account, &proof.id).await? {
+                return Ok(Err(error));
+            }
+        }
+        let client = self.prove_client(view, account, proof, request).await?;
         authorization.client_id = Some(client.name.clone());
         if authorization.request_uri.is_some() {
             return Ok(Err(OAuthError("invalid_request", "A pushed request has no `request_uri`.")));

@@ -165,8 +165,9 @@ impl App {
             else {
                 return Ok(Err(Refused::Page(Fault::TooOld(Box::new(client)))));
             };
-            // The document of the client may have been read since then.
+            // The document of the client may have changed since then.
             authorization.client_type = client.row.client_type;
+            authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);
             return Ok(match client.unregistered(&authorization.to.uri) {
                 Some(fault) => Err(Refused::Page(fault)),
                 None => Ok((authorization, client)),
@@ -175,9 +176,7 @@ impl App {
         let Some(uri) = authorization.redirect_uri.clone() else {
             return Ok(Err(Refused::Page(Fault::NoRedirectUri)));
         };
-        // The document is read when the browser arrives.
-        let is_unread = authorization.is_pushed && self.wants_document(view, account, id)?;
-        if let Some(fault) = client.unregistered(&uri).filter(|_| !is_unread) {
+        if let Some(fault) = client.unregistered(&uri) {
             return Ok(Err(Refused::Page(fault)));
         }
         let mode = response_mode(authorization.response_mode.as_deref());
@@ -206,6 +205,7 @@ impl App {
         match read_rest(authorization, &client, to.clone(), granted, subject, self.now(view)) {
             Ok(mut authorization) => {
                 authorization.wants_sign_in |= is_unknown;
+                authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);
                 Ok(Ok((authorization, client)))
             }
             Err(error) => refuse(error),
@@ -396,9 +396,7 @@ fn read_rest(
         }
         (Some(_), _) => return invalid("`code_challenge_method` must be `S256`."),
         (None, _) if client.row.is_without_pkce => None,
-        (None, _) => {
-            return invalid("`code_challenge` is missing: switch PKCE with S256 on in the application.");
-        }
+        (None, _) => return invalid(missing_pkce(client)),
     };
     if authorization.nonce.as_ref().is_some_and(|nonce| nonce.len() > MAX_NONCE_BYTES) {
         return invalid("`nonce` has at most 512 bytes.");
@@ -441,6 +439,15 @@ fn read_rest(
         browser: None,
         asked_at: now,
     })
+}
+
+/// Names the setting if the client may have it. An OAuth error cannot contain quotation marks (RFC 6749, section 4.1.2.1).
+fn missing_pkce(client: &KnownClient) -> &'static str {
+    if client.row.client_type == ClientType::Public || client.is_self_made() {
+        return "`code_challenge` is missing: enable PKCE with S256 in the application.";
+    }
+    "`code_challenge` is missing: enable PKCE with S256 in the application. If it has no PKCE, an administrator can set \
+     `pkce` to `optional` for this client, with PATCH /v1/accounts/{account}/clients/{client}."
 }
 
 /// The valid values of `prompt`.

@@ -13,18 +13,17 @@ use super::assurance::{Assurance, methods};
 use super::claims;
 use super::clients::KnownClient;
 use super::grants::Narrower;
+use super::lists::{Lists, MAX_ROLES_IN_TOKEN};
 use super::request::{SCOPES, are_foreign, are_known};
 use crate::app::{App, Failure};
-use crate::auth::claims::{dated_id, fitting, made_at};
+use crate::auth::claims::{dated_id, made_at};
 use crate::auth::mint::Mint;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
 use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::session::{self as client_session, ClientSession};
 use crate::domain::openid::{client, resource, settings};
 use crate::domain::session::Session;
-use crate::domain::{
-    AccountId, Label, Lifetime, Principal, Rejection, SessionId, Timestamp, authority, membership,
-};
+use crate::domain::{AccountId, Label, Lifetime, Principal, Rejection, SessionId, Timestamp, authority};
 use crate::secret::Secret;
 
 /// The tokens that an application gets.
@@ -45,6 +44,9 @@ pub struct AccessClaims {
     pub sub: String,
     pub aud: Audience,
     pub client_id: String,
+    /// Equal to `client_id`, for APIs that look for this claim. Tokens of earlier releases lack it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub azp: Option<String>,
     pub exp: u64,
     pub iat: u64,
     /// Contains the time of creation, by the time of the log: see [`dated_id`].
@@ -67,6 +69,11 @@ pub struct AccessClaims {
     /// Some roles are missing: `userinfo` returns all.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub roles_omitted: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub groups: Option<Vec<String>>,
+    /// Some groups are missing: `userinfo` returns all.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub groups_omitted: bool,
     /// The key to which the token is bound.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cnf: Option<Confirmation>,
@@ -137,11 +144,6 @@ pub(super) struct Given<'g> {
 /// The default lifetime of access tokens.
 pub(super) const ACCESS_LIFETIME: Lifetime = Lifetime::from_secs(15 * 60);
 
-/// The maximum size of the role names in a token, in bytes, so that the token fits into a header.
-const ROLES_BYTES: usize = 1_024;
-/// More roles never fit: each needs a letter, two quotation marks and a comma.
-const MAX_ROLES: usize = ROLES_BYTES / 4 + 1;
-
 impl App {
     pub(super) fn openid_tokens(
         &self,
@@ -161,18 +163,15 @@ impl App {
         let expires_at = at.plus(lifetime.min(session.grant.access)).min(session.expires_at);
         let ahead = self.ahead(view);
         let scope = scopes.join(" ");
-        let (roles, roles_omitted) = if claims::wants_roles(&scope) {
-            let roles = membership::first_roles_of(view, account, &session.principal, MAX_ROLES)?;
-            fitting(roles.iter().map(ToString::to_string).collect(), ROLES_BYTES)
-        } else {
-            (None, false)
-        };
+        let groups_claim = client.row.groups_claim;
+        let lists = Lists::read(view, account, &session.principal, &scope, groups_claim, MAX_ROLES_IN_TOKEN)?;
         let shown = if is_user { Some(client_session::factors(view, account, session.id)?) } else { None };
-        let access = AccessClaims {
+        let mut access = AccessClaims {
             iss: issuer.clone(),
             sub: subject_of(view, account, client, session, &own)?,
             aud: audience(&issuer, &resources),
             client_id: client.name.clone(),
+            azp: Some(client.name.clone()),
             exp: ahead.date(expires_at).seconds(),
             iat: ahead.date(at).seconds(),
             jti: dated_id(Mint::random().jti()?, LogTime(at.0)),
@@ -182,18 +181,24 @@ impl App {
             auth_time: is_user.then(|| ahead.date(own.authenticated_at).seconds()),
             acr: shown.as_deref().map(|shown| Assurance::of(shown).name().to_owned()),
             amr: shown.as_deref().map(methods),
-            roles,
-            roles_omitted,
+            roles: None,
+            roles_omitted: false,
+            groups: None,
+            groups_omitted: false,
             cnf: key.map(|key| Confirmation { jkt: key.to_string() }),
             act: own.is_delegated.then(|| Acting { sub: client.name.clone() }),
         };
+        lists.add_to_access_token(&mut access);
         let keys = self.openid_keys(view, account)?;
         let unsigned = |_| Failure::Internal("a token could not be signed");
         let own_algorithm = client.row.algorithm;
         let algorithm = algorithm_of(view, account, &resources)?.unwrap_or(own_algorithm);
         let signed = keys.signing(algorithm, at)?.sign(ACCESS_TOKEN_TYP, &access).map_err(unsigned)?;
         let id = if has("openid") && is_user && !own.is_delegated {
-            let told = id_claims(view, account, client, session, &own, &access, &signed, nonce)?;
+            let mut told = id_claims(view, account, client, session, &own, &access, &signed, nonce)?;
+            if !client.row.has_small_id_tokens {
+                lists.add_to_id_token(&mut told);
+            }
             Some(Secret::new(keys.signing(own_algorithm, at)?.sign("JWT", &told).map_err(unsigned)?))
         } else {
             None
@@ -231,12 +236,6 @@ fn id_claims(
         "sid": own.parent.unwrap_or(session.id), "at_hash": left_half(signed),
     });
     told.extend(of_token.as_object().cloned().unwrap_or_default());
-    if let Some(names) = &access.roles {
-        claims::add_roles(&mut told, scope, names.clone());
-    }
-    if access.roles_omitted && !client.row.has_small_id_tokens {
-        told.insert("roles_omitted".to_owned(), true.into());
-    }
     told.extend(nonce.map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
     Ok(told)
 }

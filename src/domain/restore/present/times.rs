@@ -14,7 +14,7 @@ pub(in crate::restore) enum Times {
 }
 
 /// All tables.
-pub(in crate::restore) const TABLES: [(&str, Times); 72] = [
+pub(in crate::restore) const TABLES: [(&str, Times); 78] = [
     ("ACCOUNT", Times::Move(|rows, account, back| back.table(&tables::ACCOUNT, rows, account))),
     ("HOLDER", Times::None),
     ("SETTINGS", Times::None),
@@ -71,6 +71,12 @@ pub(in crate::restore) const TABLES: [(&str, Times); 72] = [
     ("DEVICE", Times::Dropped),
     ("RESOURCE", Times::None),
     ("LOGOUT_NOTICE", Times::Dropped),
+    ("LOGOUT_TARGET", Times::Dropped),
+    ("LOGOUT_DUE", Times::Dropped),
+    ("LOGOUT_SWEEP", Times::Dropped),
+    ("USED_ASSERTION", Times::Dropped),
+    ("CLIENT_CUTOFF", Times::Dropped),
+    ("OPENID_EXPIRY", Times::Dropped),
     ("OWN_EMAIL", Times::None),
     ("MAIL", Times::Dropped),
     ("INVITATION", Times::Dropped),

@@ -1,0 +1,322 @@
+//! Decides which applications get a logout token (OpenID Connect Back-Channel Logout).
+//!
+//! A sign-in to an application stores a [`Target`]. A command that ends sessions moves the affected targets to a queue, and the
+//! leader delivers the queue. So the leader reads only what is due, and no token is lost if it fails.
+//!
+//! # Why a target outlives our sessions
+//! An application keeps a session of its own, often for weeks, and uses none of our tokens meanwhile.
+//!
+//! # Why there are sweeps
+//! Closing an account or disabling a client affects any number of targets. The command handles the first page, and stores a
+//! [`Sweep`] that the leader continues.
+
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::client::{self, ClientId};
+use super::expiry::{self, Expires};
+use super::{notice, session as client_session};
+use crate::authority::Caller;
+use crate::console::work::{self, Work};
+use crate::rows::tables;
+use crate::session::{Session, TokenProfile};
+use crate::user::User;
+use crate::{AccountId, Context, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId};
+
+/// A sign-in to an application, as its ID token names it: `sub`, `sid` and `aud`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct TargetKey {
+    pub user: UserId,
+    pub browser: SessionId,
+    pub client: ClientId,
+}
+
+/// A sign-in for which the application may still have a session.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Target {
+    /// The revision of the last sign-in. Sweeps that began earlier skip the target.
+    pub revision: u64,
+    pub expires_at: Timestamp,
+    /// Until then, the application may have a refresh token that survives a sign-out.
+    pub offline_until: Timestamp,
+    /// Whether the application was already notified that the browser signed out.
+    pub is_signed_out: bool,
+}
+
+/// A logout token that must be delivered.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Logout {
+    /// The revision of the command that ended the session.
+    pub revision: u64,
+    pub target: TargetKey,
+}
+
+/// The sessions that a command has ended. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Scope {
+    /// One session of an application.
+    Session(TargetKey),
+    Browser(UserId, SessionId),
+    /// All sessions of a user at one application.
+    Consent(UserId, ClientId),
+    User(UserId),
+    Client(ClientId),
+    Account,
+}
+
+/// The position in the targets of a scope.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sweep {
+    pub scope: Scope,
+    /// The revision of the command that ended the sessions.
+    pub revision: u64,
+    /// The key of the last target that was handled.
+    pub after: Option<Vec<u8>>,
+}
+
+/// How long a target is kept beyond the lifetime of the client's refresh tokens.
+pub const KEPT: Lifetime = Lifetime::from_secs(30 * 86_400);
+
+impl TargetKey {
+    fn bytes(&self) -> Vec<u8> {
+        [self.user.uuid().as_bytes(), self.browser.uuid().as_bytes(), self.client.as_str().as_bytes()]
+            .concat()
+    }
+
+    fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (user, rest) = bytes.split_first_chunk()?;
+        let (browser, client) = rest.split_first_chunk()?;
+        Some(Self {
+            user: UserId::new(Uuid::from_bytes(*user)),
+            browser: SessionId::new(Uuid::from_bytes(*browser)),
+            client: ClientId::parse(std::str::from_utf8(client).ok()?).ok()?,
+        })
+    }
+}
+
+impl Expires for Target {
+    fn expires_at(&self) -> Timestamp {
+        self.expires_at
+    }
+}
+
+impl Logout {
+    fn bytes(&self) -> Vec<u8> {
+        [self.revision.to_be_bytes().as_slice(), &self.target.bytes()].concat()
+    }
+
+    fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (revision, target) = bytes.split_first_chunk()?;
+        Some(Self { revision: u64::from_be_bytes(*revision), target: TargetKey::from_bytes(target)? })
+    }
+}
+
+impl Scope {
+    /// The beginning of the keys of its targets.
+    fn prefix(&self) -> Vec<u8> {
+        match self {
+            Self::Session(key) => key.bytes(),
+            Self::Browser(user, browser) => [*user.uuid().as_bytes(), *browser.uuid().as_bytes()].concat(),
+            Self::Consent(user, _) | Self::User(user) => user.uuid().as_bytes().to_vec(),
+            Self::Client(_) | Self::Account => Vec::new(),
+        }
+    }
+
+    /// Whether it includes a target that has its prefix.
+    fn includes(&self, key: &TargetKey, target: &Target) -> bool {
+        match self {
+            Self::Session(TargetKey { client, .. }) | Self::Consent(_, client) | Self::Client(client) => {
+                key.client == *client
+            }
+            Self::Browser(..) => !target.is_signed_out,
+            Self::User(_) | Self::Account => true,
+        }
+    }
+
+    /// Whether it includes the sessions of all users.
+    const fn is_wide(&self) -> bool {
+        matches!(self, Self::Client(_) | Self::Account)
+    }
+
+    /// The key of its sweep. Wide sweeps come last, so that they do not delay the logout of one user.
+    fn key(&self) -> Result<Vec<u8>, Rejection> {
+        postcard::to_extend(self, vec![u8::from(self.is_wide())]).map_err(|_| Rejection::Damaged)
+    }
+}
+
+impl User {
+    /// Invalidates all sessions of the user, and notifies the applications.
+    pub(crate) fn raise_epoch(&mut self, context: &mut Context<'_>) -> Result<(), Rejection> {
+        self.epoch += 1;
+        notify(context, Scope::User(self.id)).map(drop)
+    }
+}
+
+/// The oldest logout tokens that must be delivered.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row does not decode.
+pub fn due(rows: &dyn Read, account: AccountId, limit: usize) -> Result<Vec<Logout>, Rejection> {
+    let found = tables::LOGOUT_DUE.scan(rows, account, &[], None, limit)?;
+    found.iter().map(|(key, _)| Logout::from_bytes(key).ok_or(Rejection::Damaged)).collect()
+}
+
+/// Whether [`super::OpenIdCommand::ContinueLogouts`] has work to do.
+///
+/// # Errors
+/// As [`due`].
+pub fn can_continue(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    Ok(notice::has_any(rows, account) || next_sweep(rows, account)?.is_some())
+}
+
+/// Whether an application has not been notified yet that this browser signed out.
+///
+/// # Errors
+/// As [`due`].
+pub fn awaits_sign_out(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    browser: SessionId,
+) -> Result<bool, Rejection> {
+    let prefix = Scope::Browser(user, browser).prefix();
+    let targets = tables::LOGOUT_TARGET.scan(rows, account, &prefix, None, usize::MAX)?;
+    Ok(targets.iter().any(|(_, row)| !row.value.is_signed_out))
+}
+
+/// Stores a sign-in whose refresh tokens have this lifetime.
+pub(super) fn track(
+    context: &mut Context<'_>,
+    key: &TargetKey,
+    lifetime: Lifetime,
+    is_offline: bool,
+) -> Result<(), Rejection> {
+    let (key, end) = (key.bytes(), context.at.plus(lifetime));
+    let mut target = Target {
+        revision: context.revision,
+        expires_at: end.plus(KEPT),
+        offline_until: if is_offline { end } else { Timestamp(0) },
+        is_signed_out: false,
+    };
+    if let Some(before) = tables::LOGOUT_TARGET.get(context.rows, context.account, &key)? {
+        target.expires_at = target.expires_at.max(before.value.expires_at);
+        target.offline_until = target.offline_until.max(before.value.offline_until);
+    }
+    expiry::put(context, &tables::LOGOUT_TARGET, &key, &target)
+}
+
+/// Queues logout tokens for the sessions that the current command ends. Returns whether it queued any. Below the feature level
+/// of the targets, there are none and nothing is written.
+pub(crate) fn notify(context: &mut Context<'_>, scope: Scope) -> Result<bool, Rejection> {
+    let revision = context.revision;
+    advance(context, Sweep { scope, revision, after: None })
+}
+
+/// Queues logout tokens for one session that the current command ends.
+pub(crate) fn session_ended(context: &mut Context<'_>, session: &Session) -> Result<(), Rejection> {
+    let Principal::User(user) = session.principal else { return Ok(()) };
+    let scope = match session.grant.profile {
+        TokenProfile::Browser => Some(Scope::Browser(user, session.id)),
+        // An application that revokes its own refresh token needs no notice, and may keep its user signed in.
+        TokenProfile::OpenId if matches!(context.caller, Caller::System) => None,
+        TokenProfile::OpenId => {
+            client_session::find(context.rows, context.account, session.id)?.and_then(|own| {
+                Some(Scope::Session(TargetKey { user, browser: own.parent?, client: own.client }))
+            })
+        }
+        TokenProfile::Native | TokenProfile::Keystone => None,
+    };
+    scope.map_or(Ok(()), |scope| notify(context, scope).map(drop))
+}
+
+/// Handles a bounded part of the notices of earlier releases, and of the sweeps.
+pub(super) fn resume(context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    let mut is_changed = notice::convert(context, PAGE * PAGES_PER_COMMAND)?;
+    for _ in 0..PAGES_PER_COMMAND {
+        let Some(sweep) = next_sweep(context.rows, context.account)? else { break };
+        advance(context, sweep)?;
+        is_changed = true;
+    }
+    note_work(context)?;
+    Ok(Reply::Changed(is_changed))
+}
+
+/// Removes logout tokens from the queue.
+pub(super) fn settle(context: &mut Context<'_>, logouts: &[Logout]) -> Result<Reply, Rejection> {
+    let mut is_changed = false;
+    for key in logouts.iter().map(Logout::bytes) {
+        is_changed |= tables::LOGOUT_DUE.has(context.rows, context.account, &key);
+        tables::LOGOUT_DUE.delete(context.rows, context.account, &key);
+    }
+    note_work(context)?;
+    Ok(Reply::Changed(is_changed))
+}
+
+/// Handles one page of targets, and stores the sweep if there may be more. Returns whether it queued a token.
+fn advance(context: &mut Context<'_>, mut sweep: Sweep) -> Result<bool, Rejection> {
+    let (account, prefix) = (context.account, sweep.scope.prefix());
+    let page = tables::LOGOUT_TARGET.scan(context.rows, account, &prefix, sweep.after.as_deref(), PAGE)?;
+    let (is_last, mut is_queued) = (page.len() < PAGE, false);
+    for (bytes, row) in page {
+        let key = TargetKey::from_bytes(&bytes).ok_or(Rejection::Damaged)?;
+        if row.value.revision <= sweep.revision && sweep.scope.includes(&key, &row.value) {
+            is_queued |= queue(context, &sweep, key, row.value)?;
+        }
+        sweep.after = Some(bytes);
+    }
+    let key = sweep.scope.key()?;
+    if !is_last {
+        tables::LOGOUT_SWEEP.put(context.rows, account, &key, &sweep)?;
+    } else if tables::LOGOUT_SWEEP.has(context.rows, account, &key) {
+        tables::LOGOUT_SWEEP.delete(context.rows, account, &key);
+    } else if !is_queued {
+        return Ok(false);
+    }
+    note_work(context)?;
+    Ok(is_queued)
+}
+
+/// Moves a target to the queue, or only deletes it if it needs no token any more.
+fn queue(
+    context: &mut Context<'_>,
+    sweep: &Sweep,
+    key: TargetKey,
+    target: Target,
+) -> Result<bool, Rejection> {
+    let client = client::find(context.rows, context.account, &key.client)?;
+    let is_wanted =
+        context.at < target.expires_at && client.is_some_and(|row| row.value.notice_uri.is_some());
+    // A refresh token with `offline_access` may survive, and its end must be notified too.
+    let survives =
+        matches!(sweep.scope, Scope::Session(_) | Scope::Browser(..)) && context.at < target.offline_until;
+    if survives {
+        let is_signed_out = target.is_signed_out || matches!(sweep.scope, Scope::Browser(..));
+        expiry::put(context, &tables::LOGOUT_TARGET, &key.bytes(), &Target { is_signed_out, ..target })?;
+    } else {
+        expiry::delete(context, &tables::LOGOUT_TARGET, &key.bytes())?;
+    }
+    if is_wanted {
+        let logout = Logout { revision: sweep.revision, target: key };
+        tables::LOGOUT_DUE.put(context.rows, context.account, &logout.bytes(), &())?;
+    }
+    Ok(is_wanted)
+}
+
+fn next_sweep(rows: &dyn Read, account: AccountId) -> Result<Option<Sweep>, Rejection> {
+    let first = tables::LOGOUT_SWEEP.scan(rows, account, &[], None, 1)?.pop().map(|(_, row)| row.value);
+    let has_room = || tables::LOGOUT_DUE.count(rows, account, &[], MAX_QUEUED) < MAX_QUEUED;
+    Ok(first.filter(|sweep| !sweep.scope.is_wide() || has_room()))
+}
+
+fn note_work(context: &mut Context<'_>) -> Result<(), Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let count =
+        tables::LOGOUT_DUE.count(rows, account, &[], 1) + tables::LOGOUT_SWEEP.count(rows, account, &[], 1);
+    work::set(context.rows, account, Work::Logouts, count > 0)
+}
+
+/// The number of targets that a command which ends sessions reads.
+const PAGE: usize = 100;
+const PAGES_PER_COMMAND: usize = 10;
+/// Wide sweeps wait while the queue is this long.
+const MAX_QUEUED: usize = 1_000;
