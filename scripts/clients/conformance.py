@@ -91,7 +91,16 @@ class Leaving:
         self.is_over()
 
     def stays(self, **changes: str | None) -> None:
-        """The browser is not sent back, even if the user agrees to everything; then nobody is signed in."""
+        """The user is signed out without a question, and the browser is not sent back."""
+        page = look(self.person, self.url(**changes))
+        expect(page.status == 200 and "You are signed out" in page.text, page)
+        self.is_over()
+
+    def asks(self, **changes: str | None) -> None:
+        """A page asks first, and the session lives until the user agrees. The browser is not sent back."""
+        page = look(self.person, self.url(**changes))
+        expect(page.status == 200 and "Sign out?" in page.text, page)
+        self.app.code(self.person, prompt="none")
         said = last_page(self.person, self.url(**changes))
         expect("You are signed out" in said, said)
         self.is_over()
@@ -116,17 +125,17 @@ def rp_initiated_logout_modified_id_token_hint(cluster: Cluster) -> None:
     """Our own ID token, but without a signature."""
     leaving = Leaving(cluster)
     header = base64.urlsafe_b64encode(b'{"alg":"none"}').decode().rstrip("=")
-    leaving.stays(id_token_hint=f"{header}.{leaving.hint.split('.')[1]}.")
+    leaving.asks(id_token_hint=f"{header}.{leaving.hint.split('.')[1]}.")
 
 
 def rp_initiated_logout_no_id_token_hint(cluster: Cluster) -> None:
     """Nobody says which application asks."""
-    Leaving(cluster).stays(id_token_hint=None)
+    Leaving(cluster).asks(id_token_hint=None)
 
 
 def rp_initiated_logout_no_params(cluster: Cluster) -> None:
     """The user is asked."""
-    Leaving(cluster).stays(id_token_hint=None, post_logout_redirect_uri=None, state=None)
+    Leaving(cluster).asks(id_token_hint=None, post_logout_redirect_uri=None, state=None)
 
 
 def rp_initiated_logout_no_post_logout_redirect_uri(cluster: Cluster) -> None:
@@ -141,7 +150,7 @@ def rp_initiated_logout_no_state(cluster: Cluster) -> None:
 
 def rp_initiated_logout_only_state(cluster: Cluster) -> None:
     """The user is asked."""
-    Leaving(cluster).stays(id_token_hint=None, post_logout_redirect_uri=None)
+    Leaving(cluster).asks(id_token_hint=None, post_logout_redirect_uri=None)
 
 
 def rp_initiated_logout_query_added_to_post_logout_redirect_uri(cluster: Cluster) -> None:
@@ -153,7 +162,7 @@ def rp_initiated_logout_bad_id_token_hint(cluster: Cluster) -> None:
     """The right claims, signed by somebody else."""
     leaving = Leaving(cluster)
     header, claims = jwt_part(leaving.hint, 0), jwt_part(leaving.hint, 1)
-    leaving.stays(id_token_hint=jwt.encode(header, claims, RSAKey.generate_key(2048)))
+    leaving.asks(id_token_hint=jwt.encode(header, claims, RSAKey.generate_key(2048)))
 
 
 # --- backchannel-rp-initiated-logout

@@ -177,6 +177,7 @@ PRIVILEGES: dict[str, object] = {
     "dpop_bound_access_tokens": True,
     "enabled": True,
     "exchange_to": ["https://api.example"],
+    "groups_claim": "groups",
     "home_page": "https://rp.example/",
     "id": "mine",
     "id_token_claims": "minimal",

@@ -193,6 +193,22 @@ def an_application_hears_that_an_account_was_closed(at: tuple[Cluster, Site]) ->
     expect((told["iss"], told["sid"]) == (own.issuer, signed_in["sid"]), told)
 
 
+def an_application_hears_that_a_user_was_deleted_after_a_sign_out(at: tuple[Cluster, Site]) -> None:
+    """With `offline_access` its session outlives the sign-out, so it gets a second logout token."""
+    cluster, site = at
+    client = confidential(cluster, logout_uris=[AFTER_LOGOUT], backchannel_logout_uri=f"{site.address}/signed-out")
+    cluster.user("dan", PASSWORD)
+    person = Person(cluster, "dan", PASSWORD)
+    token = sign_in(client, person, scope="openid offline_access")
+    sign_out(cluster, person, token)
+    site.notices.get(timeout=30)
+    client.refresh_token(token)
+    cluster.ask("DELETE", f"/v1/accounts/{cluster.account}/users/dan")
+    notice = urllib.parse.parse_qs(site.notices.get(timeout=30))["logout_token"][0]
+    told, signed_in = (jwt.decode(str(one), options={"verify_signature": False}) for one in (notice, token.id_token))
+    expect((told["sub"], told["sid"]) == (signed_in["sub"], signed_in["sid"]), told)
+
+
 def an_application_describes_itself(at: tuple[Cluster, Site]) -> None:
     """Its id is the address of a document, and nobody has registered it."""
     cluster, site = at
@@ -226,6 +242,24 @@ def an_application_describes_itself_with_its_key(at: tuple[Cluster, Site]) -> No
         form["client_assertion"] = auth.client_assertion(cluster.issuer)
         answer = requests.post(endpoint, data=form, timeout=30)
         expect(answer.status_code == 200, answer.text)
+
+
+def a_described_application_signs_its_pushed_requests(at: tuple[Cluster, Site]) -> None:
+    """Also at a node that has not read the document yet."""
+    cluster, site = at
+    key = Jwk.generate(alg="ES256").with_kid_thumbprint()
+    jwks = {"keys": [key.public_jwk().to_dict()]}
+    address = site.describe("pushing.json", token_endpoint_auth_method="private_key_jwt", jwks=jwks)
+    request = {"response_type": "code", "redirect_uri": CALLBACK, "code_challenge": "a" * 43, "code_challenge_method": "S256"}
+    for node in cluster.nodes:
+        endpoint, form = f"{node}/oidc/{cluster.account}/par", request | {"client_id": address}
+        refused(requests.post(endpoint, data=form, timeout=30), "invalid_client", 401)
+        form["client_assertion_type"] = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
+        form["client_assertion"] = PrivateKeyJwt(address, key, aud=cluster.issuer).client_assertion(cluster.issuer)
+        signed = requests.post(endpoint, data=form, timeout=30)
+        expect(signed.status_code == 201, signed.text)
+        public = requests.post(endpoint, data=request | {"client_id": site.describe("public.json")}, timeout=30)
+        expect(public.status_code == 201, public.text)
 
 
 def an_inner_address_is_not_asked(at: tuple[Cluster, Site]) -> None:
@@ -377,8 +411,10 @@ def main() -> bool:
         asked = [
             an_application_hears_of_a_sign_out,
             an_application_hears_that_an_account_was_closed,
+            an_application_hears_that_a_user_was_deleted_after_a_sign_out,
             an_application_describes_itself,
             an_application_describes_itself_with_its_key,
+            a_described_application_signs_its_pushed_requests,
             an_inner_address_is_not_asked,
         ]
         is_good = run_all("", alone, cluster)

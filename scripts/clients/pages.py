@@ -236,6 +236,7 @@ def consent(visitor: Visitor, web: str, registered: str) -> None:
     visitor.press("Allow")
     visitor.arrives("code")
     visitor.authorize(registered, scope=scope, response_mode="form_post")
+    visitor.press("Allow")
     if not visitor.at_desk:
         visitor.look("form-post", f"Continuing to {ODD_NAME}")
         visitor.press("Continue")
