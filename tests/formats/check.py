@@ -3,12 +3,14 @@
 
 usage: check.py [--clock-of-then] PROGRAM [PART ...]
 
-1/ holds what format 1 left on disk and what its own program told of it: `facts`, by name. What is new beside a recorded
-value is fine. Any other difference fails, except those that 1/corrected.toml lists, where the release was wrong. A fact
+Each numbered directory holds what a release left on disk and what it told of it: `facts`, by name. What is new beside a
+recorded value is fine. Any other difference fails, except those in its corrected.toml, where the release was wrong. A fact
 whose time has run out, such as that of an access token, is not compared; with --clock-of-then the nodes have the time of
 the recording, so that none has. That needs Debian's faketime and a program that is linked dynamically.
 
-PART is `node` (the data folder) or `backup` (a new cluster from its backup); both by default. Standard library only.
+PART is `node` (the data folder), `backup` (a new cluster from its backup), `accounts` (the backups of single accounts,
+restored into a new cluster) or `rewind` (the same, restored into the node); by default all that were recorded. Standard
+library only.
 """
 
 import argparse
@@ -27,9 +29,15 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import deliveries
+from credentials import Outcomes, Site, use
 from nodes import HOST, Clock, Failure, Node, call
+from peers import BASE, Mailbox, Receiver
 
-STORED = pathlib.Path(__file__).resolve().parent / "1"
+STORED = sorted(facts.parent for facts in pathlib.Path(__file__).resolve().parent.glob("*/facts.json.xz"))
+PARTS = ["node", "backup", "accounts", "rewind"]
+# With --clock-of-then, the nodes start so many seconds after the recording.
+LATER = 300
 
 Facts = dict[str, Any]
 
@@ -108,8 +116,8 @@ def answers(node: Node, told: dict[str, Any]) -> Facts:
     return found
 
 
-def operators_answers(node: Node, told: dict[str, Any]) -> Facts:
-    """What only the commands of operators tell."""
+def trails(node: Node, told: dict[str, Any]) -> Facts:
+    """Whether each audit log verifies, from its first record on."""
     found = Facts()
     for name, head in told["heads"].items():
         account, trail = name.split()
@@ -124,7 +132,12 @@ def operators_answers(node: Node, told: dict[str, Any]) -> Facts:
         done = subprocess.run([node.program, "audit", "verify", file, *known], capture_output=True, text=True)
         found[title] = done.returncode == 0 or done.stderr.strip()
         file.unlink()
-    members = node.ask("members")
+    return found
+
+
+def operators_answers(node: Node, told: dict[str, Any]) -> Facts:
+    """What only the commands of operators tell."""
+    found, members = trails(node, told), node.ask("members")
     found["members"] = [
         {key: member[key] for key in ["node", "is_voter", "peer_addr"]} for member in members["members"]
     ]
@@ -136,30 +149,62 @@ def operators_answers(node: Node, told: dict[str, Any]) -> Facts:
     return found
 
 
+def uses(node: Node, told: dict[str, Any], mailbox: Mailbox, is_whole: bool) -> Facts:
+    """What comes of the stored credentials and links. A node that `is_whole` must accept them, and owes deliveries."""
+    outcomes = Outcomes(node.clock.now() - told["filled"])
+    site = Site([node.port], node.clock, mailbox, told["issued"]["account"])
+    with Receiver(node.folder / "receiver.pem") as receiver:
+        if is_whole:
+            deliveries.redirect(site, told["issued"], receiver)
+        use(site, told["issued"], outcomes)
+        if is_whole:
+            # After a start, the node retries at once what has failed before.
+            node.stop()
+            node.start()
+            node.wait_until_ready()
+            deliveries.receive(told["issued"], receiver, outcomes)
+    if is_whole and outcomes.unexpected:
+        raise Failure("\n".join(outcomes.unexpected))
+    return outcomes.facts
+
+
 def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Path) -> Facts:
-    """Starts a node on what was stored, or on its backup, and asks it everything."""
+    """Starts a node on what was stored, or on its backups, and asks it everything."""
     told = json.loads((folder / "questions.json").read_text())
     ((name, stored),) = json.loads((folder / "nodes.json").read_text()).items()
-    node = Node(program, clock, folder, name, f"{HOST}:{stored['peer']}", stored["settings"])
-    if part == "node":
-        with node:
+    settings = stored["settings"] | {"outbound_allow": [HOST]}
+    node = Node(program, clock, folder, name, f"{HOST}:{stored['peer']}", settings)
+    node.variables["SSL_CERT_FILE"] = str(folder / "receiver.pem")
+    found, backup = Facts(), folder / "all.backup"
+    if part in ["backup", "accounts"]:
+        shutil.rmtree(folder / name)
+        (folder / f"{name}.member").unlink(missing_ok=True)
+    if part == "backup":
+        whole = node.ask("backup", "verify", backup)
+        shown = ["cluster", "revision", "at", "rows", "accounts", "unknown_rows", "account"]
+        found["backup"] = {key: whole[key] for key in shown}
+        node.run("backup", "restore", backup, "--keep-api-keys")
+    with Mailbox() as mailbox, node:
+        if part == "node":
             now = node.ask("members")
-            found: Facts = {DIGEST: {"revision": now["revision"], "digest": now["digest"]}}
-            found |= operators_answers(node, told) | answers(node, told)
+            found[DIGEST] = {"revision": now["revision"], "digest": now["digest"]}
+            found |= operators_answers(node, told)
+        if "issued" in told:
+            node.run("mail", "set", mailbox.url, "--from", "login@example.com")
+        if part == "accounts":
+            node.run("openid", "base", BASE)
+        for account in told["accounts"] if part in ["accounts", "rewind"] else []:
+            node.run("backup", "restore", folder / f"{account}.backup", "--account", account)
+        found |= answers(node, told)
+        if "issued" in told:
+            found |= trails(node, told) | uses(node, told, mailbox, part == "node")
+    if part == "node":
         # From what this program has written itself.
         with node:
-            root = told["creds"]["native root"]
+            root = next(iter(told["creds"].values()))
             again = call(node.port, "POST", root["path"], root["body"])
             found["after another restart the root user signs in"] = again.status
         return found
-    shutil.rmtree(folder / name)
-    backup = folder / "all.backup"
-    whole = node.ask("backup", "verify", backup)
-    node.run("backup", "restore", backup, "--keep-api-keys")
-    with node:
-        found = answers(node, told)
-    shown = ["cluster", "revision", "at", "rows", "accounts", "unknown_rows", "account"]
-    found["backup"] = {key: whole[key] for key in shown}
     for fact in found.values():
         if isinstance(fact, dict):
             fact.pop("etag", None)
@@ -218,36 +263,40 @@ def compare(
     return good, bad, over
 
 
-def open_part(part: str, program: pathlib.Path, clock: Clock) -> Facts | Failure:
+def open_part(stored: pathlib.Path, part: str, program: pathlib.Path, clock: Clock) -> Facts | Failure:
     """The facts of a fresh copy, or why there are none."""
-    with tempfile.TemporaryDirectory(prefix="conclave-format-1-") as folder:
-        subprocess.run(["tar", "-xJf", STORED / "node.tar.xz", "-C", folder, "--strip-components=1"], check=True)
+    with tempfile.TemporaryDirectory(prefix="conclave-format-") as folder:
+        subprocess.run(["tar", "-xJf", stored / "node.tar.xz", "-C", folder, "--strip-components=1"], check=True)
         try:
             return facts_of(part, program, clock, pathlib.Path(folder))
         except Failure as failure:
             return failure
 
 
+def check(stored: pathlib.Path, part: str, program: pathlib.Path, is_then: bool) -> tuple[int, int, int]:
+    """As `compare`, for one part of what one release stored."""
+    recorded = json.loads(lzma.decompress((stored / "facts.json.xz").read_bytes()))
+    if part not in recorded:
+        return 0, 0, 0
+    listed = tomllib.loads("".join(file.read_text() for file in stored.glob("corrected.toml")))
+    clock = Clock(recorded["filled"] + LATER if is_then else None)
+    found, title = open_part(stored, part, program, clock), f"{stored.name}/{part}"
+    if isinstance(found, Failure):
+        print(f"FAIL {title}: {found}")
+        return 0, len(recorded[part]), 0
+    return compare(title, recorded[part], found, clock.now(), {re.compile(line): why for line, why in listed.items()})
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--clock-of-then", action="store_true")
     parser.add_argument("program", type=pathlib.Path)
-    parser.add_argument("part", nargs="*", choices=["node", "backup", []])
+    parser.add_argument("part", nargs="*", choices=[*PARTS, []])
     options = parser.parse_args()
-    recorded = json.loads(lzma.decompress((STORED / "facts.json.xz").read_bytes()))
-    corrected = {re.compile(line): why for line, why in tomllib.loads((STORED / "corrected.toml").read_text()).items()}
-    clock = Clock(recorded["filled"] + 300 if options.clock_of_then else None)
-    parts = options.part or ["node", "backup"]
-    with ThreadPoolExecutor() as pool:
-        opened = pool.map(lambda part: open_part(part, options.program.resolve(), clock), parts)
-    good = bad = over = 0
-    for part, found in zip(parts, opened, strict=True):
-        if isinstance(found, Failure):
-            print(f"FAIL {part}: {found}")
-            bad += len(recorded[part])
-            continue
-        counts = compare(part, recorded[part], found, clock.now(), corrected)
-        good, bad, over = good + counts[0], bad + counts[1], over + counts[2]
+    jobs = [(stored, part) for stored in STORED for part in options.part or PARTS]
+    with ThreadPoolExecutor(8) as pool:
+        counts = pool.map(lambda job: check(job[0], job[1], options.program.resolve(), options.clock_of_then), jobs)
+    good, bad, over = map(sum, zip(*counts, strict=True))
     print(f"formats: {good} passed, {bad} failed, {over} skipped" + " because their time has run out" * bool(over))
     return 1 if bad or not good else 0
 

@@ -29,6 +29,10 @@ SETTINGS: dict[str, Any] = {
 }
 
 
+# For nodes that check many passwords.
+CHEAP_HASHES = {"argon2_memory_kib": 7168, "argon2_iterations": 1}
+
+
 class Failure(Exception):
     """A node or a command did not do what it must; the text says which, and the end of its log."""
 
@@ -50,15 +54,20 @@ class Clock:
         library = next(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
         if library is None:
             raise Failure("there is no libfaketime; install Debian's package faketime")
+        offset = f"{-self.behind:+d}"
         # Timers go on by the monotonic clock.
-        return plain | {"LD_PRELOAD": str(library), "FAKETIME": f"-{self.behind}", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+        return plain | {"LD_PRELOAD": str(library), "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
 
 class Reply:
     """An answer over HTTP. `data` is its body, read as JSON where it is that."""
 
-    def __init__(self, status: int, headers: dict[str, str], data: Any) -> None:
-        self.status, self.headers, self.data = status, headers, data
+    def __init__(self, status: int, headers: dict[str, str], data: Any, cookies: list[str] | None = None) -> None:
+        self.status, self.headers, self.data, self.cookies = status, headers, data, cookies or []
+
+    def get(self, member: str) -> Any:
+        """A member of the body, if that is an object."""
+        return self.data.get(member) if isinstance(self.data, dict) else None
 
     def code(self) -> Any:
         """Why it was refused, for programs: each API says it in a place of its own."""
@@ -78,13 +87,14 @@ def call(
     token: str | None = None,
     headers: dict[str, str] | None = None,
 ) -> Reply:
-    """Sends a request. Status 0: no answer."""
+    """Sends a request; a body of bytes as it is, any other as JSON. Status 0: no answer."""
     sent = {"content-type": "application/json", **(headers or {})}
     if token:
         sent["authorization"] = f"Bearer {token}"
     connection = http.client.HTTPConnection(HOST, port, timeout=10)
     try:
-        connection.request(method, path, None if body is None else json.dumps(body).encode(), sent)
+        is_ready = body is None or isinstance(body, bytes)
+        connection.request(method, path, body if is_ready else json.dumps(body).encode(), sent)
         reply = connection.getresponse()
         raw = reply.read()
     except (OSError, http.client.HTTPException) as error:
@@ -95,7 +105,15 @@ def call(
         data = json.loads(raw) if raw else None
     except ValueError:
         data = raw.decode(errors="replace")
-    return Reply(reply.status, {name.lower(): value for name, value in reply.getheaders()}, data)
+    cookies = reply.headers.get_all("set-cookie")
+    return Reply(reply.status, {name.lower(): value for name, value in reply.getheaders()}, data, cookies)
+
+
+def must(reply: Reply) -> Any:
+    """The body of a response that has to be a success."""
+    if not 200 <= reply.status < 300:
+        raise Failure(f"status {reply.status}: {reply.data}")
+    return reply.data
 
 
 def free_port() -> int:
@@ -124,6 +142,8 @@ class Node:
     ) -> None:
         self.program, self.clock, self.folder, self.port = program, clock, folder, free_port()
         self.log, self.toml = folder / f"{name}.log", folder / f"{name}.toml"
+        # More environment variables of the node.
+        self.variables: dict[str, str] = {}
         # `data` and `peer_advertise` are earlier names, which every release knows.
         values = {
             "data": str(folder / name),
@@ -144,7 +164,7 @@ class Node:
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                env=self.clock.environment(),
+                env=self.clock.environment() | self.variables,
                 cwd=self.folder,
             )
 
