@@ -5,8 +5,8 @@
 # wrote.
 #
 # OLD and NEW are two programs. By default NEW is built from this tree, and OLD is the release of tests/formats/1, which
-# runs on x86-64 with glibc. SAME_LEVEL=1 if both have the same feature level: then nothing is new to OLD. Needs bash, curl
-# and xz.
+# runs on x86-64 with glibc. If OLD is 0.3.0 or later, users also sign in with OIDC, MFA and email links at every stage.
+# SAME_LEVEL=1 if both have the same feature level: then nothing is new to OLD. Needs bash, curl, xz and Python 3.
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 
@@ -22,7 +22,12 @@ if [ -z "${OLD:-}" ]; then
 fi
 for program in "$OLD" "$NEW"; do "$program" --version > /dev/null || die "$program does not run here"; done
 bin=$NEW
-stop_all() { touch "$work/enough"; wait ${load_pid:+"$load_pid"} || true; down; }
+# Hundreds of passwords are checked.
+export CONCLAVE_ARGON2_MEMORY_KIB=7168 CONCLAVE_ARGON2_ITERATIONS=1
+level=$(sed -n 's/^pub const LEVEL: u32 = \(.*\);/\1/p' "$here/src/domain/level.rs")
+# OIDC, groups and the reopening of accounts are new only to 0.2.0.
+is_before_openid() { [ "$("$OLD" --version | cut -d' ' -f2)" = 0.2.0 ]; }
+stop_all() { touch "$work/enough"; [ -z "${load_pid:-}" ] || wait "$load_pid" || true; down; }
 trap stop_all EXIT
 port=${PORT:-18180} nodes=3
 urls=()
@@ -73,6 +78,22 @@ export_log() { (cd "$work" && "$1" audit export --account "$account" --out "$3" 
 noted=$(expect 200 GET "${urls[0]}$base/audit/head" "$token" | member hash)
 export_log "$OLD" 1 "$work/log-before"
 
+# Credentials and links from one stage must work at the next, whichever release issues or receives them.
+if ! is_before_openid; then
+  coproc users { exec python3 -B "$here/tests/formats/sign_ins.py" "$port" $((port + 1)) $((port + 2)); }
+  read -r smtp <&"${users[0]}"
+  "$OLD" openid base https://id.example.com --config "$work/dev/node-1.toml" > /dev/null
+  "$OLD" mail set "$smtp" --from login@example.com --config "$work/dev/node-1.toml" > /dev/null
+fi
+# sign_ins STAGE
+sign_ins() {
+  local said
+  ! is_before_openid || return 0
+  echo >&"${users[1]}"
+  read -r said <&"${users[0]}" || die "users cannot sign in $1"
+  say "$1: $said"
+}
+
 # Writes one thing after the other, each at the next node, and the same again at another one when it gets no good
 # answer. What was acknowledged is in `acknowledged`, what was not after five tries in `failed`.
 load() {
@@ -107,7 +128,7 @@ serves() {
   done
 }
 # Whether the cluster takes commands that the old program does not know.
-has_risen() { grep -hq "level has risen.* level=5" "$work"/dev/node-*.log; }
+has_risen() { grep -hq "level has risen.* level=$level" "$work"/dev/node-*.log; }
 # reopen NODE: opens the closed account again. The new program alone knows how.
 reopen() {
   (cd "$work" && "$NEW" account reopen "$closed" --password-stdin --config "$work/dev/node-$1.toml") \
@@ -139,17 +160,25 @@ same() {
   [ -n "$digest" ] && [ "$digest" = "$(digest_of 2)" ] && [ "$digest" = "$(digest_of 3)" ]
 }
 
+sign_ins 'with the old program'
 first=$(leader)
 order=()
 for node in 1 2 3; do [ "$node" = "$first" ] || order+=("$node"); done
 change "${order[0]}" "$NEW" 'the new program'
 serves mixed-one
+sign_ins 'with one new node'
 change "${order[0]}" "$OLD" 'the old program again: until all are new, it can'
 change "${order[0]}" "$NEW" 'the new program'
 change "${order[1]}" "$NEW" 'the new program'
 serves mixed-two
-if [ -z "${SAME_LEVEL:-}" ]; then
-  ! has_risen || die "the feature level rose while node $first runs the old program"
+sign_ins 'with two new nodes'
+if ! is_before_openid; then
+  # The node that runs the old program follows a new leader.
+  change "$first" "$OLD" 'the old program still'
+  sign_ins "with node $(leader) as the leader"
+fi
+[ -n "${SAME_LEVEL:-}" ] || ! has_risen || die "the feature level rose while node $first runs the old program"
+if is_before_openid; then
   bob='{"email":"bob@example.com","password":"SecurePass123"}'
   closed=$(expect 201 POST "${urls[0]}/iam/v1/SignUpAsRootUser" '' "$bob" | member accountId)
   bob=$(expect 200 POST "${urls[1]}/iam/v1/SignInAsRootUser" '' "$bob" | member access_token)
@@ -190,6 +219,10 @@ if [ -z "${SAME_LEVEL:-}" ]; then
   begun=$(now_ms)
   until_ok 30 has_risen || die "the feature level does not rise"
   say "all run the new program; the feature level has risen after $(($(now_ms) - begun)) ms, by itself"
+fi
+sign_ins 'with the new program'
+sign_ins 'at the new level'
+if is_before_openid; then
   reopen "$first"
   expect 200 POST "${urls[0]}/iam/v1/SignInAsRootUser" '' \
     '{"email":"bob@example.com","password":"correct horse battery staple"}' > /dev/null
@@ -204,7 +237,8 @@ touch "$work/enough"
 wait "$load_pid"
 
 for node in 1 2 3; do
-  cursor='' : > "$work/found"
+  cursor=''
+  : > "$work/found"
   while :; do
     page=$(expect 200 GET "${urls[node - 1]}$base/roles?limit=50${cursor:+&cursor=$cursor}" "$token")
     grep -o '"name":"[^"]*"' <<< "$page" | cut -d'"' -f4 >> "$work/found"
