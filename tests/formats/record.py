@@ -1,0 +1,191 @@
+#!/usr/bin/env python3
+"""Records requests with the responses of a release, for replay.py.
+
+usage: record.py PROGRAM DIRECTORY
+
+Each operation of the release's OpenAPI specification, and each endpoint in samples.py, gets a correct request and wrong
+ones: without a token, with unknown ids, and with each member and parameter null, empty, missing or of another type.
+The recording is replayed against the same program, and fields that differ between the runs are left out.
+"""
+
+import argparse
+import itertools
+import json
+import lzma
+import pathlib
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+import samples
+from nodes import Failure, call
+from replay import VARIABLE, Player, Step, new_node
+
+UNKNOWN = "00000000-0000-4000-8000-000000000000"
+
+
+class Recorder:
+    """Plays and records steps. Before each, it creates the fixtures that the step names, unless they are unchanged."""
+
+    def __init__(self, player: Player) -> None:
+        self.player, self.steps, self.numbers = player, list[Step](), itertools.count(1)
+        self.owners = {name: fixture for fixture, steps in samples.FIXTURES.items() for name in saved_by(steps)}
+        self.unchanged = set[str]()
+
+    def needs(self, steps: list[Step]) -> list[str]:
+        names = [name for name in VARIABLE.findall(json.dumps(steps)) if name not in saved_by(steps)]
+        return [self.owners[name] for name in names if name in self.owners]
+
+    def create(self, fixture: str) -> None:
+        steps = samples.FIXTURES[fixture]
+        for other in self.needs(steps):
+            self.create(other)
+        if fixture in self.unchanged:
+            return
+        for step in self.numbered(steps):
+            if self.play({"name": f"fixture {fixture}", **step}) >= 400 and not step.get("fails"):
+                raise Failure(f"{fixture}: {self.steps[-1]}")
+        self.unchanged.add(fixture)
+
+    def discard(self, fixture: str) -> None:
+        """The next step that needs it, or something made from it, gets a new one."""
+        if fixture in self.unchanged and fixture not in samples.LASTING:
+            self.unchanged.remove(fixture)
+            for other, steps in samples.FIXTURES.items():
+                if fixture in self.needs(steps):
+                    self.discard(other)
+
+    def discard_with_origins(self, fixture: str) -> None:
+        """A request with a user's token or link changes the user."""
+        self.discard(fixture)
+        for origin in self.needs(samples.FIXTURES[fixture]):
+            self.discard_with_origins(origin)
+
+    def numbered(self, steps: list[Step]) -> list[Step]:
+        """`<<n>>` makes names unique."""
+        return list(json.loads(json.dumps(steps).replace("<<n>>", f"{next(self.numbers):012}")))
+
+    def play(self, step: Step) -> int:
+        response = self.player.play(step)
+        self.steps.append(step | {"response": response})
+        return int(response["status"]) if response else 200
+
+    def record(self, name: str, step: Step) -> int:
+        fixtures = self.needs([step])
+        for fixture in fixtures:
+            self.create(fixture)
+        status = self.play(self.numbered([step])[0] | {"name": name})
+        # A failed sign-in counts towards a lockout.
+        has_changed = (status < 400 or status == 401 and "token" not in step) and step["method"] != "GET"
+        # A later release may accept what this one rejects, and then use the token up.
+        has_changed |= step["path"].endswith(("/refresh", "/revoke"))
+        for fixture in fixtures:
+            if has_changed:
+                self.discard_with_origins(fixture)
+            elif fixture in samples.FRAGILE:
+                self.discard(fixture)
+        return status
+
+
+def saved_by(steps: list[Step]) -> list[str]:
+    return [name for step in steps for name in step.get("save", {})]
+
+
+def variations(good: Step, members: dict[str, Any], parameters: list[str]) -> Iterator[tuple[str, Step]]:
+    """Requests that differ from the good one in one respect."""
+
+    def without(key: str) -> Step:
+        return {name: value for name, value in good.items() if name != key}
+
+    if "token" in good:
+        yield "no token", without("token")
+        yield "no permission", good | {"token": "<<stranger>>"}
+    for name in VARIABLE.findall(good["path"].partition("?")[0]):
+        yield f"unknown {name}", good | {"path": good["path"].replace(f"<<{name}>>", UNKNOWN)}
+    path, _, query = good["path"].partition("?")
+    for name, value in itertools.product(parameters, ["x", ""]):
+        others = [pair for pair in query.split("&") if pair and not pair.startswith(f"{name}=")]
+        yield f"?{name}={value}", good | {"path": f"{path}?{'&'.join([*others, f'{name}={value}'])}"}
+    for name in (form := good.get("form", {})):
+        yield f"{name} missing", good | {"form": {key: form[key] for key in form if key != name}}
+        yield f"{name} wrong", good | {"form": form | {name: "x"}}
+    if "body" not in good:
+        return
+    body = good["body"]
+    yield "no JSON", without("body") | {"raw": "{"}
+    yield "unknown member", good | {"body": body | {"unknown": 1}}
+    for name, schema in members.items():
+        wrong = {"null": None, "of another type": [[0.5]]} | (
+            {"empty": ""} if "string" in schema.get("type", "") else {}
+        )
+        for how, other in wrong.items():
+            yield f"{name} {how}", good | {"body": body | {name: other}}
+        if name in body:
+            yield f"{name} missing", good | {"body": {key: body[key] for key in body if key != name}}
+
+
+def operations(specification: dict[str, Any]) -> Iterator[tuple[str, Step, dict[str, Any], list[str]]]:
+    """Name, good request, members of the body and query parameters of each operation."""
+    listed = [
+        (method.upper(), path, operation)
+        for path, each in specification["paths"].items()
+        for method, operation in each.items()
+    ]
+    # Reads come first, while each list still fits on one page.
+    for method, path, operation in sorted(listed, key=lambda each: each[0] != "GET"):
+        content = operation.get("requestBody", {}).get("content", {}).get("application/json", {})
+        schema = content.get("schema", {}).get("$ref", "").rpartition("/")[2]
+        members = specification["components"]["schemas"].get(schema, {}).get("properties", {})
+        parameters = [each["name"] for each in operation.get("parameters", []) if each.get("in") == "query"]
+        schemes = [scheme for each in operation.get("security", []) for scheme in each]
+        good = samples.request(method, path, schemes, content.get("example"))
+        # The events have no end with other parameters; paths that begin with a small letter are aliases.
+        is_plain = re.search("/events$|^/iam/v1/sign", path)
+        yield f"{method} {path}", good, {} if is_plain else members, [] if is_plain else parameters
+
+
+def record(player: Player) -> list[Step]:
+    recorder, specification = Recorder(player), call(player.node.port, "GET", "/openapi.json").data
+    has_openid = "/v1/cluster/openid" in specification["paths"]
+    for fixture in samples.FIRST + samples.FIRST_WITH_OPENID * has_openid:
+        recorder.create(fixture)
+    for name, good, members, parameters in [*operations(specification), *samples.openid() * has_openid]:
+        if "/v1/cluster/" in name:
+            recorder.record(f"{name}, not by an operator", good)
+            continue
+        if recorder.record(name, good) >= 400:
+            print(f"only rejected: {name}: {recorder.steps[-1]['response']['code']}")
+        for how, step in variations(good, members, parameters):
+            recorder.record(f"{name}, {how}", step)
+    for name, step in samples.CASES.items():
+        recorder.record(f"{step['method']} {name}", step)
+    return recorder.steps
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program", type=pathlib.Path)
+    parser.add_argument("directory", type=pathlib.Path)
+    options = parser.parse_args()
+    program = options.program.resolve()
+    with new_node(program) as player:
+        steps = record(player)
+    with new_node(program) as player:
+        for step in steps:
+            if (again := player.play(step)) is None:
+                continue
+            first = step["response"]
+            if (first["status"], first["code"]) != (again["status"], again["code"]):
+                raise Failure(f"{step['name']} gets {first} or {again}")
+            first["fields"] = [field for field in first["fields"] if field in again["fields"]]
+    release = subprocess.run([program, "--version"], check=True, capture_output=True, text=True).stdout.split()[1]
+    recording = json.dumps({"release": release, "steps": steps}, indent=0)
+    (options.directory / "requests.json.xz").write_bytes(lzma.compress(recording.encode()))
+    print(f"{release}: {len(steps)} steps")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
