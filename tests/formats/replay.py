@@ -113,7 +113,10 @@ def differences(was: Response, now: Response) -> list[str]:
     if (was["status"], was["code"]) != (now["status"], now["code"]):
         one, other = (f"{each['status']} {each['code'] or ''}".strip() for each in [now, was])
         return [f"is {one}, was {other}"]
-    return [f"lacks {field}" for field in was["fields"] if field not in now["fields"]]
+    # New audit records push others off a page, so there only the type of a boolean counts.
+    paged = re.compile(r"^(\.items\[\]\.success): (true|false)$")
+    had, has = ({paged.sub(r"\1: boolean", field) for field in each["fields"]} for each in [was, now])
+    return [f"lacks {field}" for field in sorted(had - has)]
 
 
 def replay(file: pathlib.Path, program: pathlib.Path) -> tuple[int, list[str]]:
