@@ -11,7 +11,7 @@ use super::settings::{self, Registration, SettingsChanges};
 use super::user::{self, NewUser, UserStatus};
 use super::{
     AccountId, Context, Email, Lifetime, PasswordHash, Read, Rejection, Reply, RoleName, Stored, Timestamp,
-    UserId, address, level, mail, membership, sign_in,
+    UserId, address, level, mail, membership, self_service, sign_in,
 };
 
 /// A tenant. An account with a root user is closed when that user is deleted.
@@ -238,7 +238,8 @@ pub(super) fn register(context: &mut Context<'_>, new: &NewUser) -> Result<Reply
         return Err(Rejection::Misplaced("who registers does not choose roles".to_owned()));
     }
     // Without a mail, the address is unproven: anyone could claim an address of an allowed domain.
-    if !sign_in::of(context.rows, context.account)?.domains.is_empty() && mail::is_configured(context.rows)? {
+    let has_domains = !sign_in::of(context.rows, context.account)?.domains.is_empty();
+    if (has_domains && mail::is_configured(context.rows)?) || self_service::needs_link_to_register(context)? {
         let rule = "a mail has to show first that the address is yours: ask for it, and use the link in it";
         return Err(Rejection::invalid("email", rule));
     }

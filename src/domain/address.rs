@@ -10,6 +10,15 @@
 
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
+use crate::{Email, level};
+
+/// Whether two addresses are the same one: case does not count, as in the index of logins. Below [`level::ADDRESSES`] it does,
+/// because older nodes compare exactly.
+#[must_use]
+pub fn is_same(level: u32, one: Option<&Email>, other: Option<&Email>) -> bool {
+    one == other || (level >= level::ADDRESSES && one.map(Email::folded) == other.map(Email::folded))
+}
+
 /// Whether a character is invisible or changes the direction of the text: categories and properties `Cf` and
 /// `Default_Ignorable_Code_Point` of Unicode 16.
 #[must_use]
@@ -85,7 +94,6 @@ pub(super) fn keys_of(login: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Email;
     use super::*;
 
     #[test]

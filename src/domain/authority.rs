@@ -3,7 +3,7 @@
 //!
 //! - The root user may do everything in its account, and no other user may change the root user.
 //! - The holder of an account's key may do everything with names, roles and their keys in the account.
-//! - All users and service accounts may read and change themselves.
+//! - All users and service accounts may read and change themselves, within [`self_service`].
 //! - Everything else needs a permission of the `iam:` family, held through a role.
 //! - No caller can grant more than it holds. To assign a role, to add a permission to a role, or to take over a
 //!   principal (its password, its keys, enabling it), the caller must hold everything that it would gain.
@@ -16,7 +16,7 @@ use super::settings::{Registration, SettingsChanges};
 use super::user::UserStatus;
 use super::{
     AccountId, Action, Actor, Noun, Permission, Principal, Rejection, RoleName, SecretHash, SessionId,
-    Timestamp, UserId, account, holder, membership, role, session,
+    Timestamp, UserId, account, holder, membership, role, self_service, session, sign_in,
 };
 
 /// The caller of a command, as found in the rows.
@@ -245,7 +245,12 @@ pub(super) struct Me<'a> {
     is_root: bool,
 }
 
-impl Me<'_> {
+impl<'a> Me<'a> {
+    /// A principal outside of a session. Fails with [`Rejection::NotFound`] if it is disabled or deleted.
+    pub(super) fn of(rows: &'a dyn Read, account: AccountId, who: &'a Principal) -> Result<Self, Rejection> {
+        Ok(Self { rows, account, principal: who, is_root: who.standing(rows, account)?.is_root })
+    }
+
     pub(super) fn rows(&self) -> &dyn Read {
         self.rows
     }
@@ -264,7 +269,15 @@ impl Me<'_> {
                 self.need(permission::WRITE_USERS)?;
                 self.give_new(&new.roles)
             }
-            Action::UpdateUser { user, .. } | Action::RemoveLogin { user, .. } => self.change_user(*user),
+            // An email address can be used to take over its user, so changing it needs the same rights.
+            Action::UpdateUser { user, changes } => {
+                self.take_over_user(*user)?;
+                self_service::may_update(self, *user, changes)
+            }
+            Action::RemoveLogin { user, login } => {
+                self.take_over_user(*user)?;
+                self_service::may_remove(self, *user, *login)
+            }
             // Enabling a principal restores all its permissions; disabling it grants nothing.
             Action::SetPassword { user, .. } | Action::SetUserStatus { user, status: UserStatus::Active } => {
                 self.take_over_user(*user)
@@ -311,7 +324,7 @@ impl Me<'_> {
             Action::Group(command) => command.may(self),
             Action::OpenId(command) => command.may(self),
             Action::Factor(command) => command.may(self),
-            Action::ChangeSignIn(_) => self.need(permission::WRITE_SETTINGS),
+            Action::ChangeSignIn(changes) => sign_in::may_change(self, changes),
             Action::Mail(command) => command.may(self),
             Action::Link(command) => command.may(self),
             Action::Console(command) => command.may(self),
@@ -367,12 +380,6 @@ impl Me<'_> {
     /// Refuses callers without this permission.
     pub(super) fn need(&self, permission: &str) -> Result<(), Rejection> {
         if self.holds(permission)? { Ok(()) } else { Err(Rejection::Forbidden(permission.to_owned())) }
-    }
-
-    fn change_user(&self, user: UserId) -> Result<(), Rejection> {
-        // An e-mail address can be used to take over its user, so changing another user's address needs the
-        // same rights.
-        if self.is(user) { Ok(()) } else { self.take_over_user(user) }
     }
 
     pub(super) fn take_over_user(&self, user: UserId) -> Result<(), Rejection> {

@@ -76,10 +76,11 @@ impl Resource {
             Self::Password(user) => user::find_password(rows, account, *user)?.map(|row| row.revision),
             Self::ServiceAccount(id) => service::find(rows, account, *id)?.map(|row| row.revision),
             Self::Role(role) => role::find(rows, account, role)?.map(|row| row.revision),
-            // APIs show both rows as one resource.
+            // APIs show these rows as one resource.
             Self::Settings => settings::find(rows, account)?
                 .map(|row| row.revision)
-                .max(tables::SIGN_IN.revision(rows, account, &[])),
+                .max(tables::SIGN_IN.revision(rows, account, &[]))
+                .max(tables::SELF_SERVICE.revision(rows, account, &[])),
             Self::SetupOffer => cluster::setup_offer(rows)?.map(|row| row.revision),
             Self::WithRoles(principal) => revision_with_roles(rows, account, principal)?,
             Self::Group(id) => group::find(rows, account, *id)?.map(|row| row.revision),

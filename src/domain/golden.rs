@@ -106,7 +106,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("First", variants::of::<super::session::First>().len(), 2),
         ("Why", variants::of::<super::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 23),
+        ("TextKind", variants::of::<TextKind>().len(), 24),
     ];
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
@@ -314,6 +314,9 @@ fn rows(text: &mut String) {
         SIGN_IN(&[]) = mails::stored_policy();
         MAIL_LINK(b"path") = mails::stored_link();
         CONFIRMED_EMAIL(b"id") = mails::stored_confirmed();
+        SELF_SERVICE(&[]) = crate::self_service::SelfService { changes_names: false, changes_email: true };
+        LINK_AUTHOR(b"serial") = crate::Principal::User(sample::user());
+        VOUCHED_EMAIL(b"id") = sample::email();
         REMEMBERED(b"path") = factors::stored_device();
         MAIL(b"serial") = mails::stored_mail();
         INVITATION(b"serial") = mails::stored_invitation();

@@ -24,6 +24,7 @@
 use super::node::NodeCommand;
 use super::reseal::SealedSecret;
 use super::rows::tables;
+use super::sign_in::SignInSetting;
 use super::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
 
 /// The highest level that this release supports.
@@ -169,7 +170,7 @@ impl Action {
             Self::Group(command) => command.level(),
             Self::OpenId(command) => command.level(),
             Self::Factor(command) => command.level(),
-            Self::ChangeSignIn(_) => FACTORS,
+            Self::ChangeSignIn(changes) => changes.iter().map(SignInSetting::level).fold(FACTORS, u32::max),
             Self::Mail(command) => command.level(),
             Self::Link(command) => command.level(),
             Self::Console(command) => command.level(),

@@ -44,6 +44,7 @@ pub mod rows;
 mod script;
 pub mod search;
 mod secret;
+pub mod self_service;
 pub mod service;
 pub mod session;
 pub mod settings;
@@ -61,7 +62,7 @@ pub mod workflow;
 use serde::{Deserialize, Serialize};
 
 use account::{DefaultAccount, NewAccount, Reopening};
-pub use address::is_invisible;
+pub use address::{is_invisible, is_same as is_same_address};
 pub(crate) use apply::Context;
 pub use apply::{MAX_TRANSACTION, apply};
 use audit::{Observation, TrailCommand};

@@ -60,6 +60,7 @@ macro_rules! scripts {
 
 scripts!(
     accounts,
+    addresses,
     authority,
     cluster,
     defaults,
@@ -72,11 +73,13 @@ scripts!(
     groups,
     invitations,
     keys,
+    link_authors,
     lockout,
     mail_codes,
     mails,
     operators,
     roles,
+    self_service,
     services,
     sessions,
     subjects,

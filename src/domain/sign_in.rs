@@ -4,10 +4,13 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::authority::{Me, permission};
 use super::rows::tables;
+use super::settings::{self, Registration};
 use super::user::User;
 use super::{
-    AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, RoleName, Timestamp, membership,
+    AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, RoleName, Timestamp, level,
+    membership, self_service,
 };
 
 /// The sign-in policy of an account. By default, only users who have a second factor need one, and everyone may register whom
@@ -89,6 +92,25 @@ pub enum SignInSetting {
     /// Lets users add only these second factors.
     Kinds(BTreeSet<Kind>),
     UsersLeave(bool),
+    UsersChangeNames(bool),
+    UsersChangeEmail(bool),
+}
+
+impl SignInSetting {
+    /// The feature level that introduced this setting.
+    pub(super) const fn level(&self) -> u32 {
+        match self {
+            Self::Demand { .. }
+            | Self::DemandNothing
+            | Self::Domains(_)
+            | Self::NeedsApproval(_)
+            | Self::ByMail(_)
+            | Self::RememberDays(_)
+            | Self::Kinds(_)
+            | Self::UsersLeave(_) => level::FACTORS,
+            Self::UsersChangeNames(_) | Self::UsersChangeEmail(_) => level::ADDRESSES,
+        }
+    }
 }
 
 /// Allows all domains. If the cluster sends mails, a person must first confirm the address through a mail, so that no answer
@@ -163,9 +185,24 @@ pub fn demanded_from(
     Ok(is_meant.then(|| demand.since.max(user.created_at).plus(demand.grace)))
 }
 
+/// While registration is open, a change that lets more people register assigns its roles to them. So it requires what opening the
+/// registration does.
+pub(super) fn may_change(me: &Me<'_>, changes: &[SignInSetting]) -> Result<(), Rejection> {
+    me.need(permission::WRITE_SETTINGS)?;
+    if level::of(me.rows())? < level::ADDRESSES {
+        return Ok(());
+    }
+    let Registration::Open { roles } = settings::of(me.rows(), me.account())?.registration else {
+        return Ok(());
+    };
+    let policy = of(me.rows(), me.account())?;
+    if changes.iter().any(|change| policy.is_widened_by(change)) { me.give_new(&roles) } else { Ok(()) }
+}
+
 pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Result<Reply, Rejection> {
     let before = of(context.rows, context.account)?;
     let mut policy = before.clone();
+    let mut own = self_service::of(context.rows, context.account)?;
     for change in changes {
         match change.clone() {
             SignInSetting::Demand { roles, grace } => {
@@ -186,11 +223,14 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             }
             SignInSetting::Kinds(kinds) => policy.kinds = kinds,
             SignInSetting::UsersLeave(may) => policy.users_leave = may,
+            SignInSetting::UsersChangeNames(may) => own.changes_names = may,
+            SignInSetting::UsersChangeEmail(may) => own.changes_email = may,
         }
     }
     policy.check()?;
+    let is_changed = self_service::set(context, own)?;
     if policy == before {
-        return Ok(Reply::Changed(false));
+        return Ok(Reply::Changed(is_changed));
     }
     tables::SIGN_IN.put(context.rows, context.account, &[], &policy)?;
     Ok(Reply::Changed(true))
@@ -202,6 +242,16 @@ fn are_same(some: &[RoleName], others: &[RoleName]) -> bool {
 }
 
 impl SignInPolicy {
+    /// Whether the change lets in people who could not register before, or only with approval.
+    fn is_widened_by(&self, change: &SignInSetting) -> bool {
+        if let SignInSetting::Domains(domains) = change {
+            let is_new = |domain: &str| !self.takes_domain_of(domain);
+            return (domains.is_empty() && is_new(ANY_DOMAIN))
+                || domains.iter().any(|domain| is_new(domain.as_str()));
+        }
+        self.needs_approval && *change == SignInSetting::NeedsApproval(false)
+    }
+
     fn check(&self) -> Result<(), Rejection> {
         let roles = self.demand.as_ref().map_or(0, |demand| demand.roles.len());
         if self.domains.len() > MAX_NAMED || roles > MAX_NAMED {

@@ -15,7 +15,7 @@ use super::rows::tables;
 use super::{
     AccountId, Context, Email, Label, Noun, PasswordHash, Principal, Read, Rejection, Reply, RoleName, Rows,
     Stored, Timestamp, UserId, UserName, account, address, factor, level, lockout, mail, membership, openid,
-    session,
+    self_service, session,
 };
 
 /// A person. A user has a `name`, an `email`, or both, and signs in with either.
@@ -242,6 +242,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewUser, is_root: bool) ->
         return Err(Rejection::IdTaken);
     }
     check_new_name(context, new.name.as_ref())?;
+    self_service::check_new(context, new)?;
     let user = User {
         id: new.id,
         is_root,
@@ -256,7 +257,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewUser, is_root: bool) ->
     };
     claim(context, &user, None)?;
     save(context.rows, context.account, &user)?;
-    openid::email::written(context, &user)?;
+    openid::email::written(context, user.id, user.email.as_ref())?;
     let password = Password { hash: new.password.clone(), set_at: context.at, previous: Vec::new() };
     tables::PASSWORD.put(context.rows, context.account, new.id.uuid().as_bytes(), &password)?;
     for role in &new.roles {
@@ -278,7 +279,7 @@ pub(super) fn update(
     Ok(Reply::Changed(is_changed))
 }
 
-/// Changes the user without a mail to the old address. Returns whether anything changed.
+/// Changes the user, without what follows a change of the address. Returns whether anything changed.
 pub(super) fn change(
     context: &mut Context<'_>,
     before: &User,
@@ -303,9 +304,6 @@ pub(super) fn change(
     user.updated_at = context.at;
     claim(context, &user, Some(before))?;
     save(context.rows, context.account, &user)?;
-    if user.email != before.email {
-        openid::email::written(context, &user)?;
-    }
     Ok(true)
 }
 
@@ -398,7 +396,7 @@ pub(super) fn set_password(
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
     session::end_all(context, &Principal::User(id), context.caller.session())?;
-    mail::revoke_all_but_undo(context, id)?;
+    mail::password_changed(context, id)?;
     mail::outbox::notify(context, id, Notice::PasswordChanged)?;
     Ok(Reply::Done)
 }

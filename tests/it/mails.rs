@@ -5,6 +5,7 @@ mod dev;
 mod factors;
 mod invitations;
 mod passwords;
+mod self_service;
 mod sign_in;
 mod texts;
 mod trouble;

@@ -189,6 +189,9 @@ impl Things {
             ("POST", "sign-in/email/code") => json!({"flow": "none", "code": "00000000"}),
             ("POST", "password-reset/complete") => json!({"token": "none", "password": NEW_PASSWORD}),
             ("PUT", "users/{user}/email") => json!({"email": email}),
+            ("POST", "users/{user}/email/verify") => {
+                json!({"email": format!("{}@stories.test", self.user.name)})
+            }
             ("POST", "email/confirm" | "email/undo") => json!({"token": "none"}),
             ("PUT", "mail/texts/{kind}/{language}") | ("POST", "mail/texts/{kind}/{language}/preview") => {
                 json!({"subject": "Welcome", "text": "{{link}}"})

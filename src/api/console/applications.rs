@@ -24,7 +24,7 @@ use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, GroupsClaim};
 use crate::domain::openid::secret;
-use crate::domain::{AccountId, Action, Resource, Stored};
+use crate::domain::{AccountId, Action, Resource, Stored, self_service};
 use crate::http::problem::Problem;
 use secrets::SecretRow;
 use users::Users;
@@ -86,6 +86,8 @@ struct ApplicationPage {
     /// Whether the user may enable the application or add a secret: this requires all permissions that the application may
     /// request.
     may_wake: bool,
+    /// Whether users choose the username that the application gets.
+    users_change_names: bool,
 }
 
 /// The address of an application's page.
@@ -152,6 +154,7 @@ async fn application_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         users,
         may_write: signed.holds(permission::WRITE_CLIENTS)?,
         may_wake: may(api, signed, rows, &enabling(&client.id, true))?,
+        users_change_names: self_service::of(rows, account)?.changes_names,
         client,
     };
     show(signed, call, StatusCode::OK, &page)

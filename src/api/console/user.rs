@@ -51,6 +51,7 @@ pub(super) fn routes() -> Vec<Route> {
         route!(POST "/console/{account}/users/{user}/forget-devices", SignedIn => changes::forget_devices),
         route!(POST "/console/{account}/users/{user}/mail-password", SignedIn => mails::mail_password),
         route!(POST "/console/{account}/users/{user}/password-link", SignedIn => mails::show_password_link),
+        route!(POST "/console/{account}/users/{user}/verify-email", SignedIn => mails::verify_email),
         route!(POST "/console/{account}/users/{user}/add-role", SignedIn => memberships::add_role),
         route!(POST "/console/{account}/users/{user}/remove-role", SignedIn => memberships::remove_role),
         route!(POST "/console/{account}/users/{user}/same-roles", SignedIn => memberships::same_roles),

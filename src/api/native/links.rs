@@ -64,12 +64,20 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("requestEmail", "Mails a link to an e-mail address, by which the user confirms it")
             .about(
                 "The address changes only then; send the present one to confirm it. The link works for 24 hours, and the \
-                 code beside it for 10 minutes. After a change, the old address gets a link that undoes it, for 7 days. A \
-                 user gets at most 3 of these mails in 15 minutes, and 10 a day.",
+                 code beside it for 10 minutes. After a change, the old address gets a link that undoes it, for 7 days, \
+                 unless the user entered it and never confirmed it. The link works only as long as you could request it \
+                 again. A user gets at most 3 of these mails in 15 minutes, and 10 a day.",
             )
             .takes::<NewEmail>(json!({"email": "grace@example.com"}))
             .accepts::<Accepted>()
             .refuses(&[409]),
+        route!(POST "/v1/accounts/{account}/users/{user}/email/verify", Writer<WriteUsers> => verify_email, user)
+            .write("verifyEmail", "Marks the current email address of a user as verified, without an email")
+            .about(
+                "You vouch that the address belongs to the user: `email_verified` is `true` until the address changes. If \
+                 `email` is not the user's current address, the status is 400. You must have all permissions of the user.",
+            )
+            .takes::<VerifiedEmail>(json!({"email": "grace@example.com"})),
         route!(POST "/v1/accounts/{account}/email/confirm", open => confirm_email, account)
             .write("confirmEmail", "Confirms an e-mail address with the link or the code from a mail")
             .about(
@@ -199,6 +207,25 @@ async fn ask_email(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text:
     let done = api.app.ask_address(caller, user, email, language, request).await?;
     let message = "A mail with a link is on its way to the address. It counts when the link is used.";
     Ok(reply::at(done.revision, StatusCode::ACCEPTED, &Accepted { message }))
+}
+
+/// The address that you have checked.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct VerifiedEmail {
+    email: String,
+}
+
+async fn verify_email(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    // It is compared with the stored address, which may be in an older spelling.
+    let email = Email::stored(&call.json::<VerifiedEmail>()?.email)?;
+    let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
+        return Err(bad_id());
+    };
+    let action = Action::Link(LinkCommand::VerifyAddress { user, email });
+    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+    Ok(reply::empty(done.revision))
 }
 
 /// `token` is the parameter `t` of the link in the mail, `code` the number beside it.

@@ -58,6 +58,7 @@ const KINDS: &str = "\
 | `registration` | somebody registers on the pages |
 | `address_changed` | a user has another e-mail address; to the old one |
 | `address_replaced` | the same, if an administrator has changed it |
+| `unconfirmed_address_changed` | the same, if the user entered the old address and never confirmed it |
 | `password_changed` | a password was changed |
 | `factor_added`, `factor_removed` | a user has added or removed a second factor |
 | `factors_reset` | an administrator has removed all second factors of a user |

@@ -12,9 +12,10 @@ use crate::api::reply;
 use crate::api::signed::{Reader, WriteSettings, Writer, signed_command};
 use crate::app::permit::ReadSettings;
 use crate::domain::lockout::Lockout;
+use crate::domain::self_service::{self, SelfService};
 use crate::domain::settings::{self, Registration, Retention, Settings, SettingsChanges};
 use crate::domain::sign_in::{self, Demand, Kind, SignInPolicy, SignInSetting};
-use crate::domain::{AccountId, Action, Lifetime, Rejection, Resource, RoleName, openid, role};
+use crate::domain::{AccountId, Action, Lifetime, Rejection, Resource, RoleName, level, openid, role};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -30,8 +31,9 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(PATCH "/v1/accounts/{account}/settings", Writer<WriteSettings> => change)
             .write("updateSettings", "Changes the account's settings")
             .about(
-                "Each setting in the body is replaced as a whole. To open registration, you must have the permissions of the \
-                 roles that it gives. New rules for passwords do not apply to existing ones, except the maximum age. Where a \
+                "Each setting in the body is replaced as a whole. To open registration, to end its approval or to add \
+                 domains, you must have the permissions of the roles that it gives. \
+                 New rules for passwords do not apply to existing ones, except the maximum age. Where a \
                  second factor is required, older APIs sign nobody in, since they cannot ask for one.",
             )
             .guarded()
@@ -67,6 +69,12 @@ struct SettingsView {
     remember_days: u8,
     /// Whether users can delete themselves in the browser, at `/me`. They can keep their account for 7 days.
     users_delete_themselves: bool,
+    /// Whether users choose their own username. If not, only an administrator sets one, and a user's own new email address needs
+    /// its link or code. Turn it off if applications identify users by `preferred_username`.
+    users_change_names: bool,
+    /// Whether users change their own email address. If not, they can still confirm the current one. Turn it off if applications
+    /// identify users by `email` and ignore `email_verified`.
+    users_change_email: bool,
     retention: RetentionRule,
 }
 
@@ -107,6 +115,12 @@ struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     users_delete_themselves: Patch<bool>,
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    users_change_names: Patch<bool>,
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    users_change_email: Patch<bool>,
     /// Needed to require a second factor of everybody.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -172,7 +186,7 @@ struct RetentionRule {
 }
 
 impl SettingsView {
-    fn new(settings: &Settings, policy: SignInPolicy) -> Self {
+    fn new(settings: &Settings, policy: SignInPolicy, own: SelfService) -> Self {
         let registration = match &settings.registration {
             Registration::Closed => RegistrationRule { open: false, roles: Vec::new() },
             Registration::Open { roles } => {
@@ -194,6 +208,8 @@ impl SettingsView {
             second_factor_kinds: policy.kinds.into_iter().map(KindName::from).collect(),
             remember_days: policy.remember_days,
             users_delete_themselves: policy.users_leave,
+            users_change_names: own.changes_names,
+            users_change_email: own.changes_email,
             retention: RetentionRule {
                 acts_for_s: settings.retention.acts.seconds(),
                 checks: settings.retention.checks,
@@ -218,6 +234,8 @@ impl SettingsPatch {
             self.remember_days.or(SignInPolicy::default().remember_days).map(SignInSetting::RememberDays),
             self.sign_in_by_mail.or(false).map(SignInSetting::ByMail),
             self.users_delete_themselves.or(false).map(SignInSetting::UsersLeave),
+            self.users_change_names.or(true).map(SignInSetting::UsersChangeNames),
+            self.users_change_email.or(true).map(SignInSetting::UsersChangeEmail),
         ];
         let new = Settings::default();
         let lockout = |rule: LockoutRule| {
@@ -309,7 +327,12 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
     let Writer { caller, request, .. } = by;
-    let (settings, sign_in) = call.json::<SettingsPatch>()?.parse()?;
+    let (settings, mut sign_in) = call.json::<SettingsPatch>()?.parse()?;
+    // During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
+    if api.app.level()? < level::ADDRESSES {
+        let defaults = [SignInSetting::UsersChangeNames(true), SignInSetting::UsersChangeEmail(true)];
+        sign_in.retain(|setting| !defaults.contains(setting));
+    }
     for setting in &sign_in {
         if let SignInSetting::Demand { roles, .. } = setting {
             check_demand(&api.app.rows_for(request).await?, caller.account(), roles)?;
@@ -346,7 +369,8 @@ fn check_demand(rows: &View, account: AccountId, roles: &[RoleName]) -> Result<(
 }
 
 fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
-    let view = SettingsView::new(&settings::of(rows, account)?, sign_in::of(rows, account)?);
+    let own = self_service::of(rows, account)?;
+    let view = SettingsView::new(&settings::of(rows, account)?, sign_in::of(rows, account)?, own);
     let tag = Resource::Settings.revision(rows, account)?;
     Ok(reply::tagged(revision, tag, StatusCode::OK, &view))
 }

@@ -40,6 +40,9 @@ pub(super) async fn confirm_address(
             Ok(_) | Err(Failure::Rejected(Rejection::LimitReached { .. })) => {
                 code_page(visit, StatusCode::OK, &email, then, None)
             }
+            Err(Failure::Rejected(Rejection::Forbidden(_))) => {
+                factors_page(visit, Some((email.as_str(), t.administrator_only)))
+            }
             Err(failure) => Err(failure.into()),
         };
     };

@@ -21,7 +21,9 @@ use crate::app::{Caller, Failure, Request};
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey};
 use crate::domain::sign_in::{Kind, allows};
 use crate::domain::user::{self, User};
-use crate::domain::{Action, DeviceId, FactorId, Label, Principal, Rejection, Timestamp, UserId, mail};
+use crate::domain::{
+    Action, DeviceId, FactorId, Label, Principal, Rejection, Timestamp, UserId, mail, self_service,
+};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 use crate::secret::Secret;
@@ -80,7 +82,9 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
         None => false,
     };
     let email = user.and_then(|user| user.email).map(String::from).unwrap_or_default();
-    let email = wrong.map_or(email, |(typed, _)| typed.to_owned());
+    let is_email_locked =
+        !self_service::of_principal(view, visit.account, &browser.session.principal)?.changes_email;
+    let email = wrong.filter(|_| !is_email_locked).map_or(email, |(typed, _)| typed.to_owned());
     // Security keys count too.
     let passkeys = count(|factor| matches!(factor.kind, FactorKind::Passkey(_)));
     let has_room_for_passkeys = may_add(Kind::Passkey)? && passkeys < MAX_PASSKEYS;
@@ -91,7 +95,8 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
         codes_left: codes_left(visit, browser)?,
         has_room: may_add(Kind::Totp)? && count(Factor::is_active_totp) < MAX_TOTP,
         passkeys: passkeys::elsewhere(visit, here).filter(|_| has_room_for_passkeys),
-        email: mail::is_configured(view)?.then_some(email),
+        email: (mail::is_configured(view)? && !(is_email_locked && email.is_empty())).then_some(email),
+        is_email_locked,
         email_error: wrong.map(|(_, error)| error),
         list: &list,
         devices: &remembered::listed(visit, browser)?,

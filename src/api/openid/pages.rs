@@ -149,6 +149,8 @@ pub(super) struct Factors<'p> {
     pub(super) passkeys: Option<Elsewhere>,
     /// The e-mail address of the user, or the typed text in its place; `None` if no mail can confirm an address.
     pub(super) email: Option<String>,
+    /// Whether the user may only confirm the current address.
+    pub(super) is_email_locked: bool,
     /// The error for the address.
     pub(super) email_error: Option<&'p str>,
     pub(super) signed_in_as: String,
@@ -296,6 +298,8 @@ pub(super) struct NewUser<'p> {
     pub(super) typed: &'p Names,
     /// Whether the e-mail address is already confirmed.
     pub(super) has_address: bool,
+    /// Whether the form has a field for a username.
+    pub(super) asks_name: bool,
     pub(super) email_error: Option<&'p str>,
     pub(super) name_error: Option<&'p str>,
     pub(super) first_name_error: Option<&'p str>,

@@ -23,7 +23,7 @@ use crate::app::{Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::domain::settings::{self, Registration};
 use crate::domain::user::{self, User};
-use crate::domain::{Email, Label, Rejection, UserId, UserName, level, mail, sign_in};
+use crate::domain::{Email, self_service, Label, Rejection, UserId, UserName, level, mail, self_service, sign_in};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::secret::Secret;
@@ -130,6 +130,8 @@ fn user_page(visit: &Visit<'_>, status: StatusCode, form: &Form, names: &Names, 
         hidden: &form.hidden,
         typed: names,
         has_address: form.has_address,
+        // A form from before the setting changed keeps the field, with its error.
+        asks_name: self_service::of(&visit.view, visit.account)?.changes_names || !names.name.is_empty(),
         email_error: wrong.email.as_deref(),
         name_error: wrong.name,
         first_name_error: wrong.first_name,
@@ -254,7 +256,9 @@ pub(super) fn address_taken_page(visit: &Visit<'_>) -> Answer {
 /// The typed data except the address, or the errors for them.
 fn read(visit: &Visit<'_>, names: &Names) -> Result<Result<NewPerson, Faults>, Problem> {
     let (t, (Chosen { new }, _)) = (visit.texts, visit.call.form_with_resources()?);
-    let name = given(Some(&names.name), UserName::parse);
+    let name = given(Some(&names.name), UserName::parse).map_err(|_| t.bad_name);
+    let may_choose = self_service::of(&visit.view, visit.account)?.changes_names;
+    let name = if may_choose || name == Ok(None) { name } else { Err(t.administrator_only) };
     let [first_name, last_name] =
         [&names.first_name, &names.last_name].map(|text| given(Some(text), Label::parse));
     let policy = password_policy_of_pages(visit)?;
@@ -267,7 +271,7 @@ fn read(visit: &Visit<'_>, names: &Names) -> Result<Result<NewPerson, Faults>, P
             let is_good = matches!(password, Some(Ok(_)));
             Err(Faults {
                 email: None,
-                name: name.is_err().then_some(t.bad_name),
+                name: name.err(),
                 first_name: first_name.is_err().then_some(t.bad_text),
                 last_name: last_name.is_err().then_some(t.bad_text),
                 password: if is_good { Vec::new() } else { vec![t.enter_password.to_owned()] },

@@ -138,6 +138,7 @@ fn given_by_link(
         | LinkCommand::AskRegistration { .. }
         | LinkCommand::AskSignIn { .. }
         | LinkCommand::AskFactorCode { .. }
+        | LinkCommand::VerifyAddress { .. }
         | LinkCommand::CreatePasswordLink { .. } => return Ok(None),
     };
     let issued = link::find_valid(rows, account, user, purpose, link, Timestamp(0))?;

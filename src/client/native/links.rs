@@ -208,6 +208,12 @@ impl Users {
         self.0.write(Method::POST, self.0.below("users").name(user).word("password-link"))
     }
 
+    /// Marks the user's current address as verified, without an email. It is rejected if the user has another address.
+    pub fn verify_email(&self, user: impl Display, email: &str) -> Call<Answer<()>, Write> {
+        let target = self.0.below("users").name(user).word("email").word("verify");
+        self.0.command(Method::POST, target).json(&serde_json::json!({"email": email}))
+    }
+
     /// Mails a link to an address, which replaces the user's address when the link is used. If it is the present
     /// address, the link confirms it.
     pub fn request_email(&self, user: impl Display, email: &str) -> Call<Answer<()>, Write> {

@@ -71,7 +71,7 @@ pub use service_accounts::{
 pub use sessions::{SessionRefresh, SessionView, Sessions, SignInMethod};
 pub use settings::{
     CharacterClass, FailureCount, Lockout, LockoutRule, PasswordPolicy, PasswordsRule, RegistrationRule,
-    RetentionRule, SecondFactorRule, Settings, SettingsChanges,
+    RetentionRule, SecondFactorRule, SelfService, Settings, SettingsChanges,
 };
 pub use sign_in::{AssuranceLevel, MailCodeFlow, RefreshStyle, SignInOptions, Tokens};
 pub use statistics::{Statistics, StatisticsCount, StatisticsPart, StatisticsPeriod};

@@ -90,6 +90,23 @@ pub struct SettingsChanges {
     pub retention: Option<RetentionRule>,
 }
 
+/// The settings of an account that limit what users change about themselves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct SelfService {
+    /// Whether users choose their own username. If not, their new email address needs its link or code.
+    pub users_change_names: bool,
+    /// Whether users change their own email address.
+    pub users_change_email: bool,
+}
+
+impl Default for SelfService {
+    fn default() -> Self {
+        Self { users_change_names: true, users_change_email: true }
+    }
+}
+
 /// The rules for passwords.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordsRule {
@@ -203,6 +220,16 @@ impl Account {
     /// Changes the settings, and returns the new ones.
     pub fn change_settings(&self, changes: &SettingsChanges) -> Call<Answer<Settings>, Write> {
         self.write(Method::PATCH, self.below("settings")).json(changes)
+    }
+
+    /// Shows what users may change about themselves.
+    pub fn self_service(&self) -> Call<Answer<SelfService>, Read> {
+        self.get(self.below("settings"))
+    }
+
+    /// Sets what users may change about themselves.
+    pub fn set_self_service(&self, settings: &SelfService) -> Call<Answer<SelfService>, Write> {
+        self.write(Method::PATCH, self.below("settings")).json(settings)
     }
 }
 

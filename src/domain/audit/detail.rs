@@ -12,7 +12,7 @@ use crate::session::Proof;
 use crate::settings::{self, PasswordRule, Registration, Settings};
 use crate::sign_in::{self, Kind, SignInPolicy};
 use crate::user::{self, User};
-use crate::{Action, Context, Label, Permission, Rejection, RoleName, level, membership};
+use crate::{Action, Context, Label, Permission, Rejection, RoleName, level, membership, self_service};
 
 /// The values of a resource that an action can change, either before or after the action.
 #[derive(Debug, Default)]
@@ -53,7 +53,11 @@ pub(crate) fn facts(context: &Context<'_>, action: &Action) -> Result<Facts, Rej
     } else if let Action::ChangeSettings(_) = action {
         Some(Facts::of_settings(&settings::of(context.rows, account)?))
     } else if let Action::ChangeSignIn(_) = action {
-        Some(Facts::of_sign_in(&sign_in::of(context.rows, account)?))
+        let own = self_service::of(context.rows, account)?;
+        let facts = Facts::of_sign_in(&sign_in::of(context.rows, account)?);
+        Some(
+            facts.with("users_change_names", own.changes_names).with("users_change_email", own.changes_email),
+        )
     } else if let Action::OpenId(OpenIdCommand::ChangeSettings(_)) = action {
         Some(Facts::of_openid(&openid::of(context.rows, account)?))
     } else {

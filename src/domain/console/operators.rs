@@ -11,6 +11,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::super::address::is_same;
 use super::super::audit::{self, Observation, Trail};
 use super::super::authority::Me;
 use super::super::factor::FactorCommand;
@@ -151,7 +152,7 @@ pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Optio
     } else if let Action::UpdateUser { user, changes } = action
         && changes.email.is_some()
         && user::find(context.rows, context.account, *user)?
-            .is_some_and(|row| row.value.email != changes.email)
+            .is_some_and(|row| !is_same(context.level, row.value.email.as_ref(), changes.email.as_ref()))
     {
         *user
     } else {

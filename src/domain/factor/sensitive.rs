@@ -113,7 +113,8 @@ pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<boo
 
 fn is_new_address(context: &Context<'_>, user: UserId, email: &Email) -> Result<bool, Rejection> {
     let found = user::find(context.rows, context.account, user)?;
-    Ok(found.is_some_and(|row| row.value.email.as_ref() != Some(email)))
+    Ok(found
+        .is_some_and(|row| !crate::address::is_same(context.level, row.value.email.as_ref(), Some(email))))
 }
 
 fn gives_role(context: &Context<'_>, principal: &Principal, roles: &[RoleName]) -> bool {
@@ -149,7 +150,7 @@ fn changes_users(context: &Context<'_>, command: &LinkCommand) -> Result<bool, R
     Ok(match command {
         LinkCommand::AskAddress { user, email, .. } => is_new_address(context, *user, email)?,
         LinkCommand::Invite { roles, .. } => !roles.is_empty(),
-        LinkCommand::CreatePasswordLink { .. } => true,
+        LinkCommand::CreatePasswordLink { .. } | LinkCommand::VerifyAddress { .. } => true,
         // The other commands need a link, or change no user.
         LinkCommand::AskNewPassword { .. }
         | LinkCommand::SetPassword { .. }

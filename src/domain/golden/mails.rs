@@ -24,6 +24,8 @@ pub(super) fn sign_in_settings() -> Vec<SignInSetting> {
         SignInSetting::RememberDays(90),
         SignInSetting::Kinds([Kind::Passkey].into()),
         SignInSetting::UsersLeave(true),
+        SignInSetting::UsersChangeNames(false),
+        SignInSetting::UsersChangeEmail(false),
     ]
 }
 
@@ -63,6 +65,7 @@ pub(super) fn link_commands() -> Vec<LinkCommand> {
         },
         LinkCommand::AskFactorCode { user, language },
         LinkCommand::CreatePasswordLink { user },
+        LinkCommand::VerifyAddress { user, email: email() },
     ]
 }
 
@@ -98,6 +101,7 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::ApprovalPending,
         Notice::ApprovalGranted,
         Notice::ApprovalDenied,
+        Notice::UnconfirmedAddressChanged,
     ]
 }
 

@@ -227,7 +227,7 @@ fn later_actions() -> Vec<Action> {
             client_secrets: vec![b"three".to_vec()],
         }),
         Action::Factor(super::factors::commands().remove(0)),
-        Action::ChangeSignIn(super::mails::sign_in_settings()),
+        Action::ChangeSignIn(super::mails::sign_in_settings().into_iter().take(8).collect()),
         Action::Mail(super::mails::mail_commands().remove(0)),
         Action::Link(super::mails::link_commands().remove(0)),
         Action::Console(super::console::commands().remove(0)),

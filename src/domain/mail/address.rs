@@ -1,19 +1,22 @@
-//! Confirmed e-mail addresses, and the mails and links after a change of the address.
+//! Confirmed email addresses, and the links that confirm and restore them.
+//!
+//! An address is confirmed if its user has used a link or code that was sent there, and has had the address ever since.
 
 use serde::{Deserialize, Serialize};
 
+use super::super::address::is_same;
 use super::super::authority::Caller;
 use super::super::rows::tables;
 use super::super::user::{self, User, UserChanges};
 use super::super::{
-    AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId,
-    session,
+    AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId, level,
+    openid, session,
 };
-use super::link::{self, IssuedLink, Purpose};
+use super::link::{self, Purpose};
 use super::outbox::Content;
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
-use super::{ItemId, is_configured, must_be_configured};
+use super::{ItemId, address_change, author, must_be_configured};
 
 /// An address that its user has confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,8 +37,20 @@ pub fn confirmed_email(
     account: AccountId,
     user: &User,
 ) -> Result<Option<ConfirmedEmail>, Rejection> {
-    let confirmed = tables::CONFIRMED_EMAIL.get(rows, account, user.id.uuid().as_bytes())?;
-    Ok(confirmed.map(|row| row.value).filter(|confirmed| Some(&confirmed.email) == user.email.as_ref()))
+    confirmation_of(rows, account, user.id, user.email.as_ref())
+}
+
+/// The stored confirmation of a user, if it is about this address.
+pub(super) fn confirmation_of(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    email: Option<&Email>,
+) -> Result<Option<ConfirmedEmail>, Rejection> {
+    let Some(row) = tables::CONFIRMED_EMAIL.get(rows, account, user.uuid().as_bytes())? else {
+        return Ok(None);
+    };
+    Ok(is_same(level::of(rows)?, Some(&row.value.email), email).then_some(row.value))
 }
 
 /// Whether the current address of the user is confirmed.
@@ -70,7 +85,11 @@ pub(super) fn confirmed(context: &mut Context<'_>, user: UserId, email: &Email) 
     save(context, user, &confirmed)
 }
 
-fn save(context: &mut Context<'_>, user: UserId, confirmed: &ConfirmedEmail) -> Result<(), Rejection> {
+pub(super) fn save(
+    context: &mut Context<'_>,
+    user: UserId,
+    confirmed: &ConfirmedEmail,
+) -> Result<(), Rejection> {
     tables::CONFIRMED_EMAIL.put(context.rows, context.account, user.uuid().as_bytes(), confirmed)
 }
 
@@ -88,7 +107,8 @@ pub(super) fn ask(
     must_be_configured(context.rows)?;
     user::existing(context.rows, context.account, id)?;
     let to = Recipient { user: Some(id), email, language };
-    queue::write(context, &to, Content::ConfirmAddress)?.ok_or_else(sent::too_much)?;
+    let link = queue::write(context, &to, Content::ConfirmAddress)?.ok_or_else(sent::too_much)?;
+    author::record(context, link)?;
     Ok(Reply::Done)
 }
 
@@ -101,8 +121,7 @@ pub(super) fn confirm(context: &mut Context<'_>, id: UserId, link: ItemId) -> Re
     {
         return Err(Rejection::LinkExpired);
     }
-    let changes = UserChanges { email: Some(issued.email.clone()), ..UserChanges::default() };
-    user::update(context, id, &changes)?;
+    address_change::by_link(context, id, link, &issued.email)?;
     sent::revoke(context, id, Kind::Link(Purpose::Address), |_| true)?;
     let (at, session) = (context.at, context.caller.session());
     save(context, id, &ConfirmedEmail { email: issued.email, at, session })?;
@@ -126,7 +145,9 @@ pub(super) fn undo(context: &mut Context<'_>, id: UserId, link: ItemId) -> Resul
     must_be_configured(context.rows)?;
     let before = user::existing(context.rows, context.account, id)?;
     let changes = UserChanges { email: Some(issued.email.clone()), ..UserChanges::default() };
-    user::change(context, &before, &changes)?;
+    if user::change(context, &before, &changes)? {
+        openid::email::written(context, id, Some(&issued.email))?;
+    }
     confirmed(context, id, &issued.email)?;
     user::forget_password(context, id);
     session::end_all(context, &Principal::User(id), None)?;
@@ -136,51 +157,4 @@ pub(super) fn undo(context: &mut Context<'_>, id: UserId, link: ItemId) -> Resul
     let to = Recipient { user: Some(id), email: &issued.email, language: None };
     queue::write_always(context, &to, Content::AddressRestored)?;
     Ok(Reply::Done)
-}
-
-/// Notifies the old address that the user has a new address, or none. If the user changed it, or an attacker in the user's
-/// session, the mail contains a link that restores the old address.
-pub(crate) fn address_changed(
-    context: &mut Context<'_>,
-    before: &User,
-    now: Option<&Email>,
-) -> Result<(), Rejection> {
-    sent::revoke_all_but_undo(context, before.id)?;
-    let Some(old) = &before.email else { return Ok(()) };
-    let is_same = now.is_some_and(|now| now.folded() == old.folded());
-    if is_same || end_undo_to(context, before.id, now)? || !is_configured(context.rows)? {
-        return Ok(());
-    }
-    let is_own = match context.caller {
-        Caller::SignedIn { principal, .. } => *principal == Principal::User(before.id),
-        // The user has opened the link that was sent to the new address.
-        Caller::Anonymous => true,
-        Caller::System | Caller::KeyHolder(_) => false,
-    };
-    let to = Recipient { user: Some(before.id), email: old, language: None };
-    let content =
-        if is_own { Content::AddressChanged { now: now.cloned() } } else { Content::AddressReplaced };
-    // Without this mail the change is refused. Otherwise an attacker could first use up the mails that restore the address.
-    if queue::write(context, &to, content)?.is_none() && is_own {
-        return Err(sent::too_much());
-    }
-    Ok(())
-}
-
-/// Ends the link that would restore the address that the user has again, and all later links: they went to the addresses of an
-/// attacker. Returns whether there was such a link. If the address was confirmed before, it is confirmed again.
-fn end_undo_to(context: &mut Context<'_>, user: UserId, now: Option<&Email>) -> Result<bool, Rejection> {
-    let undo = Kind::Link(Purpose::Undo);
-    let is_valid = |issued: &IssuedLink| {
-        context.at < issued.expires_at && now.is_some_and(|now| now.folded() == issued.email.folded())
-    };
-    let links = sent::to(context.rows, context.account, user, undo)?;
-    let Some((first, issued)) = links.into_iter().find(|(_, issued)| is_valid(issued)) else {
-        return Ok(false);
-    };
-    sent::revoke(context, user, undo, |other| other >= first)?;
-    if let Some(now) = now.filter(|_| issued.is_confirmed) {
-        save(context, user, &ConfirmedEmail { email: now.clone(), at: issued.issued_at, session: None })?;
-    }
-    Ok(true)
 }

@@ -15,11 +15,11 @@ use super::super::{
     AccountId, Context, Email, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp, account,
     level, openid, role,
 };
-use super::link::{self, Purpose};
+use super::link::{self, LinkCommand, Purpose};
 use super::outbox::{self, Content};
 use super::queue::{self, Recipient};
 use super::sent::{self, DAY, Kind};
-use super::{ItemId, address, is_configured, must_be_configured, must_have_address, password};
+use super::{ItemId, address, author, is_configured, must_be_configured, must_have_address, password};
 
 /// A person who was invited, or who wants to register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,8 +43,7 @@ pub const MAX_AT_ONCE: usize = 100;
 /// reputation.
 pub const MAX_A_DAY: usize = 1_000;
 
-/// The invitation, if it is still valid. This requires that the inviting principal may still act and still holds all permissions
-/// of the roles.
+/// The invitation, if it is still valid. This requires that the inviting principal could still send it.
 ///
 /// # Errors
 /// [`Rejection::Damaged`] if a row does not decode.
@@ -134,6 +133,10 @@ fn may_give(
     by: &Principal,
     roles: &[RoleName],
 ) -> Result<bool, Rejection> {
+    if level::of(rows)? >= level::ADDRESSES {
+        let invite = LinkCommand::Invite { emails: Vec::new(), roles: roles.to_vec(), language: None };
+        return author::may_repeat(rows, account, by, &invite);
+    }
     match by.standing(rows, account) {
         Ok(standing) if standing.is_root => return Ok(true),
         Ok(_) => {}

@@ -8,10 +8,10 @@ use super::super::rows::tables;
 use super::super::user::NewUser;
 use super::super::{
     AccountId, Context, Email, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply, RoleName,
-    Timestamp, UserId, account, level,
+    Timestamp, UserId, account, level, openid, self_service,
 };
 use super::sent::{self, DAY, Kind};
-use super::{ItemId, address, invitation, password, sign_in};
+use super::{ItemId, address, author, invitation, password, sign_in};
 
 /// The purpose of a link. New variants go at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -73,6 +73,8 @@ pub enum LinkCommand {
     AskFactorCode { user: UserId, language: Option<Label> },
     /// Creates a link for a new password of another user. It is not sent: the caller passes it on.
     CreatePasswordLink { user: UserId },
+    /// An administrator vouches for the current address of a user, without a link. `email` is the address that the caller saw.
+    VerifyAddress { user: UserId, email: Email },
 }
 
 /// How long the code in a mail can be used instead of the link.
@@ -129,6 +131,7 @@ impl LinkCommand {
             | Self::AskSignIn { .. }
             | Self::AskFactorCode { .. }
             | Self::CreatePasswordLink { .. } => level::MAILS,
+            Self::VerifyAddress { .. } => level::ADDRESSES,
         }
     }
 
@@ -148,6 +151,7 @@ impl LinkCommand {
             | Self::RefuseCode { .. }
             | Self::Invite { .. }
             | Self::Uninvite { .. }
+            | Self::VerifyAddress { .. }
             | Self::CreatePasswordLink { .. } => false,
         }
     }
@@ -159,7 +163,15 @@ impl LinkCommand {
             Self::CreatePasswordLink { user } if me.is(*user) => {
                 Err(Rejection::Forbidden("another administrator".to_owned()))
             }
-            Self::AskAddress { user, .. } | Self::CreatePasswordLink { user } => me.take_over_user(*user),
+            Self::CreatePasswordLink { user } => me.take_over_user(*user),
+            Self::AskAddress { user, email, .. } => {
+                me.take_over_user(*user)?;
+                self_service::may_confirm(me, *user, email)
+            }
+            Self::VerifyAddress { user, .. } => {
+                me.need(permission::WRITE_USERS)?;
+                me.take_over_user(*user)
+            }
             Self::RefuseCode { user, .. } => me.must_be(*user),
             Self::Invite { roles, .. } => {
                 me.need(permission::WRITE_USERS)?;
@@ -204,6 +216,7 @@ impl LinkCommand {
                 sign_in::ask_before_factor(context, *user, language.as_ref())
             }
             Self::CreatePasswordLink { user } => password::create_link(context, *user),
+            Self::VerifyAddress { user, email } => openid::email::vouch(context, *user, email),
         }
     }
 
@@ -229,11 +242,12 @@ impl LinkCommand {
             Self::AskSignIn { login, .. } => ("sign-in-code.request", typed(login)),
             Self::AskFactorCode { user, .. } => ("factor-code.request", of(user)),
             Self::CreatePasswordLink { user } => ("password-link.create", of(user)),
+            Self::VerifyAddress { user, .. } => ("email.verify", of(user)),
         }
     }
 }
 
-/// The link, if it is still valid. For invitations use [`invitation::find`].
+/// The link, if it has not expired and its author could still create it. For invitations use [`invitation::find`].
 ///
 /// # Errors
 /// [`Rejection::Damaged`] if a row does not decode.
@@ -246,7 +260,10 @@ pub fn find_valid(
     now: Timestamp,
 ) -> Result<Option<IssuedLink>, Rejection> {
     let found = tables::MAIL_LINK.get(rows, account, &sent::key(user, Kind::Link(purpose), link))?;
-    Ok(found.map(|row| row.value).filter(|issued| now < issued.expires_at))
+    let Some(issued) = found.map(|row| row.value).filter(|issued| now < issued.expires_at) else {
+        return Ok(None);
+    };
+    Ok(author::stands_behind(rows, account, user, (purpose, link), &issued.email)?.then_some(issued))
 }
 
 /// The newest valid link of a user. The user must enter the code of this one.
@@ -260,8 +277,12 @@ pub fn newest(
     purpose: Purpose,
     now: Timestamp,
 ) -> Result<Option<(ItemId, IssuedLink)>, Rejection> {
-    let issued = sent::to(rows, account, user, Kind::Link(purpose))?;
-    Ok(issued.into_iter().rev().find(|(_, issued)| now < issued.expires_at))
+    for (link, _) in sent::to(rows, account, user, Kind::Link(purpose))?.into_iter().rev() {
+        if let Some(issued) = find_valid(rows, account, user, purpose, link, now)? {
+            return Ok(Some((link, issued)));
+        }
+    }
+    Ok(None)
 }
 
 /// The link that a command uses, if it is valid and the account is open.

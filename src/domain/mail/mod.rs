@@ -9,8 +9,10 @@
 //! reveals one. The rows store only which links are still valid.
 
 mod address;
+mod address_change;
 pub(crate) mod administrators;
 pub mod approval;
+mod author;
 pub mod invitation;
 pub mod link;
 pub mod outbox;
@@ -27,8 +29,8 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::{Context, Read, Rejection, UserId, openid};
-pub(super) use address::address_changed;
 pub use address::{ConfirmedEmail, check_former, confirmed_email, is_confirmed};
+pub(super) use address_change::{address_changed, password_changed};
 pub(super) use queue::forget_all;
 pub(super) use sent::{revoke_all, revoke_all_but_undo};
 

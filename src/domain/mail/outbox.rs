@@ -120,6 +120,8 @@ pub enum Notice {
     ApprovalPending,
     ApprovalGranted,
     ApprovalDenied,
+    /// To an address that the user entered and never confirmed: the user has another one, or none.
+    UnconfirmedAddressChanged,
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -214,6 +216,7 @@ impl Content {
             Self::Notice(Notice::ApprovalPending) => TextKind::ApprovalPending,
             Self::Notice(Notice::ApprovalGranted) => TextKind::ApprovalGranted,
             Self::Notice(Notice::ApprovalDenied) => TextKind::ApprovalDenied,
+            Self::Notice(Notice::UnconfirmedAddressChanged) => TextKind::UnconfirmedAddressChanged,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }
@@ -228,6 +231,8 @@ impl Content {
             Kind::Registration
         } else if matches!(self, Self::Notice(Notice::NewSignIn { .. })) {
             Kind::NewSignIn
+        } else if matches!(self, Self::Notice(Notice::UnconfirmedAddressChanged)) {
+            Kind::UnconfirmedAddress
         } else if matches!(self, Self::Test | Self::Sample { .. }) {
             Kind::Test
         } else {

@@ -4,7 +4,7 @@ use super::super::{Context, Label, PasswordHash, Rejection, Reply, UserId, accou
 use super::link::{self, Purpose};
 use super::outbox::{self, Content};
 use super::queue::{self, Recipient};
-use super::{ItemId, address, invitation, must_be_configured, must_have_address};
+use super::{ItemId, address, address_change, author, invitation, must_be_configured, must_have_address};
 
 /// Sends a link to the user with this login. The reply is the same if there is no such user, because it must not reveal
 /// who has an account.
@@ -43,7 +43,9 @@ pub(super) fn create_link(context: &mut Context<'_>, id: UserId) -> Result<Reply
     }
     let rule = "links are for users with an e-mail address: give the user one, or set a password";
     let email = user.email.as_ref().ok_or_else(|| Rejection::invalid("user", rule))?;
-    queue::show(context, &Recipient { user: Some(id), email, language: None }, Content::NewPassword)?;
+    let to = Recipient { user: Some(id), email, language: None };
+    let link = queue::show(context, &to, Content::NewPassword)?;
+    author::record(context, link)?;
     Ok(Reply::Done)
 }
 
@@ -58,8 +60,10 @@ pub(super) fn set(
     let issued = link::get_valid(context, id, Purpose::NewPassword, link)?;
     // This also ends the link.
     user::set_password(context, id, password, history)?;
-    // The link was sent to the address, so its use confirms the address.
-    if !outbox::is_shown(context, link)? {
+    if outbox::is_shown(context, link)? {
+        address_change::finish_repair(context, id)?;
+    } else {
+        // The link was sent to the address, so its use confirms the address.
         address::confirmed(context, id, &issued.email)?;
     }
     // An attacker who guessed passwords did not have the link, so the lockout is no longer needed.

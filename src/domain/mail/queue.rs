@@ -9,7 +9,7 @@ use super::super::{
 };
 use super::link::Purpose;
 use super::outbox::{self, Content, Due, Mail, MailState, Outcome};
-use super::{ItemId, approval, invitation, sent};
+use super::{ItemId, approval, author, invitation, sent};
 
 /// The recipient of a mail.
 pub(super) struct Recipient<'r> {
@@ -182,6 +182,7 @@ pub(crate) fn forget_all(context: &mut Context<'_>) -> Result<(), Rejection> {
 fn remove(context: &mut Context<'_>, mail: &Mail) -> Result<(), Rejection> {
     sent::forget(context, mail);
     invitation::forget(context, mail.id);
+    author::forget(context, mail.id);
     store(context, mail.id, None)
 }
 

@@ -18,9 +18,9 @@ use sha2::{Digest, Sha256};
 
 use super::super::rows::tables;
 use super::super::{AccountId, Context, Email, Lifetime, Read, Rejection, Timestamp, UserId};
-use super::ItemId;
 use super::link::{IssuedLink, Purpose};
 use super::outbox::Mail;
+use super::{ItemId, address};
 
 /// The kinds by which mails are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +33,8 @@ pub(super) enum Kind {
     NewSignIn,
     /// Test mails. An attacker could otherwise use them to block the notices.
     Test,
+    /// Notices to an address that the user left without confirming it. They must not use up the other notices either.
+    UnconfirmedAddress,
     /// All other mails without a link.
     Notice,
 }
@@ -51,6 +53,7 @@ impl Kind {
     const fn tag(self) -> u8 {
         match self {
             Self::Link(purpose) => purpose.tag(),
+            Self::UnconfirmedAddress => 0xf0,
             Self::Test => 0xfc,
             Self::Registration => 0xfd,
             Self::NewSignIn => 0xfe,
@@ -93,7 +96,9 @@ pub(super) fn is_too_much(context: &Context<'_>, recipient: UserId, kind: Kind) 
         // Without this exception, strangers could prevent a user from getting a new password or a code for the rest of
         // the day.
         Kind::Link(of @ (Purpose::NewPassword | Purpose::SignIn)) if within(of.lifetime()) == 0 => false,
-        Kind::Link(_) | Kind::Registration => within(QUARTER) >= IN_A_QUARTER || within(DAY) >= IN_A_DAY,
+        Kind::Link(_) | Kind::Registration | Kind::UnconfirmedAddress => {
+            within(QUARTER) >= IN_A_QUARTER || within(DAY) >= IN_A_DAY
+        }
         Kind::NewSignIn => within(DAY) >= NEW_SIGN_INS_A_DAY,
         Kind::Notice | Kind::Test => within(DAY) >= NOTICES_A_DAY,
     })
@@ -115,9 +120,8 @@ pub(super) fn issue(
     expires_at: Timestamp,
 ) -> Result<(), Rejection> {
     // If the user is getting a new address, this is still the old one.
-    let confirmed =
-        tables::CONFIRMED_EMAIL.get(context.rows, context.account, recipient.uuid().as_bytes())?;
-    let is_confirmed = confirmed.is_some_and(|row| row.value.email == *email);
+    let is_confirmed =
+        address::confirmation_of(context.rows, context.account, recipient, Some(email))?.is_some();
     let (issued_at, email) = (context.at, email.clone());
     let issued = IssuedLink { issued_at, expires_at, email, wrong_codes: 0, is_confirmed };
     tables::MAIL_LINK.put(context.rows, context.account, &key(recipient, kind, link), &issued)

@@ -42,6 +42,7 @@ pub enum TextKind {
     ApprovalPending,
     ApprovalGranted,
     ApprovalDenied,
+    UnconfirmedAddressChanged,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -62,7 +63,7 @@ const CODE: &str = "code";
 
 impl TextKind {
     /// All kinds, in the order of the enum.
-    pub const ALL: [Self; 23] = [
+    pub const ALL: [Self; 24] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -86,6 +87,7 @@ impl TextKind {
         Self::ApprovalPending,
         Self::ApprovalGranted,
         Self::ApprovalDenied,
+        Self::UnconfirmedAddressChanged,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -114,6 +116,7 @@ impl TextKind {
             Self::ApprovalPending => ("approval_pending", None, &[]),
             Self::ApprovalGranted => ("approval_granted", None, &[LINK]),
             Self::ApprovalDenied => ("approval_denied", None, &[]),
+            Self::UnconfirmedAddressChanged => ("unconfirmed_address_changed", None, &[]),
         }
     }
 

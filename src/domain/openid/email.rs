@@ -1,18 +1,23 @@
-//! Decides which e-mail addresses are reported to applications as verified.
+//! Decides which email addresses are reported to applications as verified.
+//!
+//! An administrator's word makes an address verified, but not confirmed: only a link or code shows that mails arrive there. Anybody
+//! can be the administrator of an account, so the rules that protect the owner of a mailbox ask for a confirmation.
 
 use super::super::authority::Caller;
-use super::super::rows::tables;
-use super::super::user::User;
-use super::super::{AccountId, Context, Principal, Read, Rejection, UserId, level, mail};
+use super::super::rows::{Table, tables};
+use super::super::user::{self, User};
+use super::super::{
+    AccountId, Context, Email, Principal, Read, Rejection, Reply, UserId, address, level, mail,
+};
 use super::settings;
 
-/// Whether the user's address is reported as verified. This is the case if the user has confirmed it. It is also the
-/// case if the account vouches for its addresses and the user did not enter this one.
+/// Whether the user's address is reported as verified: the user has confirmed it, an administrator has vouched for it, or the
+/// account vouches for its addresses and the user did not enter this one.
 ///
 /// # Errors
 /// [`Rejection::Damaged`] if a row does not decode.
 pub fn is_verified(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
-    if mail::is_confirmed(rows, account, user)? {
+    if is_proven(rows, account, user)? {
         return Ok(true);
     }
     if !settings::of(rows, account)?.vouches_for_emails {
@@ -21,44 +26,81 @@ pub fn is_verified(rows: &dyn Read, account: AccountId, user: &User) -> Result<b
     Ok(user.email.is_some() && !is_own(rows, account, user)?)
 }
 
-/// Whether the address may belong to another person: the user entered it and has not confirmed it.
+/// Whether the address may belong to another person: the user entered it, and nobody has confirmed it or vouched for it.
 pub(in super::super) fn is_claimed(
     rows: &dyn Read,
     account: AccountId,
     user: &User,
 ) -> Result<bool, Rejection> {
-    Ok(is_own(rows, account, user)? && !mail::is_confirmed(rows, account, user)?)
+    Ok(is_own(rows, account, user)? && !is_proven(rows, account, user)?)
 }
 
 /// Whether the user entered the current address.
-fn is_own(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
-    let own = tables::OWN_EMAIL.get(rows, account, user.id.uuid().as_bytes())?.map(|row| row.value);
-    Ok(own.is_some() && own == user.email)
+pub(crate) fn is_own(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    names_current(&tables::OWN_EMAIL, rows, account, user)
+}
+
+fn is_proven(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    Ok(mail::is_confirmed(rows, account, user)?
+        || names_current(&tables::VOUCHED_EMAIL, rows, account, user)?)
+}
+
+/// Whether the table has the current address of the user.
+fn names_current(
+    table: &Table<Email>,
+    rows: &dyn Read,
+    account: AccountId,
+    user: &User,
+) -> Result<bool, Rejection> {
+    let Some(row) = table.get(rows, account, user.id.uuid().as_bytes())? else { return Ok(false) };
+    Ok(address::is_same(level::of(rows)?, Some(&row.value), user.email.as_ref()))
+}
+
+/// Makes the current address of a user verified, until it changes.
+pub(crate) fn vouch(context: &mut Context<'_>, id: UserId, email: &Email) -> Result<Reply, Rejection> {
+    let user = user::existing(context.rows, context.account, id)?;
+    if !address::is_same(context.level, user.email.as_ref(), Some(email)) {
+        let rule =
+            "this is not the user's current address: look at the user again, or change the address first";
+        return Err(Rejection::invalid("email", rule));
+    }
+    if is_proven(context.rows, context.account, &user)? {
+        return Ok(Reply::Changed(false));
+    }
+    tables::VOUCHED_EMAIL.put(context.rows, context.account, id.uuid().as_bytes(), email)?;
+    Ok(Reply::Changed(true))
 }
 
 /// Records whether the user entered the new address.
-pub(in super::super) fn written(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
+pub(in super::super) fn written(
+    context: &mut Context<'_>,
+    user: UserId,
+    email: Option<&Email>,
+) -> Result<(), Rejection> {
     // Older releases do not have this table.
     if context.level < level::OPENID {
         return Ok(());
     }
     let is_own = match context.caller {
-        Caller::SignedIn { principal, .. } => *principal == Principal::User(user.id),
+        Caller::SignedIn { principal, .. } => *principal == Principal::User(user),
         Caller::Anonymous => true,
         Caller::System | Caller::KeyHolder(_) => false,
     };
-    match &user.email {
+    match email {
         Some(email) if is_own => {
-            tables::OWN_EMAIL.put(context.rows, context.account, user.id.uuid().as_bytes(), email)
+            tables::OWN_EMAIL.put(context.rows, context.account, user.uuid().as_bytes(), email)
         }
         Some(_) | None => {
-            forget(context, user.id);
+            forget(context, user);
             Ok(())
         }
     }
 }
 
-/// Deletes the record of a deleted user.
+/// Deletes who entered the address of a user, and who vouched for it.
 pub(in super::super) fn forget(context: &mut Context<'_>, user: UserId) {
     tables::OWN_EMAIL.delete(context.rows, context.account, user.uuid().as_bytes());
+    if context.level >= level::ADDRESSES {
+        tables::VOUCHED_EMAIL.delete(context.rows, context.account, user.uuid().as_bytes());
+    }
 }

@@ -10,7 +10,7 @@ use super::super::factor::{Factor, FailedAttempts, RememberedDevice};
 use super::super::group::Group;
 use super::super::holder::KeyHolder;
 use super::super::key::SigningKey;
-use super::super::level::{CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, MAILS, OPENID};
+use super::super::level::{ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, MAILS, OPENID};
 use super::super::lockout::Attempts;
 use super::super::mail::ConfirmedEmail;
 use super::super::mail::invitation::Invitation;
@@ -33,6 +33,7 @@ use super::super::openid::session::{ClientSession, SessionProof};
 use super::super::openid::settings::OpenIdSettings;
 use super::super::restore::{Restore, RestorePart};
 use super::super::role::Role;
+use super::super::self_service::SelfService;
 use super::super::service::{ApiKey, ServiceAccount};
 use super::super::session::{RefreshPointer, Session};
 use super::super::settings::Settings;
@@ -41,7 +42,7 @@ use super::super::subject::Subject;
 use super::super::subject_key::SubjectKey;
 use super::super::user::{Password, User};
 use super::super::{
-    AccountId, ApiKeyId, Email, GroupId, SecretHash, ServiceId, SubjectId, Timestamp, UserId,
+    AccountId, ApiKeyId, Email, GroupId, Principal, SecretHash, ServiceId, SubjectId, Timestamp, UserId,
 };
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, Table, from_bytes};
 
@@ -49,6 +50,7 @@ pub(crate) const ACCOUNT: Table<Account> = Table::new(0x01);
 pub(crate) const HOLDER: Table<KeyHolder> = Table::new(0x02);
 pub(crate) const SETTINGS: Table<Settings> = Table::new(0x03);
 pub(crate) const SIGN_IN: Table<SignInPolicy> = Table::new(0x04);
+pub(crate) const SELF_SERVICE: Table<SelfService> = Table::new(0x05);
 /// By user id.
 pub(crate) const USER: Table<User> = Table::new(0x10);
 /// By folded name.
@@ -71,10 +73,14 @@ pub(crate) const SUBJECT: Table<Subject> = Table::new(0x18);
 pub(crate) const SUBJECT_KEY: Table<SubjectKey> = Table::new(0x19);
 /// By the hash of the key.
 pub(crate) const SUBJECT_KEY_HASH: Table<(SubjectId, ApiKeyId)> = Table::new(0x1a);
-/// By user id: the address that the user has confirmed. It counts as long as the user has this address.
+/// By user id: the address that the user has confirmed. It counts until the address changes.
 pub(crate) const CONFIRMED_EMAIL: Table<ConfirmedEmail> = Table::new(0x1b);
 /// By user id, then device id.
 pub(crate) const REMEMBERED: Table<RememberedDevice> = Table::new(0x1c);
+/// By the id of the link: the principal that requested it.
+pub(crate) const LINK_AUTHOR: Table<Principal> = Table::new(0x1d);
+/// By user id: the address that an administrator has vouched for.
+pub(crate) const VOUCHED_EMAIL: Table<Email> = Table::new(0x1e);
 /// By service account id.
 pub(crate) const SERVICE: Table<ServiceAccount> = Table::new(0x20);
 /// By folded name.
@@ -195,7 +201,7 @@ pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
 
 /// All tables with rows of accounts. Rows of other tables are not restored from a backup.
-pub(crate) const OF_ACCOUNTS: [Kind; 62] = [
+pub(crate) const OF_ACCOUNTS: [Kind; 65] = [
     ACCOUNT.kind(),
     HOLDER.kind(),
     SETTINGS.kind(),
@@ -210,6 +216,9 @@ pub(crate) const OF_ACCOUNTS: [Kind; 62] = [
     MAIL_LINK.kind().since(MAILS),
     CONFIRMED_EMAIL.kind().since(MAILS),
     REMEMBERED.kind().since(FACTORS),
+    SELF_SERVICE.kind().since(ADDRESSES),
+    LINK_AUTHOR.kind().since(ADDRESSES),
+    VOUCHED_EMAIL.kind().since(ADDRESSES),
     SUBJECT.kind(),
     SUBJECT_KEY.kind(),
     SUBJECT_KEY_HASH.kind(),

@@ -87,6 +87,7 @@ fn link_command(
         }
         "password-link" => LinkCommand::CreatePasswordLink { user },
         "ask-address" => LinkCommand::AskAddress { user, email: email(second), language },
+        "verify-address" => LinkCommand::VerifyAddress { user, email: email(second) },
         "confirm-address" => LinkCommand::ConfirmAddress { user, link: link(Purpose::Address) },
         "refuse-code" => LinkCommand::RefuseCode { user, link: link(Purpose::Address) },
         "undo-address" => LinkCommand::UndoAddress { user, link: link(Purpose::Undo) },
@@ -101,7 +102,7 @@ fn link_command(
         "uninvite" => LinkCommand::Uninvite { invitation: invitation(first) },
         "ask-registration" => LinkCommand::AskRegistration { email: email(first), language },
         "accept" => {
-            let user = words.new_user(labels, Some(first));
+            let user = words.new_user(labels, Some(first).filter(|_| words.option("name") != Some("none")));
             LinkCommand::AcceptInvitation { invitation: invitation(second), user }
         }
         _ => return None,
@@ -125,6 +126,8 @@ fn sign_in_action(
     let newest = |user| newest_code(words, rows, account, user);
     Some(match words.verb() {
         "by-mail" => Action::ChangeSignIn(vec![SignInSetting::ByMail(first == "yes")]),
+        "users-change-names" => Action::ChangeSignIn(vec![SignInSetting::UsersChangeNames(first == "yes")]),
+        "users-change-email" => Action::ChangeSignIn(vec![SignInSetting::UsersChangeEmail(first == "yes")]),
         "ask-code" => {
             let (login, others, language) = (first.to_owned(), Vec::new(), None);
             Action::Link(LinkCommand::AskSignIn { login, others, language })
@@ -180,6 +183,14 @@ pub(super) fn answer(
         "expired-invitations" => {
             let found = invitation::expired::list(rows, account, None, 100, at).unwrap();
             listed(found.iter().map(|invitation| invitation.email.to_string()))
+        }
+        "verified" => {
+            let user = user::find(rows, account, labels.user(first)).unwrap().expect("a user").value;
+            yes_no(crate::openid::email::is_verified(rows, account, &user).unwrap())
+        }
+        "email" => {
+            let user = user::find(rows, account, labels.user(first)).unwrap().expect("a user").value;
+            user.email.map_or_else(|| "none".to_owned(), String::from)
         }
         "confirmed" => {
             let user = user::find(rows, account, labels.user(first)).unwrap().expect("a user").value;

@@ -41,6 +41,12 @@ pub(super) async fn links(client: &Client, root: &Session) {
     let made = users.create_password_link(eli.id).await.unwrap().value;
     account.reset_password(token(&made.link), NEW_PASSWORD).await.unwrap();
     account.sign_in("eli@example.com", NEW_PASSWORD).await.unwrap();
+    users.verify_email(eli.id, "eli@example.com").await.unwrap();
+    assert!(users.get(eli.id).await.unwrap().email_verified);
+    let mut own = account.self_service().await.unwrap().value;
+    assert!(own.users_change_names && own.users_change_email);
+    own.users_change_email = false;
+    assert_eq!(account.set_self_service(&own).await.unwrap().value, own);
     assert_eq!(invitations.withdraw("1-0").await.unwrap_err().status(), Some(404));
     let none = || "none".to_owned();
     for refused in [

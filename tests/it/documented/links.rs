@@ -34,7 +34,9 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     post.use_link(asker, "grace@example.com", "POST ../email/confirm", 204).await;
     let user = asker.ask(&at("GET ../users/{user}"), names, None, 200).await;
     assert_eq!((&user["email"], &user["email_verified"]), (&json!("grace@example.com"), &json!(true)));
+    asker.example_of(&at("POST ../users/{user}/email/verify"), names, 204).await;
     post.use_link(asker, "ann@example.com", "POST ../email/undo", 204).await;
+    asker.example_of(&at("POST ../users/{user}/email/verify"), names, 400).await;
 
     asker.ask(&at("PATCH ../settings"), &[], Some(json!({"sign_in_by_mail": true})), 200).await;
     let begun = asker.ask(&at("POST ../sign-in/email"), &[], Some(json!({"login": "ann"})), 202).await;

@@ -17,6 +17,8 @@ fn defaults() -> Value {
         "second_factor_kinds": ["totp", "passkey"],
         "remember_days": 30,
         "users_delete_themselves": false,
+        "users_change_names": true,
+        "users_change_email": true,
         "retention": {"acts_for_s": 400 * 86_400, "checks": 10_000},
     })
 }
@@ -73,6 +75,8 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
         (0, "remember_days", json!(7)),
         (2, "second_factor_kinds", json!(["passkey"])),
         (0, "users_delete_themselves", json!(true)),
+        (1, "users_change_names", json!(false)),
+        (2, "users_change_email", json!(false)),
         (1, "registration", json!({"open": false, "roles": []})),
         (2, "passwords", json!({"own": own_policy()})),
         (0, "passwords", json!({})),

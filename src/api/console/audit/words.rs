@@ -82,6 +82,7 @@ const WORDS: &[(&str, &str)] = &[
     ("email.refuse", "Wrong code for an e-mail address"),
     ("email.request", "New e-mail address asked for"),
     ("email.undo", "Former e-mail address restored"),
+    ("email.verify", "Email address marked as verified"),
     ("factor.add", "Second factor added"),
     ("factor.confirm", "Second factor confirmed"),
     ("factor.maybe-copied", "Passkey may have been copied"),

@@ -18,6 +18,10 @@ pub(super) const fn of(kind: TextKind) -> (&'static str, &'static str) {
         TextKind::AddressReplaced => {
             ("Address replaced", "an administrator has changed an address, and goes to the old one")
         }
+        TextKind::UnconfirmedAddressChanged => (
+            "Unconfirmed address changed",
+            "a user has replaced an unconfirmed address, and goes to that one",
+        ),
         TextKind::PasswordChanged => ("Password changed", "a password was changed"),
         TextKind::FactorAdded => ("Second factor added", "a user has added a second factor"),
         TextKind::FactorRemoved => ("Second factor removed", "a user has removed a second factor"),

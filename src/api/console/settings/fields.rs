@@ -103,6 +103,10 @@ impl Fields {
                 SignInSetting::RememberDays(self.small("remember_days")),
                 SignInSetting::UsersLeave(self.is_on("users_leave")),
             ]),
+            Part::Profile => Action::ChangeSignIn(vec![
+                SignInSetting::UsersChangeNames(self.is_on("users_change_names")),
+                SignInSetting::UsersChangeEmail(self.is_on("users_change_email")),
+            ]),
             Part::Passwords => {
                 let passwords = Some(self.passwords(before));
                 Action::ChangeSettings(SettingsChanges { passwords, ..unchanged })

@@ -4,6 +4,7 @@ use conclave_cluster::state::View;
 
 use super::super::cluster_words::grouped;
 use crate::domain::policy::PasswordPolicy;
+use crate::domain::self_service::{self, SelfService};
 use crate::domain::settings::{self, PasswordRule, Registration, Settings};
 use crate::domain::sign_in::{self, Kind, SignInPolicy};
 use crate::domain::{AccountId, Rejection, RoleName};
@@ -13,6 +14,7 @@ use crate::domain::{AccountId, Rejection, RoleName};
 pub(super) struct Known {
     pub(super) settings: Settings,
     pub(super) policy: SignInPolicy,
+    own: SelfService,
 }
 
 /// Settings that are saved together.
@@ -20,6 +22,7 @@ pub(super) struct Known {
 pub(super) enum Part {
     SecondFactor,
     SignIn,
+    Profile,
     Passwords,
     Lockout,
     Registration,
@@ -62,7 +65,8 @@ const ALWAYS: &str = "";
 
 impl Known {
     pub(super) fn of(rows: &View, account: AccountId) -> Result<Self, Rejection> {
-        Ok(Self { settings: settings::of(rows, account)?, policy: sign_in::of(rows, account)? })
+        let own = self_service::of(rows, account)?;
+        Ok(Self { settings: settings::of(rows, account)?, policy: sign_in::of(rows, account)?, own })
     }
 
     /// The shown password rules: the account's own, or the defaults with which its own would start.
@@ -72,9 +76,10 @@ impl Known {
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 7] = [
         Self::SecondFactor,
         Self::SignIn,
+        Self::Profile,
         Self::Passwords,
         Self::Lockout,
         Self::Registration,
@@ -86,6 +91,7 @@ impl Part {
         match self {
             Self::SecondFactor => ("second-factor", "Second factor", &SECOND_FACTOR),
             Self::SignIn => ("sign-in", "Sign-in", &SIGN_IN),
+            Self::Profile => ("profile", "Profile", &PROFILE),
             Self::Passwords => ("passwords", "Passwords", &PASSWORDS),
             Self::Lockout => ("lockout", "Lockout", &LOCKOUT),
             Self::Registration => ("registration", "Registration", &REGISTRATION),
@@ -222,6 +228,25 @@ static SIGN_IN: [Setting; 3] = [
         only: ALWAYS,
         input: Input::Switch,
         text: |known| switch(known.policy.users_leave),
+    },
+];
+
+static PROFILE: [Setting; 2] = [
+    Setting {
+        name: "users_change_names",
+        label: "Users change their username",
+        effect: "Turn this off if an application identifies users by their username, or a user can pose as another there.",
+        only: ALWAYS,
+        input: Input::Switch,
+        text: |known| switch(known.own.changes_names),
+    },
+    Setting {
+        name: "users_change_email",
+        label: "Users change their email address",
+        effect: "Turn this off if an application identifies users by their email address, even an unverified one.",
+        only: ALWAYS,
+        input: Input::Switch,
+        text: |known| switch(known.own.changes_email),
     },
 ];
 
@@ -413,6 +438,7 @@ mod tests {
         for (part, expected) in [
             (Part::SecondFactor, "Nobody; none; 0 days; on; on"),
             (Part::SignIn, "off; 30 days; off"),
+            (Part::Profile, "on; on"),
             (Part::Lockout, "5 in a row; 15 minutes"),
             (Part::Registration, "Only who is invited; none; none; off"),
             (Part::Retention, "400 days; 10,000 records"),

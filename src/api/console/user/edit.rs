@@ -1,4 +1,6 @@
 //! Changes the names and the address of a user. If another user has saved in the meantime, the form shows both versions.
+//!
+//! Where the cluster sends emails, a user's own new address takes effect only with its link or code.
 
 use askama::Template;
 use serde::Deserialize;
@@ -13,12 +15,12 @@ use super::About;
 use crate::api::call::Call;
 use crate::api::names::NamePatch;
 use crate::api::{Answer, Api};
-use crate::app::Failure;
 use crate::app::passwords::WantedPassword;
 use crate::app::users::NameChanges;
+use crate::app::{Done, Failure, Request};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{User, UserChanges};
-use crate::domain::{Action, Expectation, Rejection, Resource, UserId, sign_in};
+use crate::domain::{Action, Email, Expectation, Rejection, Resource, UserId, mail, self_service, sign_in};
 use crate::http::{Patch, form};
 use crate::secret::Secret;
 
@@ -46,7 +48,18 @@ struct Field {
     value: String,
     /// The stored value.
     saved: String,
+    is_locked: bool,
+    hint: Option<&'static str>,
     error: Option<String>,
+}
+
+/// The limits of users who edit themselves.
+#[derive(Clone, Copy, Default)]
+struct Limits {
+    is_name_locked: bool,
+    is_email_locked: bool,
+    /// Whether a new address gets a link first.
+    sends_link: bool,
 }
 
 /// An empty field removes the value.
@@ -89,24 +102,63 @@ fn takes_password(about: &About<'_>) -> bool {
     about.user.email.is_none() && !about.is_own()
 }
 
+impl Limits {
+    fn of(about: &About<'_>) -> Result<Self, Rejection> {
+        if !about.is_own() {
+            return Ok(Self::default());
+        }
+        let rows = about.permit.rows();
+        let may = self_service::of_principal(rows, about.permit.account(), &about.principal())?;
+        let sends_link = mail::is_configured(rows)?;
+        let changes_email = may.changes_email && (may.changes_names || sends_link);
+        Ok(Self { is_name_locked: !may.changes_names, is_email_locked: !changes_email, sends_link })
+    }
+
+    fn locks(self, field: &str) -> bool {
+        (field == "name" && self.is_name_locked) || (field == "email" && self.is_email_locked)
+    }
+
+    fn hint(self, field: &str) -> Option<&'static str> {
+        if self.locks(field) {
+            return Some("Only an administrator can change this.");
+        }
+        (field == "email" && self.sends_link)
+            .then_some("A new address gets an email, and counts once you confirm it.")
+    }
+}
+
 impl Form {
     fn text(&self, field: &str) -> &str {
+        self.sent(field).unwrap_or_default()
+    }
+
+    fn sent(&self, field: &str) -> Option<&str> {
         let text = match field {
             "first_name" => &self.first_name,
             "last_name" => &self.last_name,
             "name" => &self.name,
             _ => &self.email,
         };
-        text.as_deref().unwrap_or_default().trim()
+        text.as_deref().map(str::trim)
     }
 
-    fn changes(&self) -> Result<NameChanges, Rejection> {
-        let patch = |field| match self.text(field) {
-            "" => Patch::Remove,
-            text => Patch::Set(text),
-        };
-        let [name, email, first_name, last_name] = ["name", "email", "first_name", "last_name"].map(patch);
-        NamePatch { name, email, first_name, last_name }.parse()
+    /// The changes that take effect at once, and the address that gets a link.
+    fn changes(&self, user: &User, limits: Limits) -> Result<(NameChanges, Option<Email>), Rejection> {
+        let [first_name, last_name, name, email] = stored(user).map(|(field, _, saved)| {
+            let (is_locked, sent) = (limits.locks(field), self.sent(field));
+            match sent.unwrap_or_default() {
+                // Parsing could respell an old address, which would look like a change.
+                text if text == saved => Ok(Patch::Keep),
+                _ if is_locked && sent.is_none() => Ok(Patch::Keep),
+                _ if is_locked => Err(Rejection::invalid(field, "only an administrator can change this")),
+                "" => Ok(Patch::Remove),
+                text => Ok(Patch::Set(text)),
+            }
+        });
+        let patch = NamePatch { name: name?, email: email?, first_name: first_name?, last_name: last_name? };
+        let mut changes = patch.parse()?;
+        let address = changes.set.email.take_if(|_| limits.sends_link);
+        Ok((changes, address))
     }
 
     fn new_password(&self, about: &About<'_>) -> Result<Option<WantedPassword>, Failure> {
@@ -121,6 +173,10 @@ impl Refusal {
     fn of(failure: &Failure) -> Option<Self> {
         if matches!(failure, Failure::Rejected(Rejection::PreconditionFailed { .. })) {
             return Some(Self::Stale);
+        }
+        if matches!(failure, Failure::Rejected(Rejection::LimitReached { .. })) {
+            let text = "Nothing was saved, and no email was sent: you get 3 of these in 15 minutes, and 10 a day. Try again later.";
+            return Some(Self::Wrong(Errors::one("email", text)));
         }
         Errors::of_user(failure).map(Self::Wrong)
     }
@@ -140,11 +196,16 @@ pub(super) async fn show_form(api: &Api, call: &Call, signed: &SignedIn) -> Answ
 /// The form. After an error, it contains the typed values.
 fn edit_page(about: &About<'_>, call: &Call, typed: Option<(&Form, &Refusal)>) -> Answer {
     let error_at = |field: &str| typed.and_then(|(_, refusal)| refusal.at(field));
+    let limits = Limits::of(about)?;
     let fields = stored(&about.user).map(|(name, label, saved)| Field {
         name,
         label,
-        value: typed.map_or_else(|| saved.clone(), |(form, _)| form.text(name).to_owned()),
+        value: typed
+            .filter(|_| !limits.locks(name))
+            .map_or_else(|| saved.clone(), |(form, _)| form.text(name).to_owned()),
         saved,
+        is_locked: limits.locks(name),
+        hint: limits.hint(name),
         error: error_at(name),
     });
     let mut password_error = error_at("password");
@@ -176,25 +237,50 @@ pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let about = About::new(api, call, signed)?;
     let (user, request) = (about.user.id, signed.request(call)?);
     let resource = Resource::User(user);
-    let expect = form.revision.map(|revision| Expectation { resource: resource.clone(), revision });
-    let wanted = form.changes().map_err(Failure::from);
-    let saved = match wanted.and_then(|names| Ok((names, form.new_password(&about)?))) {
-        Ok((names, password)) => {
-            let expect = expect.into_iter().collect();
-            api.app.update_user(&signed.caller, user, names, password, expect, &request).await
-        }
-        Err(failure) => Err(failure),
-    };
-    let changed = match saved {
+    let mut address = None;
+    let changed = match apply(&about, &form, &request, &mut address).await {
         Ok(changed) => changed,
         Err(failure) => {
-            let Some(refusal) = Refusal::of(&failure) else { return Err(signed.refused(call, failure)) };
+            let Some(mut refusal) = Refusal::of(&failure) else { return Err(signed.refused(call, failure)) };
+            if let (Refusal::Wrong(errors), Some(_)) = (&mut refusal, address) {
+                errors.check::<()>(
+                    "email",
+                    Err("The email to this address was sent. The other fields were not saved."),
+                );
+            }
             return edit_page(&about, call, Some((&form, &refusal)));
         }
     };
+    if let Some(address) = address {
+        let text = format!("Saved. Your email address changes when you confirm {address}.");
+        return done(signed, &about.page, &text, None);
+    }
     let before = stored(&about.user).map(|(field, _, text)| (field.to_owned(), text));
     let undo = Undo { action: format!("{}/edit", about.page), fields: before.into() };
     let undo = offered(api, signed, &changed.view, &nothing(user), undo, Some(&resource));
     // A replaced password cannot be restored.
     done(signed, &about.page, "Saved.", undo.filter(|_| form.password.is_none()))
 }
+
+/// Sets `sent_to` once an address has its link. The link comes first, since it changes nothing: if it fails, nothing is saved.
+async fn apply(
+    about: &About<'_>,
+    form: &Form,
+    request: &Request,
+    sent_to: &mut Option<Email>,
+) -> Result<Done, Failure> {
+    let (app, caller, user) = (&about.api.app, &about.signed.caller, about.user.id);
+    let (names, address) = form.changes(&about.user, Limits::of(about)?)?;
+    let password = form.new_password(about)?;
+    // An outdated form is rejected below, or was sent twice and has had its link.
+    let is_current = form.revision.is_none_or(|revision| revision == about.revision);
+    if let Some(address) = address.clone().filter(|_| is_current) {
+        app.ask_address(caller, user, address, None, &request.attempt(LINK)).await?;
+    }
+    *sent_to = address;
+    let expect = form.revision.map(|revision| Expectation { resource: Resource::User(user), revision });
+    app.update_user(caller, user, names, password, expect.into_iter().collect(), request).await
+}
+
+/// The step of a request that sends the link.
+const LINK: u32 = 110;

@@ -1,9 +1,10 @@
-//! Links to set a new password: mailed, or shown to the administrator who passes them on.
+//! Links to set a new password: mailed, or shown to the administrator who passes them on. Also verifies an address without one.
 
 use askama::Template;
+use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::forms::carry_out;
+use super::super::forms::{carry_out, fields_of};
 use super::super::frame::{Frame, Section, done, show};
 use super::super::members::called;
 use super::super::signed_in::SignedIn;
@@ -16,7 +17,7 @@ use crate::domain::authority::permission;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::outbox;
-use crate::domain::{Action, UserId, user};
+use crate::domain::{Action, Email, UserId, user};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
@@ -29,6 +30,12 @@ struct LinkPage {
     name: String,
     link: Secret<String>,
     until: Moment,
+}
+
+/// The address that the page showed.
+#[derive(Deserialize)]
+struct Seen {
+    email: String,
 }
 
 /// Anybody can request such a mail without a session. Here, the audit record names the caller.
@@ -68,4 +75,13 @@ pub(super) async fn show_password_link(api: &Api, call: &Call, signed: &SignedIn
         until: about.moment(shown.expires_at),
     };
     show(signed, call, StatusCode::OK, &page)
+}
+
+pub(super) async fn verify_email(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
+    must_hold(signed, permission::WRITE_USERS)?;
+    let (user, email) = (user_in(call)?, Email::stored(&fields_of::<Seen>(call)?.email)?);
+    let text = format!("Applications now get {email} as a verified address.");
+    carry_out(api, call, signed, Vec::new(), Action::Link(LinkCommand::VerifyAddress { user, email }))
+        .await?;
+    done(signed, &page_of(signed, user), &text, None)
 }

@@ -17,9 +17,10 @@ use super::{About, edit};
 use crate::api::call::Call;
 use crate::api::{Answer, Api, Route, route};
 use crate::app::permit::ReadAudit;
+use crate::domain::mail::link::{self, Purpose};
 use crate::domain::openid::consent;
 use crate::domain::sign_in::{self, Kind};
-use crate::domain::{Action, UserId, mail};
+use crate::domain::{Action, Email, UserId, is_same_address, level, mail};
 use crate::http::form;
 use crate::http::problem::Problem;
 
@@ -44,6 +45,8 @@ struct OwnPage {
     profile: Profile,
     /// Whether the user can confirm the address by a mail.
     sends_mails: bool,
+    /// Another address that waits for its link, and whether the code in that email still works.
+    new_address: Option<(Email, bool)>,
     factors: Factors,
     /// Whether the account allows authenticator apps.
     takes_apps: bool,
@@ -83,12 +86,17 @@ async fn own_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         None => Vec::new(),
     };
     let applications = consent::connected(rows, account, user, about.now)?;
+    let waiting = link::newest(rows, account, user, Purpose::Address, about.now)?;
+    let waiting = waiting
+        .map(|(_, issued)| issued)
+        .filter(|issued| !is_same_address(level::LEVEL, Some(&issued.email), about.user.email.as_ref()));
     let page = OwnPage {
         frame: Frame::new(api, call, signed, Section::Me, "My account")?,
         provider: signed.place.endpoints.clone(),
         name: called(&about.user),
         profile: Profile::new(&about)?,
         sends_mails: mail::is_configured(rows)?,
+        new_address: waiting.map(|issued| (issued.email.clone(), issued.takes_codes(about.now))),
         factors: Factors::new(&about)?,
         takes_apps: sign_in::allows(rows, account, Kind::Totp)?,
         devices: Devices::new(&about)?,

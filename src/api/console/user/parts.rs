@@ -14,7 +14,7 @@ use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey, Re
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::session::{self, Session, TokenProfile};
 use crate::domain::user::{self, UserStatus};
-use crate::domain::{Action, DeviceId, FactorId, Origin, SessionId, UserId, lockout, mail, openid};
+use crate::domain::{Action, DeviceId, FactorId, Origin, SessionId, UserId, level, lockout, mail, openid};
 use crate::http::problem::Problem;
 
 /// A command that runs at once: the last part of the form's address, and the label of the button.
@@ -26,10 +26,31 @@ pub(super) struct Button {
 pub(super) struct Profile {
     pub(super) id: UserId,
     pub(super) email: Option<String>,
-    pub(super) is_confirmed: bool,
+    pub(super) trust: Trust,
+    /// Whether the signed-in user may mark the address as verified.
+    pub(super) may_verify: bool,
     pub(super) name: Option<String>,
     pub(super) is_root: bool,
     pub(super) created: Moment,
+}
+
+/// What is known about the owner of an email address.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Trust {
+    Unverified,
+    /// Applications get it as verified, on the word of an administrator.
+    Vouched,
+    Confirmed,
+}
+
+impl Trust {
+    pub(super) const fn tag(self) -> Option<&'static str> {
+        match self {
+            Self::Unverified => Some("not confirmed"),
+            Self::Vouched => Some("verified by an administrator"),
+            Self::Confirmed => None,
+        }
+    }
 }
 
 /// The authentication methods of the user.
@@ -106,10 +127,24 @@ pub(super) fn password_button(about: &About<'_>) -> Result<Option<Button>, Probl
 impl Profile {
     pub(super) fn new(about: &About<'_>) -> Result<Self, Problem> {
         let (rows, account, user) = (about.permit.rows(), about.permit.account(), &about.user);
+        let trust = if mail::is_confirmed(rows, account, user)? {
+            Trust::Confirmed
+        } else if openid::email::is_verified(rows, account, user)? {
+            Trust::Vouched
+        } else {
+            Trust::Unverified
+        };
+        let may_verify = match user.email.clone() {
+            Some(email) if trust == Trust::Unverified && level::of(rows)? >= level::ADDRESSES => {
+                about.may(&Action::Link(LinkCommand::VerifyAddress { user: user.id, email }))?
+            }
+            Some(_) | None => false,
+        };
         Ok(Self {
             id: user.id,
             email: user.email.as_ref().map(ToString::to_string),
-            is_confirmed: mail::is_confirmed(rows, account, user)?,
+            trust,
+            may_verify,
             name: user.name.as_ref().map(ToString::to_string),
             is_root: user.is_root,
             created: about.moment(user.created_at),

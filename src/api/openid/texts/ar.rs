@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "يوجد حساب بعنوان بريدك الإلكتروني بالفعل. سجّل الدخول أو أعد تعيين كلمة المرور.",
     not_approved: "حسابك في انتظار الموافقة.",
     approval_by_email: "ستصلك رسالة بريد إلكتروني عند إتمام ذلك.",
+    administrator_only: "لا يمكن تعيين هذا إلا بواسطة مسؤول.",
     bad_email: "يرجى إدخال عنوان مثل name@example.com.",
 
     allow_title: "السماح لتطبيق {app} باستخدام حسابك؟",

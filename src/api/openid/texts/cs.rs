@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Účet s vaší e-mailovou adresou už existuje. Přihlaste se, nebo obnovte heslo.",
     not_approved: "Váš účet čeká na schválení.",
     approval_by_email: "Jakmile se tak stane, dostanete e-mail.",
+    administrator_only: "Toto může nastavit jen správce.",
     bad_email: "Zadejte adresu ve tvaru name@example.com.",
 
     allow_title: "Povolit aplikaci {app} používat váš účet?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Der findes allerede en konto med din e-mailadresse. Log ind, eller nulstil adgangskoden.",
     not_approved: "Din konto venter på godkendelse.",
     approval_by_email: "Du får en e-mail, når det er sket.",
+    administrator_only: "Kun en administrator kan angive dette.",
     bad_email: "Angiv en adresse som name@example.com.",
 
     allow_title: "Vil du give {app} lov til at bruge din konto?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Mit Ihrer E-Mail-Adresse gibt es schon ein Konto. Melden Sie sich an, oder setzen Sie das Passwort zurück.",
     not_approved: "Ihr Konto wartet auf Freigabe.",
     approval_by_email: "Sie bekommen dann eine E-Mail.",
+    administrator_only: "Das kann nur ein Administrator festlegen.",
     bad_email: "Geben Sie eine Adresse wie name@example.com ein.",
 
     allow_title: "Darf {app} Ihr Konto verwenden?",

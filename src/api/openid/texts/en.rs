@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "There is already an account with your email address. Sign in, or reset its password.",
     not_approved: "Your account is waiting for approval.",
     approval_by_email: "You will get an email when that is done.",
+    administrator_only: "Only an administrator can set this.",
     bad_email: "Enter an address like name@example.com.",
 
     allow_title: "Allow {app} to use your account?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Ya existe una cuenta con tu dirección de correo. Inicia sesión o restablece su contraseña.",
     not_approved: "Tu cuenta está pendiente de aprobación.",
     approval_by_email: "Recibirás un correo cuando lo haga.",
+    administrator_only: "Solo un administrador puede establecer esto.",
     bad_email: "Escribe una dirección como name@example.com.",
 
     allow_title: "¿Permitir que {app} use tu cuenta?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Sähköpostiosoitteellasi on jo tili. Kirjaudu sisään tai nollaa sen salasana.",
     not_approved: "Tilisi odottaa hyväksyntää.",
     approval_by_email: "Saat sähköpostin, kun se on tehty.",
+    administrator_only: "Vain ylläpitäjä voi määrittää tämän.",
     bad_email: "Anna osoite muodossa name@example.com.",
 
     allow_title: "Saako sovellus {app} käyttää tiliäsi?",

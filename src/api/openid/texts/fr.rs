@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Un compte existe déjà avec votre adresse e-mail. Connectez-vous ou réinitialisez son mot de passe.",
     not_approved: "Votre compte est en attente d’approbation.",
     approval_by_email: "Vous recevrez alors un e-mail.",
+    administrator_only: "Seul un administrateur peut définir cette valeur.",
     bad_email: "Saisissez une adresse comme name@example.com.",
 
     allow_title: "Autoriser {app} à utiliser votre compte ?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "כבר קיים חשבון עם כתובת האימייל שלך. אפשר להיכנס או לאפס את הסיסמה.",
     not_approved: "החשבון שלך ממתין לאישור.",
     approval_by_email: "כשזה יקרה, יישלח אליך אימייל.",
+    administrator_only: "רק מנהל מערכת יכול להגדיר זאת.",
     bad_email: "יש להזין כתובת כמו name@example.com.",
 
     allow_title: "לאשר לאפליקציה {app} להשתמש בחשבון שלך?",

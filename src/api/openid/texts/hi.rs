@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "आपके ईमेल पते से पहले ही एक खाता मौजूद है। साइन इन करें या उसका पासवर्ड रीसेट करें।",
     not_approved: "आपका खाता मंज़ूरी की प्रतीक्षा में है।",
     approval_by_email: "ऐसा होने पर आपको ईमेल मिलेगा।",
+    administrator_only: "इसे केवल व्यवस्थापक ही सेट कर सकता है।",
     bad_email: "name@example.com जैसा कोई पता डालें।",
 
     allow_title: "क्या {app} को आपका खाता इस्तेमाल करने की अनुमति देनी है?",

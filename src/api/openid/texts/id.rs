@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Sudah ada akun dengan alamat email Anda. Masuk, atau atur ulang kata sandinya.",
     not_approved: "Akun Anda menunggu persetujuan.",
     approval_by_email: "Anda akan menerima email setelah itu.",
+    administrator_only: "Hanya administrator yang dapat mengatur ini.",
     bad_email: "Masukkan alamat seperti name@example.com.",
 
     allow_title: "Izinkan {app} menggunakan akun Anda?",

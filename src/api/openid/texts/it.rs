@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Esiste già un account con il tuo indirizzo email. Accedi o reimposta la password.",
     not_approved: "Il tuo account è in attesa di approvazione.",
     approval_by_email: "A quel punto riceverai un’email.",
+    administrator_only: "Solo un amministratore può impostare questo valore.",
     bad_email: "Inserisci un indirizzo come name@example.com.",
 
     allow_title: "Vuoi che {app} usi il tuo account?",

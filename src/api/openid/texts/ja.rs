@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "このメールアドレスのアカウントはすでに存在します。ログインするか、パスワードを再設定してください。",
     not_approved: "アカウントは承認待ちです。",
     approval_by_email: "完了したらメールでお知らせします。",
+    administrator_only: "この項目を設定できるのは管理者のみです。",
     bad_email: "name@example.com のような形式で入力してください。",
 
     allow_title: "{app} にアカウントの使用を許可しますか？",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "이 이메일 주소를 사용하는 계정이 이미 있습니다. 로그인하거나 비밀번호를 재설정하세요.",
     not_approved: "계정이 승인 대기 중입니다.",
     approval_by_email: "완료되면 이메일로 알려 드립니다.",
+    administrator_only: "이 항목은 관리자만 설정할 수 있습니다.",
     bad_email: "name@example.com 형식의 주소를 입력하세요.",
 
     allow_title: "{app}에서 내 계정을 사용하도록 허용하시겠습니까?",

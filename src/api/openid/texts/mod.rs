@@ -151,6 +151,7 @@ pub(super) struct Texts {
     pub(super) has_account: &'static str,
     pub(super) not_approved: &'static str,
     pub(super) approval_by_email: &'static str,
+    pub(super) administrator_only: &'static str,
     pub(super) bad_email: &'static str,
 
     // Asking what an application may have

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Det finnes allerede en konto med e-postadressen din. Logg inn, eller tilbakestill passordet.",
     not_approved: "Kontoen din venter på godkjenning.",
     approval_by_email: "Du får en e-post når det er gjort.",
+    administrator_only: "Bare en administrator kan angi dette.",
     bad_email: "Skriv inn en adresse som name@example.com.",
 
     allow_title: "Vil du la {app} bruke kontoen din?",

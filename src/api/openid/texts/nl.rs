@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Er is al een account met je e-mailadres. Log in of stel het wachtwoord opnieuw in.",
     not_approved: "Je account wacht op goedkeuring.",
     approval_by_email: "Je krijgt een e-mail zodra dat is gebeurd.",
+    administrator_only: "Alleen een beheerder kan dit instellen.",
     bad_email: "Vul een adres in zoals name@example.com.",
 
     allow_title: "Mag {app} je account gebruiken?",

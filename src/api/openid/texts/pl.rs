@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Konto z Twoim adresem e-mail już istnieje. Zaloguj się lub zresetuj hasło.",
     not_approved: "Twoje konto czeka na zatwierdzenie.",
     approval_by_email: "Gdy to nastąpi, otrzymasz e-mail.",
+    administrator_only: "Tylko administrator może to ustawić.",
     bad_email: "Wpisz adres w formacie name@example.com.",
 
     allow_title: "Zezwolić aplikacji {app} na korzystanie z Twojego konta?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Já existe uma conta com seu endereço de e-mail. Entre ou redefina a senha.",
     not_approved: "Sua conta está aguardando aprovação.",
     approval_by_email: "Você receberá um e-mail quando isso acontecer.",
+    administrator_only: "Somente um administrador pode definir isso.",
     bad_email: "Digite um endereço como name@example.com.",
 
     allow_title: "Permitir que {app} use sua conta?",

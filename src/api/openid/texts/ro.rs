@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Există deja un cont cu adresa ta de e-mail. Conectează-te sau resetează parola.",
     not_approved: "Contul tău așteaptă aprobarea.",
     approval_by_email: "Vei primi atunci un e-mail.",
+    administrator_only: "Doar un administrator poate seta această valoare.",
     bad_email: "Introduceți o adresă precum name@example.com.",
 
     allow_title: "Permiteți ca {app} să vă folosească contul?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Det finns redan ett konto med din e-postadress. Logga in eller återställ lösenordet.",
     not_approved: "Ditt konto väntar på godkännande.",
     approval_by_email: "Du får ett mejl när det är klart.",
+    administrator_only: "Bara en administratör kan ange detta.",
     bad_email: "Ange en adress som name@example.com.",
 
     allow_title: "Vill du låta {app} använda ditt konto?",

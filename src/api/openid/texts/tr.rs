@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "E-posta adresinizle zaten bir hesap var. Oturum açın veya parolayı sıfırlayın.",
     not_approved: "Hesabınız onay bekliyor.",
     approval_by_email: "Bu yapıldığında bir e-posta alacaksınız.",
+    administrator_only: "Bunu yalnızca bir yönetici ayarlayabilir.",
     bad_email: "name@example.com gibi bir adres girin.",
 
     allow_title: "{app} uygulamasının hesabınızı kullanmasına izin verilsin mi?",

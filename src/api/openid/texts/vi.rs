@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "Đã có tài khoản dùng địa chỉ email của bạn. Hãy đăng nhập hoặc đặt lại mật khẩu.",
     not_approved: "Tài khoản của bạn đang chờ phê duyệt.",
     approval_by_email: "Khi đó bạn sẽ nhận được email.",
+    administrator_only: "Chỉ quản trị viên mới có thể đặt mục này.",
     bad_email: "Hãy nhập địa chỉ có dạng name@example.com.",
 
     allow_title: "Cho phép {app} sử dụng tài khoản của bạn?",

@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "已有账号使用您的电子邮件地址。请登录或重置密码。",
     not_approved: "您的账号正在等待批准。",
     approval_by_email: "完成后您会收到电子邮件。",
+    administrator_only: "只有管理员可以设置此项。",
     bad_email: "请输入类似 name@example.com 的地址。",
 
     allow_title: "要允许 {app} 使用您的账号吗？",

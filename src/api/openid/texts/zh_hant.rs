@@ -113,6 +113,7 @@ pub(super) const TEXTS: Texts = Texts {
     has_account: "已有帳戶使用您的電子郵件地址。請登入或重設密碼。",
     not_approved: "您的帳戶正在等待核准。",
     approval_by_email: "完成後您會收到電子郵件。",
+    administrator_only: "只有管理員可以設定此項目。",
     bad_email: "請輸入類似 name@example.com 的地址。",
 
     allow_title: "要允許 {app} 使用您的帳戶嗎？",

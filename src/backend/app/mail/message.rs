@@ -288,7 +288,8 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::ApprovalRequested
             | Notice::ApprovalPending
             | Notice::ApprovalGranted
-            | Notice::ApprovalDenied,
+            | Notice::ApprovalDenied
+            | Notice::UnconfirmedAddressChanged,
         )
         | Content::NewPassword
         | Content::AddressRestored

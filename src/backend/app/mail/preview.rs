@@ -78,6 +78,7 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         TextKind::Registration => Content::Registration,
         TextKind::AddressChanged => Content::AddressChanged { now: Some(sample.to.clone()) },
         TextKind::AddressReplaced => Content::AddressReplaced,
+        TextKind::UnconfirmedAddressChanged => Content::Notice(Notice::UnconfirmedAddressChanged),
         TextKind::PasswordChanged => Content::Notice(Notice::PasswordChanged),
         TextKind::FactorAdded => Content::Notice(Notice::FactorAdded(name)),
         TextKind::FactorRemoved => Content::Notice(Notice::FactorRemoved(name)),

@@ -32,6 +32,8 @@ pub(super) struct Texts {
     // Notices
     /// Like `address_changed`, if an administrator has done it: no link can undo that.
     pub(super) address_replaced: Words,
+    /// Like `address_changed`, if the old address was never confirmed: it gets no link.
+    pub(super) unconfirmed_address_changed: Words,
     pub(super) password_changed: Words,
     pub(super) factor_added: Words,
     pub(super) factor_removed: Words,
@@ -114,6 +116,7 @@ impl Texts {
             TextKind::Registration => &self.registration,
             TextKind::AddressChanged => &self.address_changed,
             TextKind::AddressReplaced => &self.address_replaced,
+            TextKind::UnconfirmedAddressChanged => &self.unconfirmed_address_changed,
             TextKind::PasswordChanged => &self.password_changed,
             TextKind::FactorAdded => &self.factor_added,
             TextKind::FactorRemoved => &self.factor_removed,

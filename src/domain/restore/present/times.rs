@@ -14,7 +14,7 @@ pub(in crate::restore) enum Times {
 }
 
 /// All tables.
-pub(in crate::restore) const TABLES: [(&str, Times); 78] = [
+pub(in crate::restore) const TABLES: [(&str, Times); 81] = [
     ("ACCOUNT", Times::Move(|rows, account, back| back.table(&tables::ACCOUNT, rows, account))),
     ("HOLDER", Times::None),
     ("SETTINGS", Times::None),
@@ -32,6 +32,9 @@ pub(in crate::restore) const TABLES: [(&str, Times); 78] = [
         Times::Move(|rows, account, back| back.table(&tables::CONFIRMED_EMAIL, rows, account)),
     ),
     ("REMEMBERED", Times::Dropped),
+    ("SELF_SERVICE", Times::None),
+    ("LINK_AUTHOR", Times::Dropped),
+    ("VOUCHED_EMAIL", Times::None),
     ("SUBJECT", Times::Move(|rows, account, back| back.table(&tables::SUBJECT, rows, account))),
     ("SUBJECT_KEY", Times::Move(|rows, account, back| back.table(&tables::SUBJECT_KEY, rows, account))),
     ("SUBJECT_KEY_HASH", Times::None),

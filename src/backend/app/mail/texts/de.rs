@@ -95,6 +95,15 @@ pub(super) static TEXTS: Texts = Texts {
         button: "",
         after: &[],
     },
+    unconfirmed_address_changed: Words {
+        subject: "Ihre E-Mail-Adresse bei {{site}} wurde geändert",
+        before: &[
+            "Diese E-Mail-Adresse wurde am {{when}} aus einem Konto bei {{site}} entfernt. E-Mails kommen nicht mehr hierher.",
+            "Wenn das Konto Ihnen gehört und Sie das nicht waren, wenden Sie sich an einen Administrator von {{site}}.",
+        ],
+        button: "",
+        after: &[],
+    },
     password_changed: Words {
         subject: "Ihr Passwort für {{site}} wurde geändert",
         before: &[

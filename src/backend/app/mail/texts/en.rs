@@ -95,6 +95,15 @@ pub(super) static TEXTS: Texts = Texts {
         button: "",
         after: &[],
     },
+    unconfirmed_address_changed: Words {
+        subject: "Your email address at {{site}} has changed",
+        before: &[
+            "On {{when}}, this email address was removed from an account at {{site}}. Emails no longer come here.",
+            "If the account is yours and you did not do this, ask an administrator of {{site}}.",
+        ],
+        button: "",
+        after: &[],
+    },
     password_changed: Words {
         subject: "Your password for {{site}} has changed",
         before: &[

@@ -1,0 +1,63 @@
+//! The authors of links. A link works only as long as its author could still create it.
+//!
+//! A link acts later, and without a session. By then its author may be gone, or may no longer outrank the user. Links that an
+//! anonymous caller or the cluster requested have no author, nor do those from before [`level::ADDRESSES`].
+
+use super::ItemId;
+use super::link::{LinkCommand, Purpose};
+use crate::authority::{Caller, Me};
+use crate::console::operators;
+use crate::rows::tables;
+use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, level};
+
+/// Stores the caller as the author of a link.
+pub(super) fn record(context: &mut Context<'_>, link: ItemId) -> Result<(), Rejection> {
+    if let Caller::SignedIn { principal, .. } = context.caller
+        && context.level >= level::ADDRESSES
+    {
+        tables::LINK_AUTHOR.put(context.rows, context.account, &link.to_bytes(), principal)?;
+    }
+    Ok(())
+}
+
+pub(super) fn of(rows: &dyn Read, account: AccountId, link: ItemId) -> Result<Option<Principal>, Rejection> {
+    Ok(tables::LINK_AUTHOR.get(rows, account, &link.to_bytes())?.map(|row| row.value))
+}
+
+/// Deletes the author of a link whose mail is deleted.
+pub(super) fn forget(context: &mut Context<'_>, link: ItemId) {
+    if tables::LINK_AUTHOR.has(context.rows, context.account, &link.to_bytes()) {
+        tables::LINK_AUTHOR.delete(context.rows, context.account, &link.to_bytes());
+    }
+}
+
+/// Whether the author is active and may run the command now.
+pub(super) fn may_repeat(
+    rows: &dyn Read,
+    account: AccountId,
+    author: &Principal,
+    command: &LinkCommand,
+) -> Result<bool, Rejection> {
+    match Me::of(rows, account, author).and_then(|me| command.may(&me)) {
+        Ok(()) => Ok(true),
+        Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
+        Err(other) => Err(other),
+    }
+}
+
+/// Whether a link to a user has no author, or one who could create it again without costing the user the rights of an operator.
+pub(super) fn stands_behind(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    (purpose, link): (Purpose, ItemId),
+    email: &Email,
+) -> Result<bool, Rejection> {
+    let Some(author) = of(rows, account, link)? else { return Ok(true) };
+    let command = match purpose {
+        Purpose::Address => LinkCommand::AskAddress { user, email: email.clone(), language: None },
+        Purpose::NewPassword => LinkCommand::CreatePasswordLink { user },
+        Purpose::Undo | Purpose::Invitation | Purpose::SignIn => return Ok(true),
+    };
+    Ok(may_repeat(rows, account, &author, &command)? && !operators::yields_to(rows, account, user, &author)?)
+}

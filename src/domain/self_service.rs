@@ -1,0 +1,122 @@
+//! Limits on what users change about themselves. Many applications identify a user by `preferred_username` or `email`, so a user
+//! who chooses these can sign in there as somebody else.
+//!
+//! The limits do not apply to administrators: callers with `iam:users:write`.
+
+use serde::{Deserialize, Serialize};
+
+use crate::authority::{self, Caller, Me, permission};
+use crate::rows::tables;
+use crate::user::{self, Login, NewUser, User, UserChanges};
+use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, address, level, mail};
+
+/// What the users of an account may change themselves. By default, both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SelfService {
+    /// Users choose their username. If not, a new address needs its link or code, because it stands in for a missing username.
+    pub changes_names: bool,
+    /// Users change their email address. If not, they can still confirm the current one.
+    pub changes_email: bool,
+}
+
+impl Default for SelfService {
+    fn default() -> Self {
+        Self { changes_names: true, changes_email: true }
+    }
+}
+
+/// The settings of the account.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row does not decode.
+pub fn of(rows: &dyn Read, account: AccountId) -> Result<SelfService, Rejection> {
+    Ok(tables::SELF_SERVICE.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
+}
+
+/// The settings as they apply to one principal.
+///
+/// # Errors
+/// [`Rejection::NotFound`] if the principal is disabled or deleted; [`Rejection::Damaged`].
+pub fn of_principal(rows: &dyn Read, account: AccountId, who: &Principal) -> Result<SelfService, Rejection> {
+    let settings = of(rows, account)?;
+    let is_free =
+        settings == SelfService::default() || authority::holds(rows, account, who, permission::WRITE_USERS)?;
+    Ok(if is_free { SelfService::default() } else { settings })
+}
+
+/// Stores the settings. Returns whether they changed.
+pub(crate) fn set(context: &mut Context<'_>, settings: SelfService) -> Result<bool, Rejection> {
+    if settings == of(context.rows, context.account)? {
+        return Ok(false);
+    }
+    tables::SELF_SERVICE.put(context.rows, context.account, &[], &settings)?;
+    Ok(true)
+}
+
+/// Checks a change that takes effect at once. Only real changes count, because some clients send all fields to change one.
+pub(crate) fn may_update(me: &Me<'_>, id: UserId, changes: &UserChanges) -> Result<(), Rejection> {
+    let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
+    if changes.name.is_some() && changes.name != user.name {
+        allow(settings.changes_names, NAMES_ARE_FIXED)?;
+    }
+    if changes.email.is_some() && changes.email != user.email {
+        allow(settings.changes_email, EMAIL_IS_FIXED)?;
+        allow(settings.changes_names, LINK_IS_NEEDED)?;
+    }
+    Ok(())
+}
+
+pub(crate) fn may_remove(me: &Me<'_>, id: UserId, login: Login) -> Result<(), Rejection> {
+    let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
+    match login {
+        Login::Name => allow(settings.changes_names || user.name.is_none(), NAMES_ARE_FIXED),
+        Login::Email => allow(settings.changes_email || user.email.is_none(), EMAIL_IS_FIXED),
+    }
+}
+
+/// Checks the request for a link to an address.
+pub(crate) fn may_confirm(me: &Me<'_>, id: UserId, email: &Email) -> Result<(), Rejection> {
+    let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
+    let is_current = address::is_same(level::of(me.rows())?, user.email.as_ref(), Some(email));
+    allow(settings.changes_email || is_current, EMAIL_IS_FIXED)
+}
+
+/// Rejects a username that a person chooses at a registration, or when accepting an invitation.
+pub(crate) fn check_new(context: &Context<'_>, new: &NewUser) -> Result<(), Rejection> {
+    let is_chosen = new.name.is_some() && *context.caller == Caller::Anonymous;
+    if is_chosen && !of(context.rows, context.account)?.changes_names {
+        let rule =
+            "only an administrator sets a username in this account (`users_change_names`): leave it out";
+        return Err(Rejection::invalid("name", rule));
+    }
+    Ok(())
+}
+
+/// Whether people must confirm their address before they register. Without an SMTP server nobody could.
+pub(crate) fn needs_link_to_register(context: &Context<'_>) -> Result<bool, Rejection> {
+    Ok(!of(context.rows, context.account)?.changes_names && mail::is_configured(context.rows)?)
+}
+
+/// The limits and the user, if the caller changes itself and has limits.
+fn limited(me: &Me<'_>, id: UserId) -> Result<Option<(SelfService, User)>, Rejection> {
+    if !me.is(id) {
+        return Ok(None);
+    }
+    let settings = of_principal(me.rows(), me.account(), me.principal())?;
+    if settings == SelfService::default() {
+        return Ok(None);
+    }
+    Ok(Some((settings, user::existing(me.rows(), me.account(), id)?)))
+}
+
+fn allow(is_allowed: bool, needed: &str) -> Result<(), Rejection> {
+    if is_allowed { Ok(()) } else { Err(Rejection::Forbidden(needed.to_owned())) }
+}
+
+// Each continues "This needs".
+const NAMES_ARE_FIXED: &str =
+    "an administrator: users do not change their username in this account (`users_change_names`)";
+const EMAIL_IS_FIXED: &str =
+    "an administrator: users do not change their email address in this account (`users_change_email`)";
+const LINK_IS_NEEDED: &str = "the link or code from an email to the new address (`users_change_names`): \
+                              request it with PUT /v1/accounts/{account}/users/me/email";
