@@ -2,7 +2,8 @@
 //! accounts. Names, ids, roles and secrets come from small pools, so that they often collide.
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
-//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`]. This file tests that replicas agree.
+//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`].
+//! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
 mod console;
@@ -14,9 +15,11 @@ mod holders;
 mod holding;
 mod indexes;
 mod isolation;
+mod links;
 mod mails;
 mod overlay;
 mod pools;
+mod repair;
 mod restores;
 mod sessions;
 mod steps;

@@ -23,7 +23,7 @@ use crate::app::{Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::domain::settings::{self, Registration};
 use crate::domain::user::{self, User};
-use crate::domain::{Email, self_service, Label, Rejection, UserId, UserName, level, mail, self_service, sign_in};
+use crate::domain::{Email, Label, Rejection, UserId, UserName, level, mail, self_service, sign_in};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::secret::Secret;

@@ -1,5 +1,7 @@
-//! Tests that colluding users can never gain permissions that none of them had at first, whatever commands they
-//! run.
+//! Tests that colluding users never gain a permission by their own commands, whatever these are. Between their commands the owner
+//! of the account promotes other users and demotes them, so that links and invitations outlive the rights of their authors.
+//!
+//! The group reads the mails to all addresses of the domain `x`, except that of the root user.
 
 use std::collections::BTreeSet;
 
@@ -17,12 +19,21 @@ use super::super::{
     UserName, account as accounts, authority::permission, service as services, session as sessions,
     user as users,
 };
-use super::config;
 use super::pools::{
-    ROLES, SERVICES, USERS, account, any_permission, api_key, role, secret, service, session, user,
+    ROLES, SERVICES, USERS, account, any_permission, any_principal, any_role, any_service, api_key, role,
+    secret, service, session, user,
 };
-use super::steps::{role_action, service_action, user_action};
+use super::steps::{self, role_action, service_action, user_action};
 use super::world::{World, new_user};
+use super::{config, links, mails};
+use crate::mail::link::LinkCommand;
+use crate::mail::outbox::{self, Content, Mail, MailState};
+use crate::openid::OpenIdCommand;
+use crate::openid::client::{self, ClientId, ClientSetting, ClientType, NewClient};
+use crate::openid::secret::{ClientSecretId, NewClientSecret};
+use crate::settings::{self, Registration, SettingsChanges};
+use crate::sign_in::{self, SignInSetting};
+use crate::{Email, Label, role as roles};
 
 /// The account before the test: the permissions of the roles and their members, as the root user configured
 /// them.
@@ -36,12 +47,14 @@ struct Start {
     colluding: BTreeSet<u8>,
 }
 
-const POWERS: [&str; 6] = [
+const POWERS: [&str; 8] = [
     "iam:users:*",
     permission::WRITE_USERS,
     permission::WRITE_SERVICES,
     permission::WRITE_ROLES,
     permission::ASSIGN_ROLES,
+    permission::WRITE_SETTINGS,
+    permission::WRITE_CLIENTS,
     "doc:read",
 ];
 
@@ -56,7 +69,7 @@ fn start() -> impl Strategy<Value = Start> {
         others
     });
     let given = prop::collection::btree_set((1..ROLES.len()).prop_map(|n| ROLES[n].to_owned()), 1..3);
-    let members = prop::collection::vec((principals.clone(), given), 4..9);
+    let members = prop::collection::vec((principals.clone(), given), 2..9);
     let disabled = prop::collection::btree_set(principals.clone(), 0..4);
     let colluding = prop::collection::btree_set(principals, 2..5);
     (roles, members, disabled, colluding).prop_map(|(roles, mut members, mut disabled, colluding)| {
@@ -68,9 +81,88 @@ fn start() -> impl Strategy<Value = Start> {
     })
 }
 
-/// Actions that could lead to more permissions. Sign-ins are done separately.
+/// A command of the history.
+#[derive(Clone, Debug)]
+enum Order {
+    /// Of the colluding principal with this number.
+    Group(usize, Action),
+    Owner(Action),
+}
+
+fn order() -> impl Strategy<Value = Order> {
+    prop_oneof![
+        6 => (0_usize..8, climbing()).prop_map(|(who, action)| Order::Group(who, action)),
+        1 => owners_action().prop_map(Order::Owner),
+    ]
+}
+
+/// Actions of every kind, mostly those that could lead to more permissions. Sign-ins are done separately.
 fn climbing() -> impl Strategy<Value = Action> {
-    prop_oneof![2 => user_action(), 2 => service_action(), 3 => role_action()]
+    let action = prop_oneof![
+        2 => user_action().boxed(),
+        2 => service_action().boxed(),
+        3 => role_action().boxed(),
+        3 => links::of_users(&(0..USERS).prop_map(user).boxed()),
+        2 => links::of_newcomers(),
+        1 => links::settings(),
+        1 => client_action(),
+        1 => steps::action().boxed(),
+    ]
+    .boxed();
+    prop_oneof![15 => action.clone(), 1 => prop::collection::vec(action, 2).prop_map(Action::Transaction)]
+}
+
+fn client_id(n: u8) -> ClientId {
+    ClientId::parse(&format!("client-{n}")).unwrap()
+}
+
+fn new_client(n: u8, mut settings: Vec<ClientSetting>) -> Action {
+    settings.push(ClientSetting::Name(Label::parse("Orders").unwrap()));
+    let new = NewClient { id: client_id(n), client_type: ClientType::Confidential, settings, secret: None };
+    Action::OpenId(OpenIdCommand::CreateClient(new))
+}
+
+fn client_action() -> BoxedStrategy<Action> {
+    let scopes = || prop::collection::vec(any_permission(), 0..2);
+    let setting = prop_oneof![
+        scopes().prop_map(ClientSetting::Scopes),
+        scopes().prop_map(ClientSetting::OpenScopes),
+        prop::option::of(any_service()).prop_map(ClientSetting::ActsAs),
+        any::<bool>().prop_map(ClientSetting::IsEnabled),
+    ];
+    let parts = (0..6_u8, 0..2_u8, prop::collection::vec(setting, 1..3));
+    let action = parts.prop_map(|(kind, n, settings)| {
+        let (client, id) = (client_id(n), ClientSecretId(uuid::Uuid::from_u128(1)));
+        Action::OpenId(match kind {
+            0 | 1 => return new_client(n, settings),
+            2 | 3 => OpenIdCommand::UpdateClient { client, settings },
+            4 => OpenIdCommand::AddSecret { client, secret: NewClientSecret { id, hash: secret(n) } },
+            _ => OpenIdCommand::DeleteClient { client },
+        })
+    });
+    action.boxed()
+}
+
+/// Promotes, demotes and disables, and opens a registration that the group cannot use.
+fn owners_action() -> BoxedStrategy<Action> {
+    let registration = (any_role(), any::<bool>()).prop_map(|(role, needs_approval)| {
+        let registration = Some(Registration::Open { roles: vec![role] });
+        let domains = if needs_approval { Vec::new() } else { vec![Label::parse("corp").unwrap()] };
+        Action::Transaction(vec![
+            Action::ChangeSettings(SettingsChanges { registration, ..SettingsChanges::default() }),
+            Action::ChangeSignIn(vec![
+                SignInSetting::NeedsApproval(needs_approval),
+                SignInSetting::Domains(domains),
+            ]),
+        ])
+    });
+    prop_oneof![
+        6 => (any_principal(), any_role()).prop_map(|(principal, role)| Action::AssignRole { principal, role }),
+        4 => any_principal().prop_map(|principal| Action::SetRoles { principal, roles: Vec::new() }),
+        1 => (1..USERS).prop_map(|n| Action::SetUserStatus { user: user(n), status: UserStatus::Disabled }),
+        2 => registration,
+    ]
+    .boxed()
 }
 
 /// The principal with this number: users first, then service accounts. 0 is the root user.
@@ -80,7 +172,16 @@ fn principal(n: u8) -> Principal {
 
 /// The principal as which the caller can sign in after this action.
 fn taken(action: &Action) -> Option<Principal> {
-    if let Action::CreateUser(NewUser { id: user, .. }) | Action::SetPassword { user, .. } = action {
+    if let Action::CreateUser(NewUser { id: user, .. })
+    | Action::Register(NewUser { id: user, .. })
+    | Action::SetPassword { user, .. }
+    | Action::Link(
+        LinkCommand::AcceptInvitation { user: NewUser { id: user, .. }, .. }
+        | LinkCommand::SetPassword { user, .. }
+        | LinkCommand::ConfirmAddress { user, .. }
+        | LinkCommand::UndoAddress { user, .. },
+    ) = action
+    {
         return Some(Principal::User(*user));
     }
     // An attacker can use the address to reset the password.
@@ -95,10 +196,31 @@ fn taken(action: &Action) -> Option<Principal> {
     None
 }
 
+/// The client whose tokens the caller can get after this action.
+fn taken_client(action: &Action) -> Option<&ClientId> {
+    let Action::OpenId(command) = action else { return None };
+    if let OpenIdCommand::UpdateClient { client, settings } = command {
+        return (settings[..] != [ClientSetting::IsEnabled(false)]).then_some(client);
+    }
+    if let OpenIdCommand::CreateClient(NewClient { id: client, .. })
+    | OpenIdCommand::AddSecret { client, .. } = command
+    {
+        return Some(client);
+    }
+    None
+}
+
+fn is_readable(mail: &Mail) -> bool {
+    let to = mail.to.folded();
+    matches!(mail.state, MailState::Shown { .. }) || (to.ends_with("@x") && to != "root1@x")
+}
+
 struct Walk {
     world: World,
     account: AccountId,
     colluding: BTreeSet<Principal>,
+    /// The clients that the group controls.
+    clients: Vec<ClientId>,
 }
 
 impl Walk {
@@ -107,7 +229,8 @@ impl Walk {
         // The second account of the world contains only its root user.
         let account = account(1);
         for n in 1..USERS {
-            let new = new_user(n, &format!("walker-{n}"), None, Vec::new());
+            let new =
+                new_user(n, &format!("user-{n}"), Email::parse(&format!("user-{n}@corp")).ok(), Vec::new());
             world.must(account, &Actor::System, Action::CreateUser(new));
         }
         for n in 0..SERVICES {
@@ -125,8 +248,14 @@ impl Walk {
             let new = NewRole { name: role(n), description: None, permissions: permissions.clone() };
             world.must(account, &Actor::System, Action::CreateRole(new));
         }
+        let scopes = ClientSetting::Scopes(vec![Permission::parse("doc:erase").unwrap()]);
+        world.must(
+            account,
+            &Actor::System,
+            new_client(0, vec![scopes, ClientSetting::ActsAs(Some(service(1)))]),
+        );
         let colluding = start.colluding.iter().map(|n| principal(*n)).collect();
-        let mut walk = Self { world, account, colluding };
+        let mut walk = Self { world, account, colluding, clients: Vec::new() };
         walk.give(start);
         walk
     }
@@ -156,34 +285,85 @@ impl Walk {
         }
     }
 
-    /// The current permissions of the colluding principals that may act.
+    /// What the group can use now: the permissions of its active principals, the scopes of its clients, and the permissions of a
+    /// registration that lets it in.
     fn held(&self) -> BTreeSet<Permission> {
-        let rows = &self.world.rows;
-        let active = self.colluding.iter().filter(|one| one.standing(rows, self.account).is_ok());
-        active.flat_map(|one| membership::permissions_of(rows, self.account, one).unwrap()).collect()
+        let (rows, account) = (&self.world.rows, self.account);
+        let active = self.colluding.iter().filter(|one| one.standing(rows, account).is_ok());
+        let mut held: BTreeSet<_> =
+            active.flat_map(|one| membership::permissions_of(rows, account, one).unwrap()).collect();
+        for found in self.clients.iter().filter_map(|id| client::find(rows, account, id).unwrap()) {
+            held.extend(found.value.scopes.into_iter().chain(found.value.open_scopes));
+        }
+        let policy = sign_in::of(rows, account).unwrap();
+        if let Registration::Open { roles } = settings::of(rows, account).unwrap().registration
+            && !policy.needs_approval
+            && policy.takes_domain_of("anybody@x")
+        {
+            let found = roles.iter().filter_map(|name| roles::find(rows, account, name).unwrap());
+            held.extend(found.flat_map(|role| role.value.permissions));
+        }
+        held
     }
 
-    /// One colluding principal runs a command in a session of its own. A principal that it creates or takes
-    /// over joins the group.
-    fn execute(&mut self, who: usize, mut action: Action) {
-        let Some(by) = self.colluding.iter().nth(who % self.colluding.len()).copied() else { return };
-        let Some(actor) = self.sign_in(&by) else { return };
+    fn apply(&mut self, by: Actor, action: Action) -> bool {
+        let (account, origin) = (self.account, Origin::default());
+        let command = Command { account, by, origin, expect: Vec::new(), action };
+        self.world.rows.apply(self.world.at, &command).is_ok()
+    }
+
+    /// The owner gives the group nothing: after that, little would be left to gain.
+    fn administer(&mut self, action: Action) {
+        if !matches!(&action, Action::AssignRole { principal, .. } if self.colluding.contains(principal)) {
+            self.apply(Actor::System, action);
+        }
+    }
+
+    /// The mail whose link the action uses.
+    fn mail_of(&self, action: &Action) -> Option<Mail> {
+        let Action::Link(
+            LinkCommand::AcceptInvitation { invitation: link, .. }
+            | LinkCommand::SetPassword { link, .. }
+            | LinkCommand::ConfirmAddress { link, .. }
+            | LinkCommand::UndoAddress { link, .. },
+        ) = action
+        else {
+            return None;
+        };
+        outbox::find(&self.world.rows, self.account, *link).unwrap()
+    }
+
+    /// One colluding principal runs a command in a session of its own, or uses a link. What it creates or takes over joins the
+    /// group. Returns whether a user joined who did not register.
+    fn execute(&mut self, who: usize, mut action: Action) -> bool {
+        mails::fill_in(&self.world.rows, self.account, &mut action);
+        let mail = self.mail_of(&action);
+        if mail.as_ref().is_some_and(|mail| !is_readable(mail)) {
+            return false;
+        }
+        let by = self.colluding.iter().nth(who % self.colluding.len()).copied().unwrap();
+        let actor = if links::is_anonymous(&action) { Some(Actor::Anonymous) } else { self.sign_in(&by) };
         if let Action::AddApiKey { key, .. } | Action::CreateServiceAccount(NewServiceAccount { key, .. }) =
             &mut action
         {
             key.lifetime = Lifetime(u64::MAX);
         }
-        let command = Command {
-            account: self.account,
-            by: actor,
-            origin: Origin::default(),
-            expect: Vec::new(),
-            action,
-        };
-        if self.world.rows.apply(self.world.at, &command).is_err() {
-            return;
+        if !actor.is_some_and(|actor| self.apply(actor, action.clone())) {
+            return false;
         }
-        self.colluding.extend(taken(&command.action));
+        let is_registration = mail.is_some_and(|mail| mail.content == Content::Registration);
+        let mut has_joined = false;
+        for action in action.each() {
+            if let Some(new) = taken(action).filter(|one| self.colluding.insert(*one)) {
+                has_joined |= matches!(new, Principal::User(_)) && !matches!(action, Action::Register(_));
+            }
+            if let Some(id) = taken_client(action) {
+                self.clients.push(id.clone());
+                let found = client::find(&self.world.rows, self.account, id).unwrap();
+                self.colluding.extend(found.and_then(|row| row.value.acts_as).map(Principal::Service));
+            }
+        }
+        has_joined && !is_registration
     }
 
     /// Opens a session for the principal if it may act. Takes the proof from the rows, because this test is not
@@ -230,15 +410,23 @@ proptest! {
     #![proptest_config(Config { cases: config().cases * 8, ..config() })]
 
     #[test]
-    fn nobody_climbs(start in start(), orders in prop::collection::vec((0_usize..8, climbing()), 1..120)) {
+    fn nobody_climbs(start in start(), orders in prop::collection::vec(order(), 1..120)) {
         let mut walk = Walk::new(&start);
-        let at_first = walk.held();
-        for (who, action) in orders {
-            walk.execute(who, action.clone());
+        for order in orders {
+            let (who, action) = match order {
+                Order::Group(who, action) => (who, action),
+                Order::Owner(action) => {
+                    walk.administer(action);
+                    continue;
+                }
+            };
+            let before = walk.held();
+            let had = |wanted: &str| before.iter().any(|held| held.covers(wanted));
+            let has_joined = walk.execute(who, action.clone());
             for gained in walk.held() {
-                let is_covered = at_first.iter().any(|held| held.covers(gained.as_str()));
-                prop_assert!(is_covered, "{gained} gained by {action:?}; at first {at_first:?}");
+                prop_assert!(had(gained.as_str()), "{gained} gained by {action:?}; before {before:?}");
             }
+            prop_assert!(!has_joined || had(permission::WRITE_USERS), "a user gained by {action:?}");
             prop_assert!(
                 accounts::open_account(&walk.world.rows, walk.account).is_ok(),
                 "the account was closed by {action:?}"

@@ -159,6 +159,9 @@ pub(super) fn fill_in(rows: &MemoryRows, account: AccountId, action: &mut Action
         && let Some(owner) = pick(&mails, link, Some(Purpose::SignIn)).and_then(|mail| mail.user)
     {
         *user = owner;
+    } else if let Action::Link(LinkCommand::VerifyAddress { user, email }) = action {
+        let found = crate::user::find(rows, account, *user).unwrap();
+        *email = found.and_then(|row| row.value.email).unwrap_or_else(|| email.clone());
     } else if let Action::Link(command) = action
         && let Some((user, link, purpose)) = link_of(command)
         && let Some(owner) = pick(&mails, link, Some(purpose)).and_then(|mail| mail.user)
@@ -205,6 +208,11 @@ pub(super) fn check(world: &World) {
         assert!(named == ids && links.len() == ids.len(), "MAIL_LINK");
         let invitations = tables::INVITATION.scan(&world.rows, account, &[], None, usize::MAX).unwrap();
         assert!(invitations.iter().all(|(_, row)| ids.contains(&row.value.id)), "INVITATION");
+        let authors = tables::LINK_AUTHOR.scan(&world.rows, account, &[], None, usize::MAX).unwrap();
+        assert!(
+            authors.iter().all(|(key, _)| ids.contains(&ItemId::from_bytes(key).unwrap())),
+            "LINK_AUTHOR"
+        );
     }
     let found = tables::MAIL_DUE.scan(&world.rows, &[]).unwrap();
     assert_eq!(found.into_iter().map(|(key, _)| key).collect::<BTreeSet<_>>(), due, "MAIL_DUE");

@@ -126,7 +126,7 @@ fn resource() -> impl Strategy<Value = Resource> {
 }
 
 /// An action of any kind except a transaction.
-fn action() -> impl Strategy<Value = Action> {
+pub(super) fn action() -> impl Strategy<Value = Action> {
     prop_oneof![
         9 => user_action(),
         6 => service_action(),
@@ -262,7 +262,7 @@ fn careful_user() -> impl Strategy<Value = UserId> {
 }
 
 /// Boxed, because the stack of a test is small.
-fn factor_action() -> BoxedStrategy<Action> {
+pub(super) fn factor_action() -> BoxedStrategy<Action> {
     let owned = || (careful_user(), any_factor());
     let command = prop_oneof![
         4 => (owned(), label()).prop_map(|((user, factor), label)| {
@@ -355,7 +355,7 @@ fn shown_factors() -> BoxedStrategy<Factors> {
 }
 
 /// Boxed, because the stack of a test is small.
-fn session_action() -> BoxedStrategy<Action> {
+pub(super) fn session_action() -> BoxedStrategy<Action> {
     let proof = prop_oneof![
         6 => (0..4_u8).prop_map(|n| Proof::Password { user: user(n), revision: AS_IT_IS }),
         1 => any_user().prop_map(|user| Proof::Password { user, revision: AS_IT_IS }),
