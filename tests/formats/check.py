@@ -294,7 +294,8 @@ def main() -> int:
     parser.add_argument("part", nargs="*", choices=[*PARTS, []])
     options = parser.parse_args()
     jobs = [(stored, part) for stored in STORED for part in options.part or PARTS]
-    with ThreadPoolExecutor(8) as pool:
+    # With more at once, the expensive password hashes of format 1 time out on a busy machine.
+    with ThreadPoolExecutor(3) as pool:
         counts = pool.map(lambda job: check(job[0], job[1], options.program.resolve(), options.clock_of_then), jobs)
     good, bad, over = map(sum, zip(*counts, strict=True))
     print(f"formats: {good} passed, {bad} failed, {over} skipped" + " because their time has run out" * bool(over))
