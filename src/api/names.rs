@@ -64,6 +64,7 @@ impl NamePatch<'_> {
                 .filter(|(patch, _)| patch.is_removal())
                 .map(|(_, login)| login)
                 .collect(),
+            language: None,
         })
     }
 }

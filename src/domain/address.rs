@@ -63,6 +63,16 @@ pub(super) fn shared_spelling(address: &str) -> Option<String> {
     Some(format!("{name}@{host}"))
 }
 
+/// An email address or a domain as people write it, with the host in Unicode. Any other text stays as it is.
+#[must_use]
+pub fn readable(address: &str) -> String {
+    let (name, host) = address.split_at(address.rfind('@').map_or(0, |at| at + 1));
+    let (unicode, converted) = idna::domain_to_unicode(host);
+    // A form may send the text back, and it must still be the same address.
+    let is_same = converted.is_ok() && idna::domain_to_ascii(&unicode).is_ok_and(|ascii| ascii == host);
+    format!("{name}{}", if is_same { &unicode } else { host })
+}
+
 /// Whether the address has other spellings, apart from upper and lower case.
 pub(super) fn has_spellings(address: &str) -> bool {
     !address.is_ascii()
@@ -130,6 +140,17 @@ mod tests {
             assert_eq!(crate::openid::client::parse_name(name).is_ok(), is_valid, "{name:?}");
             // Nodes of the last release decode names by this rule.
             assert!(crate::Label::parse(name).is_ok());
+        }
+    }
+
+    #[test]
+    fn people_read_the_host_in_unicode() {
+        assert_eq!(readable("Ann@xn--bcher-kva.example"), "Ann@b\u{fc}cher.example");
+        assert_eq!(readable("xn--bcher-kva.example"), "b\u{fc}cher.example");
+        for same in
+            ["Ann@Example.com", "Ann.Lee", "a@xn--.example", "a@xn--a.example", "a@b\u{fc}cher.example", ""]
+        {
+            assert_eq!(readable(same), same);
         }
     }
 

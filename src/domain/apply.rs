@@ -16,6 +16,8 @@ use super::{
 /// The longest transaction, in actions.
 pub const MAX_TRANSACTION: usize = 100;
 
+const WHOLE_COMMAND: &str = "a hosted page sends a whole command";
+
 /// The input of one action.
 pub(crate) struct Context<'a> {
     pub(crate) rows: &'a mut dyn Rows,
@@ -55,7 +57,9 @@ pub fn apply(
     let at_stake = administrators::at_stake(rows, command)?;
     let (account, origin) = (command.account, &command.origin);
     let mut context = Context { rows, level, account, at, revision, caller: &caller, origin };
-    let reply = if let Action::Transaction(actions) = &command.action {
+    let (page, action) = command.action.without_page();
+    page.map_or(Ok(()), |page| page.before(&mut context, action))?;
+    let reply = if let Action::Transaction(actions) = action {
         if actions.is_empty() || actions.len() > MAX_TRANSACTION {
             return Err(Rejection::invalid("actions", "a transaction has 1 to 100 actions"));
         }
@@ -65,8 +69,9 @@ pub fn apply(
         }
         Reply::Done
     } else {
-        perform(&mut context, &command.action)?
+        perform(&mut context, action)?
     };
+    page.map_or(Ok(()), |page| page.after(&mut context, action))?;
     administrators::check(context.rows, &caller, at_stake)?;
     session::prune(context.rows, command.account, at, session::PRUNED_PER_COMMAND)?;
     Ok(reply)
@@ -106,6 +111,7 @@ pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
         | Action::AbandonRestore { .. } => "each step of a restore is a command of its own",
         // The level of the whole command was checked before it was raised.
         Action::RaiseLevel { .. } => "a level is raised by a command of its own",
+        Action::Hosted { .. } => WHOLE_COMMAND,
         Action::Trail(_) => "records leave a trail by a command of their own",
         Action::Console(command) if command.is_silent() => "it leaves no record, which others in it would",
         Action::OpenId(command) if command.is_silent() => "it leaves no record, which others in it would",
@@ -117,6 +123,7 @@ pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
         | Action::CreateUser(_)
         | Action::UpdateUser { .. }
         | Action::RemoveLogin { .. }
+        | Action::SetLanguage { .. }
         | Action::SetUserStatus { .. }
         | Action::SetPassword { .. }
         | Action::RehashPassword { .. }
@@ -265,5 +272,7 @@ fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejecti
         Action::Console(command) => command.apply(context),
         Action::Trail(command) => command.apply(context),
         Action::ClearUp(leftovers) => leftovers.clear(context),
+        Action::SetLanguage { user, language } => crate::language::set(context, *user, language.as_ref()),
+        Action::Hosted { .. } => Err(Rejection::Misplaced(WHOLE_COMMAND.to_owned())),
     }
 }

@@ -398,6 +398,8 @@ pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String
         Action::Link(command) => command.audit(),
         Action::Console(command) => command.audit(),
         Action::Transaction(_) => ("transaction", String::new()),
+        Action::Hosted { action, .. } => described(action, reply),
+        Action::SetLanguage { user, .. } => ("user.set-language", Principal::User(*user).to_string()),
         Action::CreateServiceAccount(new) => ("service-account.create", service(&new.id)),
         Action::DeleteServiceAccount { service: id } => ("service-account.delete", service(id)),
         Action::SetServiceStatus { service: id, active: true } => ("service-account.enable", service(id)),

@@ -138,7 +138,9 @@ pub fn may(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action
         Action::Transaction(actions) => {
             return actions.iter().try_for_each(|action| may(rows, account, caller, action));
         }
+        Action::Hosted { action, .. } => return may(rows, account, caller, action),
         Action::CreateUser(_)
+        | Action::SetLanguage { .. }
         | Action::UpdateUser { .. }
         | Action::RemoveLogin { .. }
         | Action::SetUserStatus { .. }
@@ -285,6 +287,7 @@ impl<'a> Me<'a> {
             Action::SetUserStatus { user, status: UserStatus::Disabled | UserStatus::Deleted } => {
                 self.manage_user(*user)
             }
+            Action::SetLanguage { user, .. } => self.take_over_user(*user),
             Action::DeleteUser { user } => self.delete_user(*user),
             Action::CreateServiceAccount(new) => {
                 self.need(permission::WRITE_SERVICES)?;
@@ -360,6 +363,7 @@ impl<'a> Me<'a> {
             | Action::ReopenAccount(_)
             | Action::Trail(_)
             | Action::ClearUp(_)
+            | Action::Hosted { .. }
             | Action::Transaction(_) => Err(Rejection::Misplaced("decided elsewhere".to_owned())),
         }
     }

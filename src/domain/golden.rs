@@ -321,6 +321,9 @@ fn rows(text: &mut String) {
         MAIL(b"serial") = mails::stored_mail();
         INVITATION(b"serial") = mails::stored_invitation();
         MAIL_TEXT(b"path") = mails::stored_text();
+        USER_LANGUAGE(b"id") = sample::label();
+        LINK_WAY_BACK(b"serial") = mails::way_back();
+        USER_WAY_BACK(b"id") = mails::way_back();
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };

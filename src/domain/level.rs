@@ -106,7 +106,13 @@ impl Action {
     /// The actions of a transaction, or the action itself if it is not a transaction.
     #[must_use]
     pub fn each(&self) -> &[Self] {
-        if let Self::Transaction(actions) = self { actions } else { std::slice::from_ref(self) }
+        let action = self.without_page().1;
+        if let Self::Transaction(actions) = action { actions } else { std::slice::from_ref(action) }
+    }
+
+    /// The hosted page that sends this action, if any, and the action itself.
+    pub(crate) fn without_page(&self) -> (Option<&crate::hosted::HostedPage>, &Self) {
+        if let Self::Hosted { page, action } = self { (Some(page), action) } else { (None, self) }
     }
 
     /// The level that introduced this action.
@@ -176,6 +182,8 @@ impl Action {
             Self::Console(command) => command.level(),
             Self::Trail(command) => command.level(),
             Self::ClearUp(_) => HISTORY,
+            Self::SetLanguage { .. } => HOSTED_FLOWS,
+            Self::Hosted { action, .. } => action.level().max(HOSTED_FLOWS),
             Self::Transaction(actions) => actions.iter().map(Self::level).max().unwrap_or(FIRST),
         }
     }

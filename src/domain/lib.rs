@@ -21,8 +21,10 @@ pub mod factor;
 mod golden;
 pub mod group;
 pub mod holder;
+pub mod hosted;
 mod id;
 pub mod key;
+pub mod language;
 pub mod level;
 pub mod lockout;
 pub mod mail;
@@ -62,7 +64,7 @@ pub mod workflow;
 use serde::{Deserialize, Serialize};
 
 use account::{DefaultAccount, NewAccount, Reopening};
-pub use address::{is_invisible, is_same as is_same_address};
+pub use address::{is_invisible, is_same as is_same_address, readable};
 pub(crate) use apply::Context;
 pub use apply::{MAX_TRANSACTION, apply};
 use audit::{Observation, TrailCommand};
@@ -332,6 +334,17 @@ pub enum Action {
     Link(LinkCommand),
     /// Commands that were added with the console.
     Console(ConsoleCommand),
+    /// Sets or removes the language of a user.
+    SetLanguage {
+        user: UserId,
+        language: Option<Label>,
+    },
+    /// An action, together with the hosted page that sends it. The action is checked and audited as without the page.
+    Hosted {
+        page: hosted::HostedPage,
+        #[serde(deserialize_with = "nesting::action")]
+        action: Box<Action>,
+    },
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -1,7 +1,7 @@
 //! Limits how deeply transactions can be nested when a command is decoded.
 //!
 //! # Why
-//! A transaction contains actions, and is itself an action: this is the only recursive type in a command. Each level
+//! A transaction contains actions, and is itself an action; so is the action of a hosted page. Each level
 //! takes two bytes, so a command of the allowed length could overflow the stack of the decoder, which ends the
 //! process. Once such a command is in the log, it would end every node, again at each start. [`super::apply`] refuses
 //! nested transactions, but only after decoding.
@@ -27,8 +27,17 @@ thread_local! {
 /// # Errors
 /// The errors of the decoder, and an error if the nesting is too deep.
 pub(super) fn actions<'de, D: Deserializer<'de>>(decoder: D) -> Result<Vec<Action>, D::Error> {
+    nested_value(decoder)
+}
+
+/// The same for the action of a hosted page.
+pub(super) fn action<'de, D: Deserializer<'de>>(decoder: D) -> Result<Box<Action>, D::Error> {
+    nested_value(decoder)
+}
+
+fn nested_value<'de, T: Deserialize<'de>, D: Deserializer<'de>>(decoder: D) -> Result<T, D::Error> {
     match Level::enter() {
-        Some(_level) => Vec::deserialize(decoder),
+        Some(_level) => T::deserialize(decoder),
         None => Err(D::Error::custom("a transaction lies too deep in others")),
     }
 }
@@ -71,6 +80,10 @@ mod tests {
         for levels in [usize::from(MAX_LEVELS) + 1, 128 * 1024] {
             assert!(read(levels).is_err(), "{levels}");
         }
+        let wrap =
+            |action| Action::Hosted { page: crate::hosted::HostedPage::default(), action: Box::new(action) };
+        let hosted = (0..MAX_LEVELS).fold(Action::Transaction(Vec::new()), |action, _| wrap(action));
+        assert!(postcard::from_bytes::<Action>(&postcard::to_stdvec(&hosted).unwrap()).is_err());
         // The next command is decoded as usual.
         assert!(read(usize::from(MAX_LEVELS)).is_ok());
     }

@@ -18,6 +18,7 @@
 mod console_verbs;
 mod factor_verbs;
 mod group_verbs;
+mod hosted_verbs;
 mod mail_verbs;
 mod runner;
 mod webhook_verbs;
@@ -71,6 +72,7 @@ scripts!(
     families,
     first_factors,
     groups,
+    hosted,
     invitations,
     keys,
     link_authors,

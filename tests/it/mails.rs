@@ -4,11 +4,14 @@ mod addresses;
 mod dev;
 mod factors;
 mod invitations;
+mod languages;
 mod passwords;
 mod self_service;
 mod sign_in;
+mod tab;
 mod texts;
 mod trouble;
+mod way_back;
 
 use std::ops::Deref;
 

@@ -193,7 +193,7 @@ impl Behind {
 pub(super) fn called(user: &User) -> String {
     let names = [&user.first_name, &user.last_name].into_iter().flatten().map(Label::as_str);
     let name = names.collect::<Vec<_>>().join(" ");
-    if name.trim().is_empty() { user.login() } else { name }
+    if name.trim().is_empty() { crate::domain::readable(&user.login()) } else { name }
 }
 
 pub(super) fn page_of(service: &ServiceAccount, account: AccountId) -> String {

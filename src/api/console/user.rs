@@ -4,6 +4,7 @@
 mod activity;
 mod changes;
 mod edit;
+mod language;
 mod mails;
 mod memberships;
 pub(super) mod own;

@@ -93,6 +93,9 @@ fn of(schema: &str, member: &str) -> Option<Value> {
             | "MailCodeRequest"
             | "NewEmail"
             | "NewInvitations"
+            | "NewUser"
+            | "UserPatch"
+            | "Registration"
             | "TestMail",
             "language",
         ) => Some(json!({"enum": languages().map(Some).chain([None]).collect::<Vec<_>>()})),

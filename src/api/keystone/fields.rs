@@ -93,7 +93,11 @@ impl Fields {
             first_name: self.label("firstName", first_name.as_deref().or("")),
             last_name: self.label("lastName", last_name.as_deref().or("")),
         };
-        NameChanges { set, removed: email.is_removal().then_some(Login::Email).into_iter().collect() }
+        NameChanges {
+            set,
+            removed: email.is_removal().then_some(Login::Email).into_iter().collect(),
+            language: None,
+        }
     }
 
     /// A password within the limits of all passwords.

@@ -11,6 +11,7 @@ use crate::api::names::given;
 use crate::api::reply;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
+use crate::domain::hosted::HostedPage;
 use crate::domain::{AccountId, Email, Label, Rejection, UserName, user};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
@@ -39,6 +40,8 @@ struct Registration {
     email: Option<String>,
     first_name: Option<String>,
     last_name: Option<String>,
+    /// The language of the user's emails and hosted pages.
+    language: Option<String>,
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }
@@ -61,9 +64,11 @@ impl Registration {
 }
 
 async fn register(api: &Api, call: &Call, account: &str) -> Answer {
-    let person = call.json::<Registration>()?.parse()?;
+    let body: Registration = call.json()?;
+    let language = given(body.language.as_deref(), super::openid::language_of)?;
+    let person = body.parse()?;
     let account = AccountId::parse(account).map_err(|_| Rejection::RegistrationClosed)?;
-    let request = call.request(account.as_str(), "")?;
+    let request = call.request(account.as_str(), "")?.on_page(HostedPage { language, way_back: None });
     let (id, done) = api.app.register(account, person, &request).await?;
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let location = location(account, "users", &id);

@@ -240,7 +240,7 @@ impl Step {
         Ok(vec![match self {
             Self::CreateUser(new) => {
                 let id = ids.next().ok_or_else(Problem::internal)?;
-                Action::CreateUser(new.parse()?.ready(api, caller, id, request).await?)
+                return Ok(new.parse()?.ready(api, caller, id, request).await?);
             }
             Self::UpdateUser { user: text, changes } => {
                 let (id, changes) = (user(&text)?, changes.parse()?);

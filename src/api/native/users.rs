@@ -6,6 +6,7 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::factors::named;
+use super::openid::language_of;
 use super::{Answer, Api, Call, Operation, PASSWORDS, location, route};
 use crate::api::call::bad_id;
 use crate::api::names::{NamePatch, given};
@@ -23,7 +24,7 @@ use crate::domain::openid::email;
 use crate::domain::user::{self, User, UserChanges, UserStatus};
 use crate::domain::{
     AccountId, Action, Email, Label, PasswordHash, Principal, Read, Rejection, Resource, RoleName, Stored,
-    UserId, UserName, factor, lockout,
+    UserId, UserName, factor, language, lockout,
 };
 use crate::http::Patch;
 use crate::http::json::or_default;
@@ -112,6 +113,10 @@ pub(super) struct UserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_name: Option<String>,
+    /// The language of the user's emails and hosted pages. Without it, emails are in the language of the account.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    language: Option<String>,
     status: &'static str,
     #[schema(format = DateTime)]
     created_at: String,
@@ -141,6 +146,7 @@ impl UserView {
             email: user.email.as_ref().map(ToString::to_string),
             first_name: user.first_name.as_ref().map(ToString::to_string),
             last_name: user.last_name.as_ref().map(ToString::to_string),
+            language: language::of(rows, account, user.id)?.map(String::from),
             status,
             created_at: time(user.created_at),
             updated_at: time(user.updated_at),
@@ -159,6 +165,8 @@ pub(super) struct NewUser {
     email: Option<String>,
     first_name: Option<String>,
     last_name: Option<String>,
+    /// The language of the user's emails and hosted pages.
+    language: Option<String>,
     #[schema(value_type = Option<String>, format = Password)]
     password: Option<Secret<String>>,
     /// In place of `password`: its Argon2id hash as another system has stored it (`$argon2id$v=19$…`, salt of 16 and
@@ -174,6 +182,7 @@ pub(super) struct Newcomer {
     names: UserChanges,
     password: FirstPassword,
     roles: Vec<RoleName>,
+    language: Option<Label>,
 }
 
 enum FirstPassword {
@@ -198,7 +207,7 @@ impl NewUser {
             }
         };
         let roles = self.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
-        Ok(Newcomer { names, password, roles })
+        Ok(Newcomer { names, password, roles, language: given(self.language.as_deref(), language_of)? })
     }
 }
 
@@ -210,24 +219,27 @@ fn imported(hash: &Secret<String>) -> Result<PasswordHash, Problem> {
 }
 
 impl Newcomer {
-    /// The user as the log records it, with its password checked and hashed.
+    /// The actions that create the user, with its password checked and hashed.
     pub(super) async fn ready(
         self,
         api: &Api,
         caller: &Caller,
         id: UserId,
         request: &Request,
-    ) -> Result<user::NewUser, Failure> {
-        let Self { names: UserChanges { name, email, first_name, last_name }, password, roles } = self;
-        match password {
+    ) -> Result<Vec<Action>, Failure> {
+        let Self { names: UserChanges { name, email, first_name, last_name }, password, roles, language } =
+            self;
+        let new = match password {
             FirstPassword::Clear(password) => {
                 let person = Person { name, email, first_name, last_name, password };
-                api.app.new_user(caller.account(), id, person, roles, request).await
+                api.app.new_user(caller.account(), id, person, roles, request).await?
             }
             FirstPassword::Hashed(password) => {
-                Ok(user::NewUser { id, name, email, first_name, last_name, password, roles })
+                user::NewUser { id, name, email, first_name, last_name, password, roles }
             }
-        }
+        };
+        let language = language.map(|language| Action::SetLanguage { user: id, language: Some(language) });
+        Ok([Action::CreateUser(new)].into_iter().chain(language).collect())
     }
 }
 
@@ -337,7 +349,9 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     let Writer { caller, request, .. } = by;
     let newcomer = call.json::<NewUser>()?.parse()?;
     let id = UserId::new(api.app.draw_id(request)?);
-    let action = Action::CreateUser(newcomer.ready(api, caller, id, request).await?);
+    let mut actions = newcomer.ready(api, caller, id, request).await?;
+    let only = if actions.len() == 1 { actions.pop() } else { None };
+    let action = only.unwrap_or(Action::Transaction(actions));
     let done = api.app.execute(&caller.command(request, Vec::new(), action), request).await?;
     let stored = user::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
     let location = location(caller.account(), "users", &id);
@@ -362,6 +376,10 @@ pub(super) struct UserPatch {
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     last_name: Patch<String>,
+    /// The language of the user's emails and hosted pages.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    language: Patch<String>,
 }
 
 impl UserPatch {
@@ -372,7 +390,11 @@ impl UserPatch {
             first_name: self.first_name.as_deref(),
             last_name: self.last_name.as_deref(),
         };
-        Ok(patch.parse()?)
+        let language = match self.language.as_deref() {
+            Patch::Set(tag) => Some(language_of(tag)?),
+            other @ (Patch::Keep | Patch::Remove) => other.or("").map(Label::parse).transpose()?,
+        };
+        Ok(NameChanges { language, ..patch.parse()? })
     }
 }
 

@@ -24,7 +24,7 @@ pub(super) async fn confirm_address(
     code: Option<Secret<String>>,
     then: Option<Step>,
 ) -> Answer {
-    let (app, t, request) = (&visit.api.app, visit.texts, visit.call.request_once());
+    let (app, t, request) = (&visit.api.app, visit.texts, visit.request_once()?);
     let Principal::User(user) = caller.principal() else { return back(visit) };
     let email = match email.filter(|_| then.is_none()) {
         Some(typed) => match recipient(&visit.view, &typed) {
@@ -88,7 +88,7 @@ fn code_page(
     let t = visit.texts;
     let to = [("email", email.as_str())];
     // The link confirms the address, but does not add the factor.
-    let text = if then.is_some() { email.to_string() } else { fill(t.link_sent, &to) };
+    let text = if then.is_some() { crate::domain::readable(email.as_str()) } else { fill(t.link_sent, &to) };
     let page = OneField {
         frame: visit.frame(None)?,
         title: t.check_mail,

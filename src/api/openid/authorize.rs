@@ -9,6 +9,7 @@ use super::redirect;
 use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit, host_of};
+use super::way_back::Application;
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::openid::authorize::{Browser, Next, decide};
@@ -105,7 +106,7 @@ fn sign_in_before_reading(visit: &Visit<'_>, parameters: &Parameters) -> Answer 
     };
     let locales = locales.as_deref().map(|locales| ("ui_locales", locales));
     let again = with_pushed_kept(visit, visit.call.query_text())?;
-    let query: Vec<(&str, &str)> = [("again", again.as_str())].into_iter().chain(locales).collect();
+    let query: Vec<(&str, &str)> = [("authorize", again.as_str())].into_iter().chain(locales).collect();
     if !is_silent {
         return visit.go_to("sign-in", &query);
     }
@@ -301,6 +302,7 @@ pub(super) fn open(
     let Some(client) = visit.api.app.find_client(&visit.view, visit.account, &authorization.client)? else {
         return Ok(Err(InvalidRequest::Faulty(Fault::UnknownClient)));
     };
+    visit.application = Application::of(&client, Some(&authorization.to.uri));
     if !is_in_time {
         return Ok(Err(InvalidRequest::Faulty(Fault::TooOld(Box::new(client)))));
     }

@@ -17,7 +17,7 @@ use super::sign_in::{
     start_session,
 };
 use super::visit::{MessagePage, Visit};
-use super::{enrolment, passkeys};
+use super::{enrolment, passkeys, way_back};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::Failure;
@@ -59,9 +59,12 @@ enum FactorMethod {
     RecoveryCode,
 }
 
-/// This address needs the form of the sign-in page, so it redirects there.
+/// This address needs the form of the sign-in page, so it redirects there. A phone may load it when its user returns from
+/// the email with the code.
 pub(super) async fn show_factor(api: &Api, call: &Call, account: &str) -> Answer {
-    Visit::new(api, call, account).await?.go_to("sign-in", &[])
+    let mut visit = Visit::new(api, call, account).await?;
+    let pending = way_back::remembered(&mut visit)?.unwrap_or(PendingRequest::ME);
+    super::redirect(&pending.through(&visit, "sign-in"))
 }
 
 /// Asks for the second factor after the first step of a sign-in.
@@ -72,7 +75,7 @@ pub(super) async fn ask_factor(
     challenge: &Challenge,
 ) -> Answer {
     if challenge.must_enrol {
-        return enrolment::begin(visit, pending, sign_in).await;
+        return way_back::remember(visit, pending, enrolment::begin(visit, pending, sign_in).await);
     }
     let (app, deadline) = (&visit.api.app, visit.call.context.deadline);
     let locked = app.codes_locked_until(visit.account, sign_in.flow, deadline).await?;
@@ -152,9 +155,9 @@ pub(super) async fn prove_factor(api: &Api, call: &Call, account: &str) -> Answe
     };
     // A form that is sent twice counts as one attempt.
     let said = call.form_text()?.as_bytes();
-    let request = call.request_once().keyed(visit.account.as_str(), "", &flow, call.route, said).attempt(0);
+    let request = visit.request_once()?.keyed(visit.account.as_str(), "", &flow, call.route, said).attempt(0);
     if ways == enrolment::MAIL_CODE {
-        let code = code.filter(|_| again.is_none());
+        let code = code.filter(|_| again.as_deref() != Some("yes"));
         return enrolment::take_code(&visit, &pending, sign_in, code, &request).await;
     }
     let (app, account) = (&api.app, visit.account);

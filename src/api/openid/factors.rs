@@ -65,7 +65,7 @@ pub(super) async fn factors(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let Form { ui_locales, .. } = call.query()?;
     visit.speak(ui_locales.as_deref());
-    factors_page(&visit, None)
+    super::way_back::enter(&mut visit, "factors")?.map_or_else(|| factors_page(&visit, None), Ok)
 }
 
 /// `wrong` has the typed e-mail address, and the error for it.
@@ -81,7 +81,10 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
         Some(user) => factor::is_required(view, visit.account, user, app.now(view))?,
         None => false,
     };
-    let email = user.and_then(|user| user.email).map(String::from).unwrap_or_default();
+    let email = user
+        .and_then(|user| user.email)
+        .map(|email| crate::domain::readable(email.as_str()))
+        .unwrap_or_default();
     let is_email_locked =
         !self_service::of_principal(view, visit.account, &browser.session.principal)?.changes_email;
     let email = wrong.filter(|_| !is_email_locked).map_or(email, |(typed, _)| typed.to_owned());
@@ -149,6 +152,7 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
     let (Form { ui_locales, step, factor, device, code, label, confirmed, then, email }, _) =
         call.form_with_resources()?;
     visit.speak(ui_locales.as_deref());
+    super::way_back::recall(&mut visit)?;
     let Some(browser) = visit.browser.as_ref().filter(|_| !visit.is_foreign) else {
         return factors_page(&visit, None);
     };

@@ -5,17 +5,20 @@ use warp::http::StatusCode;
 
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewPassword, Question, with_script};
+use super::pending::{OwnPage, PendingRequest};
 use super::registration::{accept, address_taken_page, invitation_page, is_open};
 use super::sign_in::refusal;
 use super::texts::{Texts, fill, sentences};
 use super::visit::{MessagePage, Visit};
+use super::way_back::{self, Application};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::links::{ExpiredLink, OpenLink};
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
-use crate::domain::Rejection;
 use crate::domain::factor::{self, Factor};
+use crate::domain::{Rejection, readable};
+use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::secret::Secret;
 
@@ -23,6 +26,8 @@ use crate::secret::Secret;
 struct Form {
     t: Option<String>,
     ui_locales: Option<String>,
+    client_id: Option<String>,
+    site: Option<String>,
     step: Option<Step>,
     login: Option<String>,
     new: Option<Secret<String>>,
@@ -42,82 +47,111 @@ enum Step {
 
 pub(super) async fn show_link(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
-    let Form { t, ui_locales, .. } = call.query()?;
-    visit.speak(ui_locales.as_deref());
-    link_page(&visit, &t.unwrap_or_default()).await
+    let form: Form = call.query()?;
+    let pending = begin(&mut visit, &form)?;
+    link_page(&visit, &pending, &form.t.unwrap_or_default()).await
 }
 
-async fn link_page(visit: &Visit<'_>, token: &str) -> Answer {
+/// Sets the language and the application of the link, and returns the request that it continues. Each form asks anew, so
+/// a request that expires while the user types loses nothing.
+fn begin(visit: &mut Visit<'_>, form: &Form) -> Result<PendingRequest, Problem> {
+    let token = form.t.as_deref().unwrap_or_default();
+    visit.language =
+        visit.api.app.link_language(&visit.view, visit.account, token)?.or(visit.language.take());
+    visit.speak(form.ui_locales.as_deref());
+    let application = Application::find(visit, form.client_id.as_deref(), form.site.as_deref())?;
+    way_back::continued(visit, application)
+}
+
+async fn link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> Answer {
     let t = visit.texts;
     match visit.api.app.open_link(visit.account, token, visit.call.context.deadline).await? {
         Some(OpenLink::NewPassword { login }) => password_page(visit, visit.status(), token, &login, &[]),
         Some(OpenLink::Address { email }) => {
-            ask(visit, token, "address", t.confirm_address, email.as_str(), t.confirm_address)
+            ask(visit, token, "address", t.confirm_address, &readable(email.as_str()), t.confirm_address)
         }
         Some(OpenLink::Undo { email }) => {
             let title = fill(t.restore_address, &[("email", email.as_str())]);
             ask(visit, token, "undo", &title, t.restore_hint, &title)
         }
         Some(OpenLink::Invitation { email, .. }) => invitation_page(visit, token, &email),
-        Some(OpenLink::AddressTaken) => address_taken_page(visit),
-        None => expired_link_page(visit, token),
+        Some(OpenLink::AddressTaken) => address_taken_page(visit, pending),
+        None => expired_link_page(visit, pending, token),
     }
 }
 
 /// Says that a link is no longer valid, and offers a new one.
-pub(super) fn expired_link_page(visit: &Visit<'_>, token: &str) -> Answer {
+pub(super) fn expired_link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> Answer {
     let t = visit.texts;
     let expired = visit.api.app.expired_link(&visit.view, visit.account, token)?;
     let text = if expired == Some(ExpiredLink::Invitation) { t.invitation_expired } else { t.link_over_hint };
-    let (page, next, label) = match expired {
-        Some(ExpiredLink::NewPassword { .. }) => return offer_again(visit, token),
-        Some(ExpiredLink::Address) => ("sign-in", "factors", t.sign_in),
-        Some(ExpiredLink::Registration) if is_open(visit)? => ("registration", "apps", t.register),
-        Some(ExpiredLink::Registration | ExpiredLink::Invitation) | None => ("sign-in", "apps", t.sign_in),
+    let on = match expired {
+        Some(ExpiredLink::NewPassword { .. }) => return offer_again(visit, pending, token),
+        // The user has probably used the link, and has gone back.
+        _ if visit.browser.is_some() => None,
+        Some(ExpiredLink::Address) => Some((or_factors(pending).through(visit, "sign-in"), t.sign_in)),
+        Some(ExpiredLink::Registration) if is_open(visit)? => {
+            Some((pending.through(visit, "registration"), t.register))
+        }
+        Some(ExpiredLink::Registration | ExpiredLink::Invitation) | None => {
+            Some((pending.through(visit, "sign-in"), t.sign_in))
+        }
     };
-    let on = visit.at(page, &[("page", next), ("ui_locales", t.tag)]);
-    let on = Some((on.as_str(), label));
+    let on = on.as_ref().map(|(url, label)| (url.as_str(), *label));
     visit.message_page(StatusCode::GONE, MessagePage { title: t.link_over, text, on })
 }
 
-fn offer_again(visit: &Visit<'_>, token: &str) -> Answer {
-    let (t, hidden) = (visit.texts, brought_back(token, "again"));
+/// The page of second factors, unless the flow began somewhere else.
+fn or_factors(pending: &PendingRequest) -> &PendingRequest {
+    static FACTORS: PendingRequest =
+        PendingRequest::Own { page: OwnPage::Factors, user_code: None, to: None };
+    if matches!(pending, PendingRequest::Own { page: OwnPage::Me, .. }) { &FACTORS } else { pending }
+}
+
+fn offer_again(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> Answer {
+    let (t, mut hidden) = (visit.texts, brought_back(visit, token, "again"));
+    let frame = visit.frame(Some(("link", &hidden)))?;
+    hidden.push(visit.once()?);
     let page = Question {
-        frame: visit.frame(Some(("link", &hidden)))?,
+        frame,
         title: t.link_over,
         texts: &[t.link_over_hint],
         action: "link",
         hidden: &hidden,
         yes: t.send_link,
         no: t.sign_in,
-        back: "sign-in",
+        back: &pending.through(visit, "sign-in"),
     };
     visit.show_own(StatusCode::GONE, &page)
 }
 
 /// Mails another link for a new password. It goes to the current address of the user, even if another person has the old link.
-async fn send_again(visit: &Visit<'_>, token: &str) -> Answer {
+async fn send_again(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> Answer {
     let (t, app) = (visit.texts, &visit.api.app);
     let Some(ExpiredLink::NewPassword { login }) = app.expired_link(&visit.view, visit.account, token)?
     else {
-        return expired_link_page(visit, token);
+        return expired_link_page(visit, pending, token);
     };
-    let request = visit.call.request_once();
+    let request = visit.request()?;
     let sent = app.ask_new_password(Some(visit.account), &login, Some(t.tag), Gate::Page, &request).await;
     if let Err(failure) = sent {
         let refusal = refusal(visit, &failure).ok_or(failure)?;
         let message = MessagePage { title: t.went_wrong, text: &refusal.text, on: None };
         return refusal.shown_on(visit.message_page(refusal.status, message));
     }
-    visit.message_page(StatusCode::OK, MessagePage { title: t.check_mail, text: t.reset_sent, on: None })
+    let on = pending.through(visit, "sign-in");
+    let message = MessagePage { title: t.check_mail, text: t.reset_sent, on: Some((&on, t.sign_in)) };
+    visit.message_page(StatusCode::OK, message)
 }
 
-fn brought_back(token: &str, step: &str) -> [(&'static str, String); 2] {
-    [("t", token.to_owned()), ("step", step.to_owned())]
+/// The hidden fields of a form behind a link.
+pub(super) fn brought_back(visit: &Visit<'_>, token: &str, step: &str) -> Vec<(&'static str, String)> {
+    let application = visit.application.iter().flat_map(|application| application.way_back.parameters());
+    [("t", token.to_owned()), ("step", step.to_owned())].into_iter().chain(application).collect()
 }
 
 fn ask(visit: &Visit<'_>, token: &str, step: &str, title: &str, text: &str, yes: &str) -> Answer {
-    let hidden = brought_back(token, step);
+    let hidden = brought_back(visit, token, step);
     let page = Question {
         frame: visit.frame(Some(("link", &hidden)))?,
         title,
@@ -126,7 +160,7 @@ fn ask(visit: &Visit<'_>, token: &str, step: &str, title: &str, text: &str, yes:
         hidden: &hidden,
         yes,
         no: visit.texts.cancel,
-        back: "apps",
+        back: &visit.way_on()?.0,
     };
     visit.show_own(visit.status(), &page)
 }
@@ -138,11 +172,11 @@ fn password_page(
     login: &str,
     faults: &[String],
 ) -> Answer {
-    let hidden = brought_back(token, "password");
+    let hidden = brought_back(visit, token, "password");
     let page = NewPassword {
         frame: visit.frame(Some(("link", &hidden)))?,
         hidden: &hidden,
-        login,
+        login: &readable(login),
         hint: password_hint(visit)?,
         notice: None,
         is_by_link: true,
@@ -155,23 +189,34 @@ fn password_page(
 /// Carries out the action of the link.
 pub(super) async fn use_link(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
-    let (Form { t: token, ui_locales, step, login, new }, _) = call.form_with_resources()?;
-    visit.speak(ui_locales.as_deref());
+    let (form, _) = call.form_with_resources()?;
+    let pending = begin(&mut visit, &form)?;
+    let Form { t: token, step, login, new, .. } = form;
     let token = token.unwrap_or_default();
-    let Some(step) = step.filter(|_| !visit.is_foreign) else { return link_page(&visit, &token).await };
+    let Some(step) = step.filter(|_| !visit.is_foreign) else {
+        return link_page(&visit, &pending, &token).await;
+    };
     // A form that is sent twice uses the link once and gets the same reply.
     let said = call.form_text()?.as_bytes();
-    let request = call.request_once().keyed(visit.account.as_str(), "", &token, call.route, said).attempt(0);
+    let request =
+        visit.request_once()?.keyed(visit.account.as_str(), "", &token, call.route, said).attempt(0);
     match step {
-        Step::Invitation => accept(visit, &token, &request).await,
-        Step::Password => set_password(&visit, &token, &login.unwrap_or_default(), new, &request).await,
-        Step::Address => confirm_address(&visit, &token, &request).await,
-        Step::Undo => undo_address(&visit, &token, &request).await,
-        Step::Again => send_again(&visit, &token).await,
+        Step::Invitation => accept(visit, pending, &token, &request).await,
+        Step::Password => {
+            set_password(&visit, &pending, &token, &login.unwrap_or_default(), new, &request).await
+        }
+        Step::Address => confirm_address(&visit, &pending, &token, &request).await,
+        Step::Undo => undo_address(&visit, &pending, &token, &request).await,
+        Step::Again => send_again(&visit, &pending, &token).await,
     }
 }
 
-async fn confirm_address(visit: &Visit<'_>, token: &str, request: &Request) -> Answer {
+async fn confirm_address(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    token: &str,
+    request: &Request,
+) -> Answer {
     let t = visit.texts;
     match visit.api.app.confirm_address(visit.account, token, request).await {
         Ok(_) => visit.message_page(
@@ -180,12 +225,12 @@ async fn confirm_address(visit: &Visit<'_>, token: &str, request: &Request) -> A
         ),
         Err(Failure::Rejected(Rejection::EmailTaken)) => visit
             .message_page(StatusCode::CONFLICT, MessagePage { title: t.went_wrong, text: t.taken, on: None }),
-        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(visit, token),
+        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(visit, pending, token),
         Err(failure) => Err(failure.into()),
     }
 }
 
-async fn undo_address(visit: &Visit<'_>, token: &str, request: &Request) -> Answer {
+async fn undo_address(visit: &Visit<'_>, pending: &PendingRequest, token: &str, request: &Request) -> Answer {
     let t = visit.texts;
     match visit.api.app.undo_address(visit.account, token, request).await {
         Ok((email, _)) => {
@@ -196,7 +241,7 @@ async fn undo_address(visit: &Visit<'_>, token: &str, request: &Request) -> Answ
             StatusCode::CONFLICT,
             MessagePage { title: t.went_wrong, text: &taken_for_good(t), on: None },
         ),
-        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(visit, token),
+        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(visit, pending, token),
         Err(failure) => Err(failure.into()),
     }
 }
@@ -211,6 +256,7 @@ fn taken_for_good(t: &Texts) -> String {
 
 async fn set_password(
     visit: &Visit<'_>,
+    pending: &PendingRequest,
     token: &str,
     login: &str,
     new: Option<Secret<String>>,
@@ -224,8 +270,10 @@ async fn set_password(
         return again(StatusCode::UNPROCESSABLE_ENTITY, &[t.enter_password.to_owned()]);
     };
     match visit.api.app.set_password_by_link(visit.account, token, wanted, request).await {
-        Ok((user, done)) => password_changed_page(visit, &factor::usable(&done.view, visit.account, user)?),
-        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(visit, token),
+        Ok((user, done)) => {
+            password_changed_page(visit, pending, &factor::usable(&done.view, visit.account, user)?)
+        }
+        Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(visit, pending, token),
         Err(Failure::WeakPassword(breaches)) => {
             again(StatusCode::UNPROCESSABLE_ENTITY, &faults(t, &breaches))
         }
@@ -237,17 +285,17 @@ async fn set_password(
 }
 
 /// Says that the password was changed, and which second factors can still open the account. Another person may have added
-/// them, so the page of second factors follows the sign-in.
-fn password_changed_page(visit: &Visit<'_>, factors: &[Factor]) -> Answer {
+/// them, so the page of second factors follows the sign-in, unless an application waits.
+fn password_changed_page(visit: &Visit<'_>, pending: &PendingRequest, factors: &[Factor]) -> Answer {
     let t = visit.texts;
     let names = factors.iter().map(|factor| factor.label.as_str()).filter(|name| !name.is_empty());
     let names: Vec<&str> = names.collect();
-    let (text, page) = if names.is_empty() {
-        (t.sign_in_with_new.to_owned(), "apps")
+    let (text, pending) = if names.is_empty() {
+        (t.sign_in_with_new.to_owned(), pending)
     } else {
-        (format!("{} {}: {}", t.sign_in_with_new, t.factors, names.join(", ")), "factors")
+        (format!("{} {}: {}", t.sign_in_with_new, t.factors, names.join(", ")), or_factors(pending))
     };
-    let on = visit.at("sign-in", &[("page", page), ("ui_locales", t.tag)]);
+    let on = pending.through(visit, "sign-in");
     let message = MessagePage { title: t.password_changed, text: &text, on: Some((&on, t.sign_in)) };
     visit.message_page(StatusCode::OK, message)
 }

@@ -14,6 +14,7 @@ use super::sign_in::{
 };
 use super::texts::sentences;
 use super::visit::Visit;
+use super::way_back;
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::Failure;
@@ -53,7 +54,7 @@ pub(super) async fn sign_in_by_mail(api: &Api, call: &Call, account: &str) -> An
     }
     let (Form { login, keep, flow, code, wrong, again }, _) = call.form_with_resources()?;
     let (login, keep_signed_in) = (login.unwrap_or_default(), keep.is_some());
-    match flow.zip(code).filter(|_| again.is_none()) {
+    match flow.clone().zip(code).filter(|_| again.as_deref() != Some("yes")) {
         Some((flow, code)) => {
             let sign_in = PendingSignIn { flow: &flow, login: &login, keep_signed_in, is_change: false };
             let wrong = wrong.and_then(|wrong| wrong.parse().ok()).unwrap_or_default();
@@ -62,7 +63,7 @@ pub(super) async fn sign_in_by_mail(api: &Api, call: &Call, account: &str) -> An
         None if login.trim().is_empty() => {
             login_page(&visit, StatusCode::OK, &pending, "", keep_signed_in, None)
         }
-        None => ask_code(&visit, &pending, &login, keep_signed_in).await,
+        None => ask_code(&visit, &pending, &login, flow.as_deref(), keep_signed_in).await,
     }
 }
 
@@ -97,12 +98,21 @@ fn login_page(
 }
 
 /// The reply is the same whether the user exists or not.
-async fn ask_code(visit: &Visit<'_>, pending: &PendingRequest, login: &str, keep_signed_in: bool) -> Answer {
+async fn ask_code(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    login: &str,
+    earlier: Option<&str>,
+    keep_signed_in: bool,
+) -> Answer {
     let (app, tag, request) = (&visit.api.app, visit.texts.tag, visit.request()?);
-    match app.ask_mail_code(visit.account, login.trim(), Some(tag), Gate::Page, &request).await {
+    match app
+        .ask_mail_code_again(visit.account, (login.trim(), earlier), Some(tag), Gate::Page, &request)
+        .await
+    {
         Ok(flow) => {
             let sign_in = PendingSignIn { flow: &flow, login, keep_signed_in, is_change: false };
-            code_page(visit, StatusCode::OK, pending, sign_in, 0, None)
+            way_back::remember(visit, pending, code_page(visit, StatusCode::OK, pending, sign_in, 0, None))
         }
         Err(failure) => {
             let refusal = refusal(visit, &failure).ok_or(failure)?;

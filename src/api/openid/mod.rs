@@ -10,6 +10,7 @@ mod devices;
 mod enrolment;
 mod factor;
 mod factors;
+mod language;
 mod links;
 mod logout;
 mod mail_sign_in;
@@ -26,6 +27,7 @@ mod sign_in;
 mod texts;
 mod token;
 pub(in crate::api) mod visit;
+pub(in crate::api) mod way_back;
 
 use bytes::Bytes;
 use serde_json::json;
@@ -137,6 +139,11 @@ pub fn is_shared(path: &str) -> bool {
 /// The languages of the pages, as browsers name them (BCP 47).
 pub(super) fn languages() -> impl Iterator<Item = &'static str> {
     texts::ALL.into_iter().map(|texts| texts.tag)
+}
+
+/// The same, each with its name in the language itself.
+pub(super) fn named_languages() -> impl Iterator<Item = (&'static str, &'static str)> {
+    texts::ALL.into_iter().map(|texts| (texts.tag, texts.language))
 }
 
 /// Errors from outside the handlers: in the form of OAuth for programs, as a page for users.

@@ -7,10 +7,10 @@ use super::authorize::{invalid_request_page, rights, signed_in_as};
 use super::factor::{PendingSignIn, ask_factor};
 use super::pages::{App, Apps, NewPassword, with_script};
 use super::pending::{OwnPage, PendingRequest, pending_request};
-use super::root;
 use super::sign_in::{complete_sign_in, form_fields, open_session, refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
+use super::{root, way_back};
 use crate::api::call::Call;
 use crate::api::console::say_password_changed;
 use crate::api::{Answer, Api};
@@ -60,7 +60,7 @@ fn password_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
     let page = NewPassword {
         frame,
         hidden: &hidden,
-        login: &login,
+        login: &crate::domain::readable(&login),
         hint: password_hint(visit)?,
         notice: None,
         is_by_link: false,
@@ -149,9 +149,10 @@ pub(super) async fn change_password(api: &Api, call: &Call, account: &str) -> An
 pub(super) fn resume_with_new_password(visit: &Visit<'_>, pending: PendingRequest) -> Answer {
     let t = visit.texts;
     let page = if let PendingRequest::Own { page, .. } = &pending { Some(*page) } else { None };
+    let is_return = matches!(pending, PendingRequest::Return(_));
     match &visit.browser {
-        Some(browser) if page == Some(OwnPage::Apps) => {
-            let (text, on) = (signed_in_as(visit, browser)?, visit.at("apps", &[]));
+        Some(browser) if is_return || matches!(page, Some(OwnPage::Apps | OwnPage::Me)) => {
+            let (text, on) = (signed_in_as(visit, browser)?, pending.address(visit)?);
             let message = MessagePage { title: t.password_changed, text: &text, on: Some((&on, t.proceed)) };
             visit.message_page(StatusCode::OK, message)
         }
@@ -198,7 +199,7 @@ pub(super) async fn apps(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let AppsForm { ui_locales, .. } = call.query()?;
     visit.speak(ui_locales.as_deref());
-    apps_page(&visit)
+    way_back::enter(&mut visit, "apps")?.map_or_else(|| apps_page(&visit), Ok)
 }
 
 fn apps_page(visit: &Visit<'_>) -> Answer {
@@ -209,7 +210,7 @@ fn apps_page(visit: &Visit<'_>) -> Answer {
         signed_in_as: signed_in_as(visit, browser)?,
         home: format!("/me/{}", visit.account),
     };
-    visit.show_own(visit.status(), &page)
+    visit.show_own(visit.status(), &page).map(with_script)
 }
 
 /// The applications that the user has allowed something, or is signed in to.

@@ -16,6 +16,7 @@ use super::texts::{ALL, Texts, choose, fill};
 use crate::api::reply;
 use crate::app::factors::NewTotp;
 use crate::auth::qr_code;
+use crate::domain::AccountId;
 use crate::http::problem::{Asked, Problem};
 use crate::secret::Secret;
 
@@ -34,6 +35,8 @@ pub(super) struct Frame {
     pub(super) brand: Option<Face>,
     /// Whether the page answers a form from another site.
     pub(super) is_foreign: bool,
+    /// The URL and the text of a link to the application where the flow began.
+    pub(super) way_back: Option<(String, String)>,
     /// The address that shows the page again in another language; `None` for replies to forms.
     pub(super) here: Option<Here>,
 }
@@ -79,7 +82,7 @@ impl Frame {
     }
 
     /// The text of the link back to the user's own pages.
-    fn back(&self) -> String {
+    pub(super) fn back(&self) -> String {
         fill(self.t.back_to, &[("app", &self.site)])
     }
 
@@ -378,8 +381,8 @@ pub(super) struct Question<'p> {
     pub(super) hidden: &'p [(&'static str, String)],
     pub(super) yes: &'p str,
     pub(super) no: &'p str,
-    /// The page for users who say no.
-    pub(super) back: &'static str,
+    /// The page for users who say no, by its name or its URL.
+    pub(super) back: &'p str,
 }
 
 /// A response that the browser posts to the application.
@@ -438,15 +441,20 @@ pub(super) fn show_form_post(page: &FormPost<'_>) -> Result<Response, Problem> {
 pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     let t = choose(&[Some(asked.languages)]);
     let request = fill(t.request, &[("id", asked.request_id)]);
+    let too_often = t.too_often_for(problem.seconds_to_wait());
     let text = match problem.status() {
-        StatusCode::TOO_MANY_REQUESTS => t.too_often,
+        StatusCode::TOO_MANY_REQUESTS => &too_often,
         StatusCode::URI_TOO_LONG => t.long_request,
         status if status.is_server_error() => t.try_again,
         _ => problem.detail(),
     };
     let title = if problem.code() == "route_not_found" { t.no_page } else { t.went_wrong };
-    let frame = Frame { t, site: String::new(), brand: None, is_foreign: false, here: None };
-    let page = Message { frame, title, text, on: None, request };
+    let frame = Frame { t, site: String::new(), brand: None, is_foreign: false, way_back: None, here: None };
+    let account =
+        asked.path.strip_prefix("/oidc/").and_then(|rest| AccountId::parse(rest.split('/').next()?).ok());
+    let me =
+        account.filter(|_| problem.code() != "openid_not_configured").map(|account| format!("/me/{account}"));
+    let page = Message { frame, title, text, on: Some((me.as_deref().unwrap_or("/"), t.proceed)), request };
     let mut response = show(problem.status(), &page).unwrap_or_default();
     if let Some(seconds) = problem.seconds_to_wait() {
         response.headers_mut().insert(RETRY_AFTER, HeaderValue::from(seconds));

@@ -6,6 +6,7 @@ use super::authorize::{
     InvalidRequest, continue_authorization, is_somebody_else, open, settle, with_pushed_kept,
 };
 use super::visit::Visit;
+use super::way_back::{self, Application};
 use super::{redirect, with_query};
 use crate::api::Answer;
 use crate::app::openid::assurance::Assurance;
@@ -22,6 +23,8 @@ pub(super) enum PendingRequest {
     Application(Box<Waiting>),
     /// An application whose client document must still be read, with its original request.
     Again { query: String },
+    /// The flow began at an application, but this browser has no request of it: the flow ends at the application's URL.
+    Return(Application),
     /// One of our own pages.
     Own {
         page: OwnPage,
@@ -47,6 +50,8 @@ pub(super) enum OwnPage {
     Factors,
     /// The console, and the pages with the user's own data.
     Console,
+    /// `/me`, for flows that name no other end.
+    Me,
 }
 
 impl OwnPage {
@@ -56,6 +61,7 @@ impl OwnPage {
             Self::Device => "device",
             Self::Factors => "factors",
             Self::Console => "console",
+            Self::Me => "me",
         }
     }
 }
@@ -73,11 +79,15 @@ fn is_in_console(to: &str) -> bool {
 }
 
 impl PendingRequest {
+    pub(super) const ME: Self = Self::Own { page: OwnPage::Me, user_code: None, to: None };
+
     /// The hidden fields of the form.
     pub(super) fn hidden(&self) -> Vec<(&'static str, String)> {
         match self {
             Self::Application(waiting) => vec![("r", waiting.sealed.clone())],
-            Self::Again { query } => vec![("again", query.clone())],
+            Self::Again { query } => vec![("authorize", query.clone())],
+            Self::Return(application) => application.way_back.parameters(),
+            Self::Own { page: OwnPage::Me, .. } => Vec::new(),
             Self::Own { page, user_code, to } => {
                 let more = [("user_code", user_code), ("to", to)].into_iter();
                 let more = more.filter_map(|(name, value)| Some((name, value.clone()?)));
@@ -100,6 +110,7 @@ impl PendingRequest {
                 waiting.authorization.acr.is_some_and(|least| least > Assurance::Password)
             }
             Self::Again { query } => query.contains("acr_values="),
+            Self::Return(_) => false,
             // Operators need a second factor for each command, even if sign-ins need none.
             Self::Own { to, .. } => to.as_ref().is_some_and(|to| to.ends_with(SENT_AGAIN)),
         }
@@ -114,6 +125,7 @@ impl PendingRequest {
             }
             // The requirements of the request are not known yet.
             Self::Again { .. } => false,
+            Self::Return(_) => true,
             // Changing factors always needs a second factor, and a form may have been refused because there was none.
             Self::Own { page, to, .. } => {
                 let needs_factor = |to: &String| to.ends_with(SENT_AGAIN) || to.ends_with(EXPORT);
@@ -142,7 +154,7 @@ impl PendingRequest {
                 }
                 continue_authorization(visit, authorization, &client)
             }
-            Self::Again { .. } | Self::Own { .. } => redirect(&self.address(visit)?),
+            Self::Again { .. } | Self::Return(_) | Self::Own { .. } => redirect(&self.address(visit)?),
         }
     }
 
@@ -162,6 +174,8 @@ impl PendingRequest {
                 let query = with_pushed_kept(visit, &without_sign_in(&query))?;
                 Ok(format!("{}/authorize?{query}", visit.urls.endpoints))
             }
+            Self::Return(application) => Ok(application.url.unwrap_or_else(|| visit.me())),
+            Self::Own { page: OwnPage::Me, .. } => Ok(visit.me()),
             Self::Own { page: OwnPage::Console, to, .. } => {
                 // The console itself chooses the page for the user.
                 let to = to.filter(|to| is_in_console(to)).unwrap_or_else(|| "/".to_owned());
@@ -203,24 +217,43 @@ fn without_sign_in(query: &str) -> String {
 #[derive(Deserialize)]
 pub(super) struct Purpose {
     r: Option<String>,
+    authorize: Option<String>,
+    /// The name of `authorize` in release 0.3.0, and of the button that requests another email.
     again: Option<String>,
+    client_id: Option<String>,
+    site: Option<String>,
     page: Option<OwnPage>,
     user_code: Option<String>,
     to: Option<String>,
     ui_locales: Option<String>,
 }
 
+/// The request that a URL or a form continues. Sets the language and the application of the visit.
 pub(super) fn pending_request(
     visit: &mut Visit<'_>,
     purpose: Purpose,
 ) -> Result<Result<PendingRequest, InvalidRequest>, Problem> {
-    let Purpose { r, again, page, user_code, to, ui_locales } = purpose;
+    match as_given(visit, purpose)? {
+        Ok(PendingRequest::Return(application)) => way_back::continued(visit, Some(application)).map(Ok),
+        given => Ok(given),
+    }
+}
+
+/// The same without the request that the browser may have in its cookie.
+pub(super) fn as_given(
+    visit: &mut Visit<'_>,
+    purpose: Purpose,
+) -> Result<Result<PendingRequest, InvalidRequest>, Problem> {
+    let Purpose { r, authorize, again, client_id, site, page, user_code, to, ui_locales } = purpose;
     let Some(sealed) = r else {
         visit.speak(ui_locales.as_deref());
-        let is_plain = |query: &String| query.bytes().all(|byte| byte.is_ascii_graphic());
-        return Ok(Ok(match again.filter(is_plain) {
-            Some(query) => PendingRequest::Again { query },
-            None => PendingRequest::Own { page: page.unwrap_or(OwnPage::Apps), user_code, to },
+        visit.application = Application::find(visit, client_id.as_deref(), site.as_deref())?;
+        let is_query =
+            |query: &String| query.contains('=') && query.bytes().all(|byte| byte.is_ascii_graphic());
+        return Ok(Ok(match (authorize.or(again).filter(is_query), visit.application.clone()) {
+            (Some(query), _) => PendingRequest::Again { query },
+            (None, Some(application)) => PendingRequest::Return(application),
+            (None, None) => PendingRequest::Own { page: page.unwrap_or(OwnPage::Me), user_code, to },
         }));
     };
     let (mut authorization, client) = match open(visit, &sealed)? {

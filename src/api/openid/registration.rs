@@ -3,16 +3,16 @@
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::authorize::invalid_request_page;
+use super::authorize::{invalid_request_page, signed_in_as};
 use super::factor::{PendingSignIn, ask_factor};
-use super::links::expired_link_page;
+use super::links::{brought_back, expired_link_page};
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewUser, OneField, with_script};
-use super::pending::{OwnPage, PendingRequest, pending_request};
-use super::redirect;
+use super::pending::{PendingRequest, pending_request};
 use super::sign_in::{complete_sign_in, open_session, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
+use super::{redirect, way_back};
 use crate::api::call::Call;
 use crate::api::names::given;
 use crate::api::{Answer, Api, typed};
@@ -23,7 +23,9 @@ use crate::app::{Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::domain::settings::{self, Registration};
 use crate::domain::user::{self, User};
-use crate::domain::{Email, Label, Rejection, UserId, UserName, level, mail, self_service, sign_in};
+use crate::domain::{
+    Email, Label, Rejection, UserId, UserName, level, mail, readable, self_service, sign_in,
+};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::secret::Secret;
@@ -93,9 +95,11 @@ fn address_page(
     typed: &str,
     error: Option<&str>,
 ) -> Answer {
-    let (t, hidden) = (visit.texts, pending.hidden());
+    let (t, mut hidden) = (visit.texts, pending.hidden());
+    let frame = visit.frame(Some(("registration", &hidden)))?;
+    hidden.push(visit.once()?);
     let page = OneField {
-        frame: visit.frame(Some(("registration", &hidden)))?,
+        frame,
         title: t.register,
         text: &domains(visit)?,
         action: "registration",
@@ -116,9 +120,9 @@ fn address_page(
 /// The domains whose addresses may register, as a sentence; empty if all may.
 fn domains(visit: &Visit<'_>) -> Result<String, Problem> {
     let policy = sign_in::of(&visit.view, visit.account)?;
-    let domains: Vec<&str> = policy.domains.iter().map(Label::as_str).collect();
+    let domains: Vec<String> = policy.domains.iter().map(|domain| readable(domain.as_str())).collect();
     let sentence = || fill(visit.texts.register_at, &[("domains", &domains.join(", "))]);
-    let takes_all = domains.is_empty() || domains.contains(&sign_in::ANY_DOMAIN);
+    let takes_all = domains.is_empty() || domains.iter().any(|domain| domain == sign_in::ANY_DOMAIN);
     Ok(if takes_all { String::new() } else { sentence() })
 }
 
@@ -163,7 +167,7 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
             return address_page(&visit, status, &pending, &names.email, Some(&error));
         }
     };
-    let (t, request) = (visit.texts, call.request_once());
+    let (t, request) = (visit.texts, visit.request()?);
     let text = fill(t.link_sent, &[("email", email.as_str())]);
     let sent = api.app.ask_registration(visit.account, email, Some(t.tag), Gate::Register, &request).await;
     if let Err(failure) = sent {
@@ -172,10 +176,8 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
         return refusal.shown_on(page);
     }
     let on = pending.through(&visit, "sign-in");
-    visit.message_page(
-        StatusCode::OK,
-        MessagePage { title: t.check_mail, text: &text, on: Some((&on, t.sign_in)) },
-    )
+    let message = MessagePage { title: t.check_mail, text: &text, on: Some((&on, t.sign_in)) };
+    way_back::remember(&visit, &pending, visit.message_page(StatusCode::OK, message))
 }
 
 /// An address that may register, or the error for it.
@@ -212,41 +214,43 @@ async fn register_at_once(
 }
 
 /// Creates a user who was invited, or who has requested the link.
-pub(super) async fn accept(visit: Visit<'_>, token: &str, request: &Request) -> Answer {
+pub(super) async fn accept(
+    visit: Visit<'_>,
+    pending: PendingRequest,
+    token: &str,
+    request: &Request,
+) -> Answer {
     let (names, _): (Names, _) = visit.call.form_with_resources()?;
-    let form = Form::by_link(token);
+    let form = Form::by_link(&visit, token);
     let person = match read(&visit, &names)? {
         Ok(person) => person,
         Err(wrong) => return user_page(&visit, StatusCode::UNPROCESSABLE_ENTITY, &form, &names, &wrong),
     };
     let chosen = person.password.password.clone();
     match visit.api.app.accept_invitation(visit.account, token, person, request).await {
-        Ok((id, done)) => {
-            let pending = PendingRequest::Own { page: OwnPage::Apps, user_code: None, to: None };
-            welcome(visit, pending, id, &done, chosen).await
-        }
+        Ok((id, done)) => welcome(visit, pending, id, &done, chosen).await,
         Err(Failure::Rejected(Rejection::LinkExpired | Rejection::RegistrationClosed)) => {
-            expired_link_page(&visit, token)
+            expired_link_page(&visit, &pending, token)
         }
         // The account has stopped accepting the domain.
         Err(Failure::Rejected(Rejection::Invalid { field, .. })) if field == "email" => {
-            expired_link_page(&visit, token)
+            expired_link_page(&visit, &pending, token)
         }
-        Err(Failure::Rejected(Rejection::EmailTaken)) => address_taken_page(&visit),
+        Err(Failure::Rejected(Rejection::EmailTaken)) => address_taken_page(&visit, &pending),
         Err(failure) => refuse(&visit, &form, &names, failure),
     }
 }
 
 /// The form for the owner of this address.
 pub(super) fn invitation_page(visit: &Visit<'_>, token: &str, email: &Email) -> Answer {
-    let names = Names { email: email.to_string(), ..Names::default() };
-    user_page(visit, visit.status(), &Form::by_link(token), &names, &Faults::default())
+    let names = Names { email: readable(email.as_str()), ..Names::default() };
+    user_page(visit, visit.status(), &Form::by_link(visit, token), &names, &Faults::default())
 }
 
 /// The page of an invitation whose address belongs to a user. The holder of the link may know that: it is their address.
-pub(super) fn address_taken_page(visit: &Visit<'_>) -> Answer {
+pub(super) fn address_taken_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
     let t = visit.texts;
-    let on = visit.at("sign-in", &[("page", "apps"), ("ui_locales", t.tag)]);
+    let on = pending.through(visit, "sign-in");
     visit.message_page(
         StatusCode::CONFLICT,
         MessagePage { title: t.sign_in, text: t.has_account, on: Some((&on, t.sign_in)) },
@@ -314,7 +318,7 @@ async fn welcome(
     let login = user.login();
     let signed_in = open_session(&visit, &pending, &login, password, false).await;
     match signed_in {
-        Ok(tokens) => complete_sign_in(visit, tokens, false, |visit| pending.resume(visit)).await,
+        Ok(tokens) => complete_sign_in(visit, tokens, false, |visit| resume(visit, pending)).await,
         Err(Failure::FactorNeeded(challenge)) => {
             let sign_in = PendingSignIn {
                 flow: &challenge.flow,
@@ -352,6 +356,15 @@ pub(super) fn awaits_approval(visit: &Visit<'_>, login: &str) -> Result<bool, Pr
     Ok(mail::approval::is_pending(rows, account, &found.value)?)
 }
 
+/// Continues the request. A browser that has none gets a link to the application.
+fn resume(visit: &Visit<'_>, pending: PendingRequest) -> Answer {
+    let (PendingRequest::Return(_), Some(browser)) = (&pending, &visit.browser) else {
+        return pending.resume(visit);
+    };
+    let text = signed_in_as(visit, browser)?;
+    visit.message_page(StatusCode::OK, MessagePage { title: visit.texts.registered, text: &text, on: None })
+}
+
 impl Form {
     /// Has a random field, so that a form that is sent twice creates one user.
     fn of(visit: &Visit<'_>, pending: &PendingRequest) -> Result<Self, Problem> {
@@ -359,8 +372,8 @@ impl Form {
         Ok(Self { action: "registration", hidden, has_address: false })
     }
 
-    fn by_link(token: &str) -> Self {
-        let hidden = vec![("t", token.to_owned()), ("step", "invitation".to_owned())];
+    fn by_link(visit: &Visit<'_>, token: &str) -> Self {
+        let hidden = brought_back(visit, token, "invitation");
         Self { action: "link", hidden, has_address: true }
     }
 }

@@ -6,9 +6,9 @@ use warp::http::StatusCode;
 use super::authorize::invalid_request_page;
 use super::pages::OneField;
 use super::pending::{PendingRequest, pending_request};
-use super::redirect;
 use super::sign_in::refusal;
 use super::visit::{MessagePage, Visit};
+use super::{redirect, way_back};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::domain::mail;
@@ -34,12 +34,14 @@ fn reset_page(
     typed: &str,
     error: Option<&str>,
 ) -> Answer {
-    let (t, hidden, back) = (visit.texts, pending.hidden(), pending.through(visit, "sign-in"));
+    let (t, mut hidden, back) = (visit.texts, pending.hidden(), pending.through(visit, "sign-in"));
     if !mail::is_configured(&visit.view)? {
         return redirect(&back);
     }
+    let frame = visit.frame(Some(("reset", &hidden)))?;
+    hidden.push(visit.once()?);
     let page = OneField {
-        frame: visit.frame(Some(("reset", &hidden)))?,
+        frame,
         title: t.forgot,
         text: "",
         action: "reset",
@@ -68,15 +70,13 @@ pub(super) async fn ask_link(api: &Api, call: &Call, account: &str) -> Answer {
     let Some(login) = login.filter(|_| !visit.is_foreign) else {
         return reset_page(&visit, visit.status(), &pending, "", None);
     };
-    let (t, request, account) = (visit.texts, call.request_once(), Some(visit.account));
+    let (t, request, account) = (visit.texts, visit.request()?, Some(visit.account));
     let sent = api.app.ask_new_password(account, login.trim(), Some(t.tag), Gate::Page, &request).await;
     if let Err(failure) = sent {
         let refusal = refusal(&visit, &failure).ok_or(failure)?;
         return refusal.shown_on(reset_page(&visit, refusal.status, &pending, &login, Some(&refusal.text)));
     }
     let on = pending.through(&visit, "sign-in");
-    visit.message_page(
-        StatusCode::OK,
-        MessagePage { title: t.check_mail, text: t.reset_sent, on: Some((&on, t.sign_in)) },
-    )
+    let message = MessagePage { title: t.check_mail, text: t.reset_sent, on: Some((&on, t.sign_in)) };
+    way_back::remember(&visit, &pending, visit.message_page(StatusCode::OK, message))
 }

@@ -81,6 +81,7 @@ pub(super) fn sign_in_page(
             let Waiting { authorization, client, .. } = &**waiting;
             (fill(t.sign_in_to, &[("app", client.row.name.as_str())]), authorization.login_hint.as_deref())
         }
+        PendingRequest::Return(application) => (fill(t.sign_in_to, &[("app", &application.name)]), None),
         PendingRequest::Again { .. } | PendingRequest::Own { .. } => (t.sign_in.to_owned(), None),
     };
     let Typed { login, keep_signed_in, error, passkey_error } =
@@ -228,7 +229,8 @@ pub(super) async fn start_session(visit: &mut Visit<'_>, tokens: Tokens) -> Resu
     let secret = tokens.refresh.ok_or(Failure::Internal("a browser session without a secret"))?;
     let newest = Consistency::AtLeast(tokens.revision);
     visit.view = visit.api.app.view(newest, visit.call.context.deadline).await?;
-    visit.browser = Some(visit.api.app.browser_of(&visit.view, visit.account, tokens.session)?);
+    visit.set_browser(Some(visit.api.app.browser_of(&visit.view, visit.account, tokens.session)?))?;
+    Box::pin(super::language::store_first(visit)).await?;
     Ok(secret)
 }
 
@@ -300,7 +302,7 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
             refuse(StatusCode::UNPROCESSABLE_ENTITY, t.sign_in_over, None)
         }
         Failure::Rejected(Rejection::LimitReached { .. }) => {
-            refuse(StatusCode::TOO_MANY_REQUESTS, t.too_often, None)
+            refuse(StatusCode::TOO_MANY_REQUESTS, t.limit_reached, None)
         }
         Failure::Rejected(Rejection::AddressChanged { until }) => {
             refuse(StatusCode::FORBIDDEN, &fill(t.address_too_new, &[("date", &day(*until))]), None)
@@ -316,7 +318,9 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
             refuse(StatusCode::TOO_MANY_REQUESTS, &text, Some(left_ms.div_ceil(1_000)))
         }
         Failure::Limited(exceeded) => {
-            refuse(StatusCode::TOO_MANY_REQUESTS, t.too_often, Some(exceeded.retry_after.as_secs() + 1))
+            let seconds =
+                Some(exceeded.retry_after.as_secs() + u64::from(exceeded.retry_after.subsec_nanos() > 0));
+            refuse(StatusCode::TOO_MANY_REQUESTS, &t.too_often_for(seconds), seconds)
         }
         Failure::Unavailable(_) | Failure::Busy { .. } | Failure::NotReady => {
             refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1))

@@ -8,6 +8,7 @@ use warp::reply::Response;
 
 use super::pages::{self, Face, FormPost, Frame, Here, Message, show_form_post};
 use super::texts::{Texts, choose, fill, known};
+use super::way_back::{self, Application};
 use super::{issuer_urls, redirect, with_query};
 use crate::api::call::Call;
 use crate::api::signed::account_id;
@@ -19,9 +20,9 @@ use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{OAuthError, ResponseMode, Return};
 use crate::app::terms::KEPT_BROWSER_SESSION;
 use crate::app::{Failure, Request};
-use crate::domain::openid::redirect::RedirectUri;
+use crate::domain::hosted::HostedPage;
 use crate::domain::openid::settings;
-use crate::domain::{AccountId, Label};
+use crate::domain::{AccountId, Label, Principal, language};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 use crate::replica::{Consistency, MAX_STALENESS};
@@ -37,6 +38,10 @@ pub(super) struct Visit<'c> {
     /// The session of the signed-in user.
     pub(super) browser: Option<Browser>,
     pub(super) texts: &'static Texts,
+    /// The language of the email whose link opened the page, else the stored one of the signed-in user.
+    pub(super) language: Option<Label>,
+    /// The application where the flow began.
+    pub(super) application: Option<Application>,
     /// Whether another site has sent this form. The form is then ignored, and its page is shown again.
     pub(super) is_foreign: bool,
 }
@@ -46,7 +51,7 @@ pub(super) struct Visit<'c> {
 pub(super) struct MessagePage<'s> {
     pub(super) title: &'s str,
     pub(super) text: &'s str,
-    /// The address of the next page, and the text of the button.
+    /// The URL of the next page, and the text of the button; `None` for [`Visit::way_on`].
     pub(super) on: Option<(&'s str, &'s str)>,
 }
 
@@ -57,7 +62,7 @@ struct Sent {
 }
 
 /// The name of the cookie for the language.
-const LANGUAGE: &str = "lang";
+pub(in crate::api) const LANGUAGE: &str = "lang";
 /// The parameter that the language buttons send beside the language. Applications and other links name a language too,
 /// but the user has not chosen that one.
 const CHOSEN: &str = "chosen=language";
@@ -65,7 +70,12 @@ const A_YEAR_S: u64 = 365 * 86_400;
 
 impl<'c> Visit<'c> {
     pub(super) async fn new(api: &'c Api, call: &'c Call, account: &str) -> Result<Self, Problem> {
-        Self::read(api, call, account, Consistency::Linearizable).await
+        let visit = Self::read(api, call, account, Consistency::Linearizable).await?;
+        if visit.is_choosing_language() {
+            // Boxed, because this future is part of every handler.
+            Box::pin(super::language::store_chosen(&visit)).await?;
+        }
+        Ok(visit)
     }
 
     /// The visit of a browser without a session, based on the state of this node. That is enough to show the sign-in form,
@@ -92,21 +102,35 @@ impl<'c> Visit<'c> {
             None => None,
         };
         let is_foreign = call.route.starts_with("POST ") && !is_own_form(call, &urls);
-        let mut visit = Self { api, call, view, account, urls, browser, texts: choose(&[]), is_foreign };
+        let (texts, language, application) = (choose(&[]), None, None);
+        let mut visit =
+            Self { api, call, view, account, urls, browser: None, texts, language, application, is_foreign };
+        visit.set_browser(browser)?;
         visit.speak(None);
         Ok(visit)
     }
 
-    /// Sets the language: the requested one, else the one that the user has chosen in this browser, one that the browser
-    /// prefers, or that of the account.
+    /// Sets the session, and reads the language of its user.
+    pub(super) fn set_browser(&mut self, browser: Option<Browser>) -> Result<(), Problem> {
+        if let Some(Principal::User(user)) = browser.as_ref().map(|browser| browser.session.principal) {
+            self.language = language::of(&self.view, self.account, user)?;
+        }
+        self.browser = browser;
+        Ok(())
+    }
+
+    /// Sets the language: the requested one, else the one that the user has chosen in this browser, that of the email or
+    /// the user, one that the browser prefers, or that of the account.
     pub(super) fn speak(&mut self, locales: Option<&str>) {
         let chosen = cookie(self.call, &cookie_name(is_secure(&self.urls), LANGUAGE));
         let accepted = self.call.headers().get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
-        self.texts = known(&[locales, chosen, accepted]).unwrap_or_else(|| {
-            // A damaged row is reported when the page is rendered.
-            let usual = settings::of(&self.view, self.account).ok().and_then(|settings| settings.language);
-            choose(&[usual.as_ref().map(Label::as_str)])
-        });
+        self.texts = known(&[locales, chosen, self.language.as_ref().map(Label::as_str), accepted])
+            .unwrap_or_else(|| {
+                // A damaged row is reported when the page is rendered.
+                let usual =
+                    settings::of(&self.view, self.account).ok().and_then(|settings| settings.language);
+                choose(&[usual.as_ref().map(Label::as_str)])
+            });
     }
 
     /// A page as a reply.
@@ -121,11 +145,14 @@ impl<'c> Visit<'c> {
 
     /// Stores the language for the next pages, if the user has chosen it on one of our pages.
     fn remember_language(&self, mut response: Response) -> Answer {
-        let is_chosen = self.call.query_text().split('&').any(|pair| pair == CHOSEN);
-        if is_chosen && is_own_form(self.call, &self.urls) {
+        if self.is_choosing_language() {
             self.set_cookie(&mut response, LANGUAGE, self.texts.tag, Some(A_YEAR_S))?;
         }
         Ok(response)
+    }
+
+    fn is_choosing_language(&self) -> bool {
+        self.call.query_text().split('&').any(|pair| pair == CHOSEN) && is_own_form(self.call, &self.urls)
     }
 
     /// The common parts of all pages; `here` is the address that shows the page again.
@@ -153,6 +180,7 @@ impl<'c> Visit<'c> {
             site: name.unwrap_or_else(|| host_of(&self.urls.endpoints).to_owned()),
             brand,
             is_foreign: self.is_foreign,
+            way_back: self.application.as_ref().and_then(|application| self.link_to(application)),
             here: here.map(|(page, hidden)| Here { page, hidden: hidden.to_vec() }),
         })
     }
@@ -170,10 +198,40 @@ impl<'c> Visit<'c> {
 
     /// The request of a form with such a field.
     pub(super) fn request(&self) -> Result<Request, Problem> {
-        let (request, (Sent { once }, _)) = (self.call.request_once(), self.call.form_with_resources()?);
+        let (request, (Sent { once }, _)) = (self.request_once()?, self.call.form_with_resources()?);
         let Some(once) = once else { return Ok(request) };
         let said = self.call.form_text()?.as_bytes();
         Ok(request.keyed(self.account.as_str(), "", &once, self.call.route, said).attempt(0))
+    }
+
+    /// A request that passes the language and the application of this page on to users and emails.
+    pub(super) fn request_once(&self) -> Result<Request, Problem> {
+        let way_back = self.application.as_ref().map(|application| application.way_back.clone());
+        Ok(self
+            .call
+            .request_once()
+            .on_page(HostedPage { language: Some(Label::parse(self.texts.tag)?), way_back }))
+    }
+
+    /// The URL of the user's own page.
+    pub(super) fn me(&self) -> String {
+        let base = self.urls.endpoints.split("/oidc/").next().unwrap_or_default();
+        format!("{base}/me/{}", self.account)
+    }
+
+    /// The URL and the text of the button that ends a flow: back to its application, else to `/me`.
+    pub(super) fn way_on(&self) -> Result<(String, String), Problem> {
+        let frame = self.frame(None)?;
+        let me = match &self.browser {
+            Some(_) => (self.me(), frame.back()),
+            // The sign-in keeps the language, and leads to `/me`.
+            None => (self.at("sign-in", &[("ui_locales", self.texts.tag)]), self.texts.sign_in.to_owned()),
+        };
+        Ok(frame.way_back.unwrap_or(me))
+    }
+
+    fn link_to(&self, application: &Application) -> Option<(String, String)> {
+        Some((application.url.clone()?, fill(self.texts.back_to, &[("app", &application.name)])))
     }
 
     /// The address of one of our pages, with a query.
@@ -191,14 +249,17 @@ impl<'c> Visit<'c> {
         // A page without an error needs no request id.
         let request = if status.is_success() { String::new() } else { request };
         let MessagePage { title, text, on } = said;
+        let (url, label) = self.way_on()?;
+        let on = on.or(Some((&url, &label)));
         self.show(status, &Message { frame: self.frame(None)?, title, text, on, request })
     }
 
     /// Says that a page cannot be used, with a link back to the application if its address is known.
     pub(super) fn error_page(&self, client: Option<&KnownClient>, title: &str, text: &str) -> Answer {
-        let home = client.and_then(home_of);
-        let back = client.map(|client| fill(self.texts.back_to, &[("app", client.row.name.as_str())]));
-        let on = home.as_deref().zip(back.as_deref());
+        let named =
+            client.filter(|_| self.application.is_none()).and_then(|client| Application::of(client, None));
+        let back = named.and_then(|application| self.link_to(&application));
+        let on = back.as_ref().map(|(url, label)| (url.as_str(), label.as_str()));
         self.message_page(StatusCode::BAD_REQUEST, MessagePage { title, text, on })
     }
 
@@ -207,7 +268,7 @@ impl<'c> Visit<'c> {
         let state = to.state.as_deref().map(|state| ("state", state));
         let all: Vec<(&str, &str)> =
             parameters.iter().copied().chain(state).chain([("iss", self.urls.issuer.as_str())]).collect();
-        match to.mode {
+        let mut response = match to.mode {
             ResponseMode::Query => redirect(&with_query(&to.uri, &all)),
             ResponseMode::Fragment => redirect(&format!("{}#{}", to.uri, encode(&all))),
             ResponseMode::FormPost => {
@@ -215,7 +276,9 @@ impl<'c> Visit<'c> {
                 let title = fill(self.texts.going_on, &[("app", app)]);
                 show_form_post(&FormPost { frame: self.frame(None)?, title, to: &to.uri, fields: &all })
             }
-        }
+        }?;
+        way_back::forget_answered(self, to, &mut response)?;
+        Ok(response)
     }
 
     /// Sends an error to the application, for example that the user refused.
@@ -304,17 +367,6 @@ fn is_own_form(call: &Call, urls: &IssuerUrls) -> bool {
         // Text browsers send neither header.
         (None, None) => true,
     }
-}
-
-/// The home page of an application: the one that an administrator has set, else the site of its redirect URIs. Redirect
-/// URIs that nobody has checked are not linked.
-fn home_of(client: &KnownClient) -> Option<String> {
-    let named = client.row.home_page.as_ref().map(ToString::to_string);
-    named.or_else(|| {
-        let uris = client.row.redirect_uris.iter().filter(|_| !client.is_self_made());
-        let uri = uris.map(RedirectUri::as_str).find(|uri| uri.starts_with("https://"))?;
-        Some(format!("https://{}/", host_of(uri)))
-    })
 }
 
 pub(in crate::api) fn is_secure(urls: &IssuerUrls) -> bool {

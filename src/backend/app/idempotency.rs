@@ -16,6 +16,7 @@ use super::admit::Left;
 use crate::auth::mint::RequestName;
 use crate::clock::{Clock as _, LogTime, SystemClock};
 use crate::domain::Origin;
+use crate::domain::hosted::HostedPage;
 
 /// One request of one caller.
 #[derive(Clone, Debug)]
@@ -27,6 +28,7 @@ pub struct Request {
     left: Left,
     named: Option<Named>,
     new: New,
+    page: Option<Box<HostedPage>>,
 }
 
 #[derive(Clone, Debug)]
@@ -66,7 +68,7 @@ impl Request {
         // Without randomness, the mint fails right after this, with an error.
         let _ = aws_lc_rs::rand::fill(&mut random);
         let new = New { at: SystemClock.now(), random, fingerprint: 0 };
-        Self { deadline, origin, source: None, left: Left::default(), named: None, new }
+        Self { deadline, origin, source: None, left: Left::default(), named: None, new, page: None }
     }
 
     /// Marks a request that this node may send again for hours: the log remembers it for a day.
@@ -82,6 +84,17 @@ impl Request {
         self.source = Some(source);
         self.left = left;
         self
+    }
+
+    /// Marks a request of a hosted page: its commands keep the page's language and application.
+    #[must_use]
+    pub fn on_page(mut self, page: HostedPage) -> Self {
+        self.page = Some(Box::new(page));
+        self
+    }
+
+    pub(super) fn page(&self) -> Option<&HostedPage> {
+        self.page.as_deref()
     }
 
     /// The source whose limits count this request; `None` for the node's own requests.

@@ -24,7 +24,7 @@ use crate::domain::mail::outbox::{self, Mail, MailState};
 use crate::domain::mail::{self, ItemId, invitation};
 use crate::domain::{
     AccountId, Action, Actor, Command, Email, Label, Noun, Principal, Rejection, Timestamp, UserId, UserName,
-    account, is_invisible, user,
+    account, hosted, is_invisible, user,
 };
 use crate::leader::Gate;
 use crate::replica::Consistency;
@@ -179,19 +179,21 @@ impl App {
         let (Some(name), Some(place)) = (name_in(&mail), self.openid_place(view, account)?) else {
             return Ok(None);
         };
-        let address = self.address_of(&place, account, name)?;
+        let address = self.address_of(view, &place, account, name)?;
         Ok(Some(ShownLink { address, expires_at: mail.expires_at }))
     }
 
     /// The URL of a link.
     pub(super) fn address_of(
         &self,
+        view: &View,
         place: &IssuerUrls,
         account: AccountId,
         name: LinkName,
     ) -> Result<Secret<String>, Failure> {
         let token = name.text(self.sealing_key()?, account);
-        Ok(Secret::new(format!("{}/link?t={}", place.endpoints, token.expose())))
+        let way_back = super::hosted::query(hosted::of_link(view, account, name.link)?.as_ref());
+        Ok(Secret::new(format!("{}/link?t={}{way_back}", place.endpoints, token.expose())))
     }
 
     /// Mails a link for a new password to the user with that login, if the user exists and has an address. The result does not
@@ -371,7 +373,10 @@ impl App {
         gate: Gate,
         request: &Request,
     ) -> Result<(), Failure> {
-        self.must_take_registrations(account, gate, request).await?;
+        // A network has few registrations an hour: a double click or a reload must not use them up.
+        if !self.was_decided(&self.cluster.view(), request) {
+            self.must_take_registrations(account, gate, request).await?;
+        }
         if !mail::is_configured(&self.rows_for(request).await?)? {
             return Err(Rejection::NoMail.into());
         }

@@ -18,7 +18,7 @@ use crate::auth::mail_link::LinkName;
 use crate::auth::sealed_value;
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::mail::link::{CODE_LIFETIME, LinkCommand, Purpose};
-use crate::domain::mail::{ItemId, sign_in};
+use crate::domain::mail::{ItemId, outbox, sign_in};
 use crate::domain::session::Proof;
 use crate::domain::{AccountId, Principal, Rejection, Timestamp, UserId, user};
 use crate::leader::Gate;
@@ -47,6 +47,22 @@ impl App {
         gate: Gate,
         request: &Request,
     ) -> Result<String, Failure> {
+        self.ask_mail_code_again(account, (login, None), language, gate, request).await
+    }
+
+    /// The same with the `earlier` sign-in of the client. If the user has received too many emails for another one, the code
+    /// of that sign-in stays valid: it is the newest that the user has.
+    ///
+    /// # Errors
+    /// As [`App::ask_mail_code`].
+    pub async fn ask_mail_code_again(
+        &self,
+        account: AccountId,
+        (login, earlier): (&str, Option<&str>),
+        language: Option<&str>,
+        gate: Gate,
+        request: &Request,
+    ) -> Result<String, Failure> {
         self.admit(gate, None, request).await?;
         sign_in::must_be_offered(&self.rows_for(request).await?, account)?;
         let login = as_stored(login);
@@ -55,8 +71,13 @@ impl App {
         let done = self.execute_anonymously(account, command, request).await?;
         // A mail is identified by the command that has written it.
         let mail = ItemId { revision: done.revision, number: 0 };
-        let begun = Begun { login, mail, asked_at: done.at };
         let (key, purpose) = (self.sealing_key()?, sealed_value::Purpose::MailCode);
+        let earlier =
+            earlier.and_then(|flow| sealed_value::open::<Begun>(key, purpose, account.as_str(), flow).ok());
+        let is_sent = outbox::find(&done.view, account, mail)?.is_some();
+        let mail =
+            earlier.filter(|earlier| !is_sent && earlier.login == login).map_or(mail, |earlier| earlier.mail);
+        let begun = Begun { login, mail, asked_at: done.at };
         Ok(sealed_value::seal(key, purpose, account.as_str(), &begun)?)
     }
 

@@ -21,6 +21,7 @@ pub mod factors;
 pub mod failure;
 pub mod first;
 pub mod holders;
+mod hosted;
 pub mod idempotency;
 pub mod keyring;
 pub mod keys;
@@ -223,8 +224,9 @@ impl App {
         mail::recipient::check_command(&self.cluster.view(), command)?;
         passkeys::must_be_possible(&self.cluster.view(), command)?;
         let proposed = request.proposed();
-        let decided =
-            self.leader.submit(command, proposed.id, proposed.fingerprint, request.deadline).await?;
+        let hosted = self.with_page(command, request)?;
+        let sent = hosted.as_ref().unwrap_or(command);
+        let decided = self.leader.submit(sent, proposed.id, proposed.fingerprint, request.deadline).await?;
         if decided.replayed {
             self.must_still_be(command, &decided, request).await.map_err(Failure::after_the_fact)?;
         }

@@ -31,16 +31,21 @@ pub struct NameChanges {
     pub set: UserChanges,
     /// The logins to remove.
     pub removed: Vec<Login>,
+    /// `None` keeps the language, an empty label removes it.
+    pub language: Option<Label>,
 }
 
 impl NameChanges {
     /// The actions for the log. A new name comes before the removal of the old address, because a user needs one of the two.
     #[must_use]
     pub fn actions(self, user: UserId) -> Vec<Action> {
-        let set = (self.set != UserChanges::default() || self.removed.is_empty())
+        // The language comes first, so that the emails about the other changes use it.
+        let language = self.language.map(|tag| Some(tag).filter(|tag| !tag.as_str().is_empty()));
+        let language = language.map(|language| Action::SetLanguage { user, language });
+        let set = (self.set != UserChanges::default() || (self.removed.is_empty() && language.is_none()))
             .then_some(Action::UpdateUser { user, changes: self.set });
         let removed = self.removed.into_iter().map(|login| Action::RemoveLogin { user, login });
-        set.into_iter().chain(removed).collect()
+        language.into_iter().chain(set).chain(removed).collect()
     }
 
     /// Skips the removal of a login that the user does not have. Members of an older release know no removals, and an
@@ -265,7 +270,7 @@ mod tests {
             (Login::Name, Some(&ann), level::ORDINARY_LIFE),
             (Login::Name, None, level::FIRST),
         ] {
-            let mut changes = NameChanges { set: UserChanges::default(), removed: vec![removed] };
+            let mut changes = NameChanges { removed: vec![removed], ..NameChanges::default() };
             changes.drop_needless(user);
             let actions = changes.actions(id);
             assert_eq!(actions.iter().map(Action::level).collect::<Vec<_>>(), [level], "{removed:?}");

@@ -73,7 +73,7 @@ impl Application {
             CALLBACKS.map(|path| ["localhost", "127.0.0.1"].map(|host| format!("http://{host}{path}")));
         let body = json!({
             "id": "demo", "name": "Demo application", "redirect_uris": uris.concat(),
-            "logout_uris": ["http://localhost/", "http://127.0.0.1/"], "home_page": "http://localhost/",
+            "logout_uris": ["http://localhost/", "http://127.0.0.1/"],
         });
         let path = format!("/v1/accounts/{account}/clients");
         let made = good(&ask_as(node, "POST", &path, Some(&token), Some(&body.to_string())).await?)?;

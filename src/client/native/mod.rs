@@ -77,7 +77,7 @@ pub use sign_in::{AssuranceLevel, MailCodeFlow, RefreshStyle, SignInOptions, Tok
 pub use statistics::{Statistics, StatisticsCount, StatisticsPart, StatisticsPeriod};
 pub use tokens::{Introspection, TokenCalls, Validity};
 pub use transactions::{Committed, Precondition, Step, StepResult, Transaction};
-pub use users::{NewUser, User, UserChanges, UserStatus, Users};
+pub use users::{NewUser, User, UserChanges, UserLanguage, UserStatus, Users};
 pub use webhooks::{
     CreatedWebhook, DeadLetter, NewWebhook, TestedWebhook, Webhook, WebhookChanges, WebhookSecret,
     WebhookState, Webhooks,

@@ -134,6 +134,15 @@ pub struct UserChanges {
     pub last_name: Option<String>,
 }
 
+/// The language of a user's emails and hosted pages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UserLanguage {
+    /// A BCP 47 tag, such as `de`; `None` if the user has no language.
+    #[serde(default)]
+    pub language: Option<String>,
+}
+
 #[derive(Serialize)]
 struct NewPassword {
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "wire::exposed_if_any")]
@@ -173,6 +182,21 @@ impl Users {
     /// Changes a user.
     pub fn update(&self, user: impl Display, changes: &UserChanges) -> Call<Answer<User>, Write> {
         self.0.write(Method::PATCH, self.0.below("users").name(user)).json(changes)
+    }
+
+    /// Shows the language of a user.
+    pub fn language(&self, user: impl Display) -> Call<Answer<UserLanguage>, Read> {
+        self.0.get(self.0.below("users").name(user))
+    }
+
+    /// Sets the language of a user, or removes it.
+    pub fn set_language(
+        &self,
+        user: impl Display,
+        language: Option<&str>,
+    ) -> Call<Answer<UserLanguage>, Write> {
+        let body = UserLanguage { language: language.map(str::to_owned) };
+        self.0.write(Method::PATCH, self.0.below("users").name(user)).json(&body)
     }
 
     /// Deletes a user and ends its sessions. The name and the e-mail address become available.

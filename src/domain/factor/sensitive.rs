@@ -58,6 +58,8 @@ pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<boo
         Action::Console(command) => command.is_sensitive(),
         // Each action of a transaction is checked separately.
         Action::Transaction(_)
+        | Action::Hosted { .. }
+        | Action::SetLanguage { .. }
         | Action::InstallSecrets(_)
         | Action::CreateAccount(_)
         | Action::RehashPassword { .. }

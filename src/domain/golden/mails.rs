@@ -191,3 +191,7 @@ pub(super) fn stored_server() -> MailServer {
         rate: 300,
     }
 }
+
+pub(super) fn way_back() -> crate::hosted::WayBack {
+    crate::hosted::WayBack { client: super::openid::client_id(), site: Some(label()) }
+}

@@ -231,6 +231,14 @@ fn later_actions() -> Vec<Action> {
         Action::Mail(super::mails::mail_commands().remove(0)),
         Action::Link(super::mails::link_commands().remove(0)),
         Action::Console(super::console::commands().remove(0)),
+        Action::SetLanguage { user: self::user(), language: Some(label()) },
+        Action::Hosted {
+            page: crate::hosted::HostedPage {
+                language: Some(label()),
+                way_back: Some(super::mails::way_back()),
+            },
+            action: Box::new(Action::Link(super::mails::link_commands().remove(0))),
+        },
     ]
 }
 

@@ -72,7 +72,8 @@ pub(crate) fn deny(context: &mut Context<'_>, user: &User) -> Result<(), Rejecti
         && let Some(email) = &user.email
     {
         // Emails to a user are deleted with the user.
-        let to = Recipient { user: None, email, language: None };
+        let language = crate::language::of(context.rows, context.account, user.id)?;
+        let to = Recipient { user: None, email, language: language.as_ref() };
         queue::write(context, &to, Content::Notice(Notice::ApprovalDenied))?;
     }
     Ok(())

@@ -292,6 +292,7 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
     link::must_be_open(context)?;
     let found = find(context.rows, context.account, id, context.at)?;
     let found = found.ok_or(Rejection::LinkExpired)?;
+    crate::language::adopt(context, new.id, found.language.as_ref())?;
     let invited = if found.by.is_none() { sent_to(context, &found.email)? } else { None };
     let (email, Invitation { roles, by, .. }) = (found.email.clone(), invited.unwrap_or(found));
     let roles = match by {

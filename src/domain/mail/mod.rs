@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 use super::{Context, Read, Rejection, UserId, openid};
 pub use address::{ConfirmedEmail, check_former, confirmed_email, is_confirmed};
 pub(super) use address_change::{address_changed, password_changed};
-pub(super) use queue::forget_all;
+pub(super) use queue::{forget_all, links_of_command};
 pub(super) use sent::{revoke_all, revoke_all_but_undo};
 
 /// The id of a mail or invitation: the revision of the command that created it, and its number within the command. So
@@ -95,9 +95,11 @@ pub fn is_configured(rows: &dyn Read) -> Result<bool, Rejection> {
     Ok(server::find(rows)?.is_some() && openid::base(rows)?.is_some())
 }
 
-/// Deletes the mails of a deleted user, the links in them, and the confirmed address.
+/// Deletes the mails of a deleted user, the links in them, the confirmed address and the language.
 pub(super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     address::forget(context, user);
+    crate::language::forget(context, user);
+    crate::hosted::forget_user(context, user);
     queue::forget(context, user)
 }
 

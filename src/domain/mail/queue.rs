@@ -16,6 +16,7 @@ pub(super) struct Recipient<'r> {
     /// `None` for an invitation.
     pub(super) user: Option<UserId>,
     pub(super) email: &'r Email,
+    /// The language of the request; `None` for that of the user.
     pub(super) language: Option<&'r Label>,
 }
 
@@ -80,11 +81,15 @@ fn add(
     let id = next(context)?;
     let expires_at = context.at.plus(content.purpose().map_or(sent::DAY, Purpose::lifetime));
     sent::issue(context, sent::recipient_id(to.user, to.email), content.kind(), id, to.email, expires_at)?;
+    let language = match (to.language, to.user) {
+        (None, Some(user)) => crate::language::of(context.rows, context.account, user)?,
+        (requested, _) => requested.cloned(),
+    };
     let mail = Mail {
         id,
         user: to.user,
         to: to.email.clone(),
-        language: to.language.cloned(),
+        language,
         content,
         created_at: context.at,
         expires_at,
@@ -183,6 +188,7 @@ fn remove(context: &mut Context<'_>, mail: &Mail) -> Result<(), Rejection> {
     sent::forget(context, mail);
     invitation::forget(context, mail.id);
     author::forget(context, mail.id);
+    crate::hosted::forget_link(context, mail.id);
     store(context, mail.id, None)
 }
 
@@ -241,6 +247,14 @@ fn next(context: &Context<'_>) -> Result<ItemId, Rejection> {
     let last = tables::MAIL.scan(context.rows, context.account, &of_command, None, 1)?.pop();
     let number = last.map_or(0, |(_, row)| row.value.id.number.saturating_add(1));
     Ok(ItemId { revision: context.revision, number })
+}
+
+/// The mails with a link that this command has stored.
+pub(crate) fn links_of_command(context: &Context<'_>) -> Result<Vec<ItemId>, Rejection> {
+    let of_command = context.revision.to_be_bytes().map(|byte| !byte);
+    let mails = tables::MAIL.scan(context.rows, context.account, &of_command, None, usize::MAX)?;
+    let mails = mails.into_iter().map(|(_, row)| row.value);
+    Ok(mails.filter(|mail| mail.content.purpose().is_some()).map(|mail| mail.id).collect())
 }
 
 /// The key of a mail. The newest mail comes first.

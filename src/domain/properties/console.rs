@@ -83,7 +83,11 @@ pub(super) fn action() -> BoxedStrategy<Action> {
         1 => deletions.prop_map(ConsoleCommand::Deletions),
         3 => of_webhooks().prop_map(ConsoleCommand::Webhooks),
     ];
-    command.prop_map(Action::Console).boxed()
+    let language = (any_user(), any::<bool>()).prop_map(|(user, is_set)| Action::SetLanguage {
+        user,
+        language: is_set.then(|| Label::parse("de").unwrap()),
+    });
+    prop_oneof![12 => command.prop_map(Action::Console), 1 => language].boxed()
 }
 
 /// Whether the action is about operators, who are users of the account `default`.

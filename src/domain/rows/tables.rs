@@ -9,8 +9,11 @@ use super::super::console::webhooks::{DeadLetter, Webhook, WebhookState};
 use super::super::factor::{Factor, FailedAttempts, RememberedDevice};
 use super::super::group::Group;
 use super::super::holder::KeyHolder;
+use super::super::hosted::WayBack;
 use super::super::key::SigningKey;
-use super::super::level::{ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, MAILS, OPENID};
+use super::super::level::{
+    ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID,
+};
 use super::super::lockout::Attempts;
 use super::super::mail::ConfirmedEmail;
 use super::super::mail::invitation::Invitation;
@@ -171,6 +174,12 @@ pub(crate) const MAIL: Table<Mail> = Table::new(0xa0);
 pub(crate) const INVITATION: Table<Invitation> = Table::new(0xa1);
 /// By the name of the kind, NUL, language.
 pub(crate) const MAIL_TEXT: Table<MailText> = Table::new(0xa2);
+/// By user id.
+pub(crate) const USER_LANGUAGE: Table<crate::Label> = Table::new(0xa8);
+/// By the id of the mail.
+pub(crate) const LINK_WAY_BACK: Table<WayBack> = Table::new(0xa9);
+/// By user id: only for users who had to wait for approval.
+pub(crate) const USER_WAY_BACK: Table<WayBack> = Table::new(0xaa);
 
 /// By folded e-mail address of a root user.
 pub(crate) const ROOT_EMAIL: GlobalTable<AccountId> = GlobalTable::new(0x01);
@@ -201,7 +210,7 @@ pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
 
 /// All tables with rows of accounts. Rows of other tables are not restored from a backup.
-pub(crate) const OF_ACCOUNTS: [Kind; 65] = [
+pub(crate) const OF_ACCOUNTS: [Kind; 68] = [
     ACCOUNT.kind(),
     HOLDER.kind(),
     SETTINGS.kind(),
@@ -267,6 +276,9 @@ pub(crate) const OF_ACCOUNTS: [Kind; 65] = [
     MAIL.kind().since(MAILS),
     INVITATION.kind().since(MAILS),
     MAIL_TEXT.kind().since(MAILS),
+    USER_LANGUAGE.kind().since(HOSTED_FLOWS),
+    LINK_WAY_BACK.kind().since(HOSTED_FLOWS),
+    USER_WAY_BACK.kind().since(HOSTED_FLOWS),
 ];
 /// The cluster's level; see [`super::super::level`].
 pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);

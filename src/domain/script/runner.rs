@@ -11,7 +11,7 @@ use super::super::{
 };
 use super::factor_verbs::{self, Waiting};
 use super::words::{Labels, Words, refresh_token, secret, session_id};
-use super::{console_verbs, group_verbs, mail_verbs, webhook_verbs};
+use super::{console_verbs, group_verbs, hosted_verbs, mail_verbs, webhook_verbs};
 
 /// The rows, the time, and the notes of earlier lines.
 pub(super) struct Runner {
@@ -79,7 +79,7 @@ impl Runner {
                 self.execute(by, &words, Action::Transaction(actions))
             }
             _ => match self.action(&words) {
-                Some(action) => self.execute(by, &words, action),
+                Some(action) => self.execute(by, &words, hosted_verbs::on_page(&words, action)),
                 None => Some(self.answer(&words)),
             },
         }
@@ -91,6 +91,9 @@ impl Runner {
             mail_verbs::newest_code(words, &self.rows, self.account, user)
         });
         if let Some(action) = factor_verbs::action(words, &mut self.labels, &self.waiting, mail) {
+            return Some(action);
+        }
+        if let Some(action) = hosted_verbs::action(words, &mut self.labels) {
             return Some(action);
         }
         if let Some(action) = console_verbs::action(words, &mut self.labels) {
@@ -301,6 +304,7 @@ impl Runner {
             _ => group_verbs::answer(words, &mut self.labels, rows, account)
                 .or_else(|| factor_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| mail_verbs::answer(words, &mut self.labels, rows, account, at))
+                .or_else(|| hosted_verbs::answer(words, &mut self.labels, rows, account))
                 .or_else(|| console_verbs::answer(words, &mut self.labels, rows, account))
                 .or_else(|| webhook_verbs::answer(words, &mut self.labels, rows, account))
                 .unwrap_or_else(|| self.answer_of_subjects(words)),

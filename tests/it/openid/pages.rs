@@ -175,7 +175,7 @@ async fn a_pushed_request_of_such_a_client_is_kept_while_its_user_signs_in() {
     let query = encode(&[("client_id", CLIENT), ("request_uri", &uri)]);
     let form = sent_on(&mut browser, &format!("{}/authorize?{query}", application.issuer)).await;
     let fields = hidden(&browser.go("GET", &form, &[]).await.unwrap());
-    let again = &fields.iter().find(|(name, _)| name == "again").unwrap().1;
+    let again = &fields.iter().find(|(name, _)| name == "authorize").unwrap().1;
     let is_as_pushed = again.contains(&encode(&[("request_uri", &uri)]));
     assert!(again.contains("request_uri=urn") && !is_as_pushed, "{again}");
     let typed = [("login", account.email.as_str()), ("password", PASSWORD)];

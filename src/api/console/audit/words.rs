@@ -166,6 +166,7 @@ const WORDS: &[(&str, &str)] = &[
     ("user.rehash-password", "Password stored more safely"),
     ("user.restore-all", "All users restored from a backup"),
     ("user.schedule-delete", "User deleted, for good after 7 days"),
+    ("user.set-language", "Language changed"),
     ("user.set-password", "Password changed"),
     ("user.unlock", "User unlocked"),
     ("user.update", "Profile changed"),

@@ -49,6 +49,14 @@ addEventListener("popstate", () => {
   }
 });
 
+// Browsers restore a page from the back-forward cache despite `no-store`, also after a sign-out.
+addEventListener("pageshow", ({ persisted }) => {
+  if (persisted) {
+    document.body.hidden = true;
+    location.reload();
+  }
+});
+
 // data-part="ID": a link or a form that replaces only this part, with the same part of the page at its address.
 const replace = async (id, address, isNew) => {
   const page = await loadLast(address);

@@ -11,7 +11,7 @@ use super::super::frame::{Frame, Undo, done, show};
 use super::super::members::{called, quoted};
 use super::super::signed_in::SignedIn;
 use super::super::undo::offered;
-use super::About;
+use super::{About, language};
 use crate::api::call::Call;
 use crate::api::names::NamePatch;
 use crate::api::{Answer, Api};
@@ -20,7 +20,9 @@ use crate::app::users::NameChanges;
 use crate::app::{Done, Failure, Request};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{User, UserChanges};
-use crate::domain::{Action, Email, Expectation, Rejection, Resource, UserId, mail, self_service, sign_in};
+use crate::domain::{
+    Action, Email, Expectation, Label, Rejection, Resource, UserId, mail, readable, self_service, sign_in,
+};
 use crate::http::{Patch, form};
 use crate::secret::Secret;
 
@@ -31,6 +33,8 @@ struct EditPage {
     id: UserId,
     back: String,
     fields: Vec<Field>,
+    /// Tag, name, and whether it is selected. Empty during a rolling upgrade.
+    languages: Vec<(&'static str, &'static str, bool)>,
     /// Whether the form has a field for a new password: for users who have no address for a link.
     takes_password: bool,
     password_error: Option<String>,
@@ -69,6 +73,7 @@ struct Form {
     last_name: Option<String>,
     name: Option<String>,
     email: Option<String>,
+    language: Option<String>,
     password: Option<Secret<String>>,
     revision: Option<u64>,
 }
@@ -92,7 +97,7 @@ fn stored(user: &User) -> [(&'static str, &'static str, String); 4] {
         ("first_name", "First name", first_name.as_ref().map(ToString::to_string)),
         ("last_name", "Last name", last_name.as_ref().map(ToString::to_string)),
         ("name", "User name", name.as_ref().map(ToString::to_string)),
-        ("email", "E-mail address", email.as_ref().map(ToString::to_string)),
+        ("email", "E-mail address", email.as_ref().map(|email| readable(email.as_str()))),
     ]
     .map(|(field, label, text)| (field, label, text.unwrap_or_default()))
 }
@@ -222,6 +227,7 @@ fn edit_page(about: &About<'_>, call: &Call, typed: Option<(&Form, &Refusal)>) -
         id: about.user.id,
         back: about.page.clone(),
         fields: fields.into(),
+        languages: language::options(about, typed.and_then(|(form, _)| form.language.as_deref()))?,
         takes_password: takes_password(about),
         password_error,
         revision: edited.unwrap_or(about.revision),
@@ -237,8 +243,11 @@ pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let about = About::new(api, call, signed)?;
     let (user, request) = (about.user.id, signed.request(call)?);
     let resource = Resource::User(user);
+    let (old_language, language) =
+        (language::stored(&about)?, language::change(&about, form.language.as_deref())?);
+    let is_own_language = about.is_own() && language.is_some();
     let mut address = None;
-    let changed = match apply(&about, &form, &request, &mut address).await {
+    let changed = match apply(&about, &form, language, &request, &mut address).await {
         Ok(changed) => changed,
         Err(failure) => {
             let Some(mut refusal) = Refusal::of(&failure) else { return Err(signed.refused(call, failure)) };
@@ -251,26 +260,32 @@ pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
             return edit_page(&about, call, Some((&form, &refusal)));
         }
     };
-    if let Some(address) = address {
-        let text = format!("Saved. Your email address changes when you confirm {address}.");
-        return done(signed, &about.page, &text, None);
-    }
-    let before = stored(&about.user).map(|(field, _, text)| (field.to_owned(), text));
-    let undo = Undo { action: format!("{}/edit", about.page), fields: before.into() };
-    let undo = offered(api, signed, &changed.view, &nothing(user), undo, Some(&resource));
-    // A replaced password cannot be restored.
-    done(signed, &about.page, "Saved.", undo.filter(|_| form.password.is_none()))
+    let response = if let Some(address) = address {
+        let text =
+            format!("Saved. Your email address changes when you confirm {}.", readable(address.as_str()));
+        done(signed, &about.page, &text, None)
+    } else {
+        let before = stored(&about.user).map(|(field, _, text)| (field.to_owned(), text));
+        let fields = before.into_iter().chain([("language".to_owned(), old_language)]).collect();
+        let undo = Undo { action: format!("{}/edit", about.page), fields };
+        let undo = offered(api, signed, &changed.view, &nothing(user), undo, Some(&resource));
+        // A replaced password cannot be restored.
+        done(signed, &about.page, "Saved.", undo.filter(|_| form.password.is_none()))
+    };
+    if is_own_language { language::forget_chosen(signed, response?) } else { response }
 }
 
 /// Sets `sent_to` once an address has its link. The link comes first, since it changes nothing: if it fails, nothing is saved.
 async fn apply(
     about: &About<'_>,
     form: &Form,
+    language: Option<Label>,
     request: &Request,
     sent_to: &mut Option<Email>,
 ) -> Result<Done, Failure> {
     let (app, caller, user) = (&about.api.app, &about.signed.caller, about.user.id);
     let (names, address) = form.changes(&about.user, Limits::of(about)?)?;
+    let names = NameChanges { language, ..names };
     let password = form.new_password(about)?;
     // An outdated form is rejected below, or was sent twice and has had its link.
     let is_current = form.revision.is_none_or(|revision| revision == about.revision);

@@ -106,7 +106,10 @@ async fn own_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         may_delete: about.may(&schedule(user))?,
         leaving: Leaving::new(&about)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    let mut response = show(signed, call, StatusCode::OK, &page)?;
+    // A flow that begins on this page leads back to it, and not to an application that the user came from earlier.
+    crate::api::openid::way_back::forget(call, &mut response, &signed.place, account)?;
+    Ok(response)
 }
 
 /// Replaces the id of an administrator whose name the user may not read, and hides the addresses of all other users.

@@ -6,7 +6,7 @@ use warp::http::{HeaderMap, HeaderValue};
 
 use super::super::time::Moment;
 use super::{About, activity};
-use crate::api::openid::suggested_name;
+use crate::api::openid::{named_languages, suggested_name};
 use crate::app::Permit;
 use crate::app::permit::{ReadAudit, ReadSessions};
 use crate::domain::authority::permission;
@@ -30,6 +30,8 @@ pub(super) struct Profile {
     /// Whether the signed-in user may mark the address as verified.
     pub(super) may_verify: bool,
     pub(super) name: Option<String>,
+    /// The name of the user's language.
+    pub(super) language: Option<&'static str>,
     pub(super) is_root: bool,
     pub(super) created: Moment,
 }
@@ -127,6 +129,9 @@ pub(super) fn password_button(about: &About<'_>) -> Result<Option<Button>, Probl
 impl Profile {
     pub(super) fn new(about: &About<'_>) -> Result<Self, Problem> {
         let (rows, account, user) = (about.permit.rows(), about.permit.account(), &about.user);
+        let tag = crate::domain::language::of(rows, account, user.id)?;
+        let language =
+            named_languages().find(|(known, _)| tag.as_ref().is_some_and(|tag| tag.as_str() == *known));
         let trust = if mail::is_confirmed(rows, account, user)? {
             Trust::Confirmed
         } else if openid::email::is_verified(rows, account, user)? {
@@ -142,7 +147,8 @@ impl Profile {
         };
         Ok(Self {
             id: user.id,
-            email: user.email.as_ref().map(ToString::to_string),
+            language: language.map(|(_, name)| name),
+            email: user.email.as_ref().map(|email| crate::domain::readable(email.as_str())),
             trust,
             may_verify,
             name: user.name.as_ref().map(ToString::to_string),

@@ -14,7 +14,7 @@ use super::*;
 #[test]
 fn the_only_script_is_the_one_that_the_policy_allows() {
     let site = "id.example.com".to_owned();
-    let frame = Frame { t: choose(&[]), site, brand: None, is_foreign: false, here: None };
+    let frame = Frame { t: choose(&[]), site, brand: None, is_foreign: false, way_back: None, here: None };
     let fields = [("code", "\"><script>")];
     let page = FormPost { frame, title: "Orders".to_owned(), to: "https://a.example/cb", fields: &fields };
     let text = page.render().unwrap();
@@ -31,7 +31,8 @@ async fn who_has_to_wait_is_told_in_their_language_and_for_how_long() {
     let often = Problem::new(StatusCode::TOO_MANY_REQUESTS, "rate_limit_exceeded", "Too often.");
     for (problem, text, seconds) in [
         (long, german.long_request.split('`').next().unwrap(), None),
-        (often.retry_after(7), german.too_often, Some("7")),
+        (often.clone().retry_after(7), "in 1 Min.", Some("7")),
+        (often.retry_after(3_600), "in 60 Min.", Some("3600")),
         (Problem::unavailable("no_leader", "Not now.", 1), german.try_again, Some("1")),
     ] {
         let asked = Asked { request_id: "r1", languages: "xx, de;q=0.5", ..Asked::default() };
@@ -46,7 +47,8 @@ async fn who_has_to_wait_is_told_in_their_language_and_for_how_long() {
 
 #[test]
 fn a_page_offers_all_other_languages() {
-    let frame = |t| Frame { t, site: String::new(), brand: None, is_foreign: false, here: None };
+    let frame =
+        |t| Frame { t, site: String::new(), brand: None, is_foreign: false, way_back: None, here: None };
     for texts in ALL {
         let buttons = frame(texts).languages().to_string();
         for other in ALL {
@@ -128,6 +130,7 @@ impl Reader {
             site: "Example Research".to_owned(),
             brand: Some(Face { since: 1_000_000, has_logo: true, has_color: true, links }),
             is_foreign: false,
+            way_back: None,
             here: Some(Here { page: "sign-in", hidden: self.hidden.to_vec() }),
         }
     }

@@ -1,6 +1,14 @@
 // Additions to our pages, whose forms also work without this script: it shows passwords, prints codes and asks for passkeys.
 
-// The button beside a password shows it.
+// Browsers restore a page from the back-forward cache despite `no-store`, also after a sign-out.
+addEventListener("pageshow", ({ persisted }) => {
+  if (persisted && document.querySelector("[data-private]")) {
+    document.body.hidden = true;
+    location.reload();
+  }
+});
+
+// The button in a password field shows the password.
 for (const button of document.querySelectorAll("[data-show]")) {
   const field = button.previousElementSibling;
   const show = (does) => {

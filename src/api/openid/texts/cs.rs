@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Nesprávné jméno nebo heslo. Možná máte zapnutý Caps Lock.",
     user_disabled: "Tento uživatelský účet je deaktivovaný. Obraťte se na správce.",
     lock_hint: "Po několika nesprávných heslech se přihlašování na {minutes} min pozastaví.",
-    too_often: "Příliš mnoho pokusů z vaší sítě. Zkuste to znovu za minutu.",
+    too_often: "Příliš mnoho pokusů z vaší sítě. Zkuste to znovu za {minutes} min.",
+    limit_reached: "Momentálně je příliš mnoho požadavků. Zkuste to znovu později.",
     try_again: "Teď se to nepodařilo. Zkuste to znovu.",
     went_wrong: "Něco se pokazilo",
 

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Forkert brugernavn eller adgangskode. Caps Lock er måske slået til.",
     user_disabled: "Brugeren er deaktiveret. Kontakt en administrator.",
     lock_hint: "Efter flere forkerte adgangskoder er login sat på pause i {minutes} min.",
-    too_often: "For mange forsøg fra dit netværk. Prøv igen om et minut.",
+    too_often: "For mange forsøg fra dit netværk. Prøv igen om {minutes} min.",
+    limit_reached: "Der er for mange anmodninger lige nu. Prøv igen senere.",
     try_again: "Det lykkedes ikke. Prøv igen.",
     went_wrong: "Noget gik galt",
 

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Name oder Passwort ist falsch. Vielleicht ist die Feststelltaste aktiviert.",
     user_disabled: "Dieser Benutzer ist deaktiviert. Wenden Sie sich an einen Administrator.",
     lock_hint: "Nach mehreren falschen Passwörtern ist die Anmeldung {minutes} Min. lang gesperrt.",
-    too_often: "Zu viele Versuche aus Ihrem Netzwerk. Versuchen Sie es in einer Minute noch einmal.",
+    too_often: "Zu viele Versuche aus Ihrem Netzwerk. Versuchen Sie es in {minutes} Min. noch einmal.",
+    limit_reached: "Zurzeit gibt es zu viele Anfragen. Versuchen Sie es später noch einmal.",
     try_again: "Das hat gerade nicht geklappt. Versuchen Sie es noch einmal.",
     went_wrong: "Etwas ist schiefgegangen",
 

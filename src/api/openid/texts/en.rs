@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Name and password do not match. Caps Lock may be on.",
     user_disabled: "This user is disabled. Ask an administrator.",
     lock_hint: "After several wrong passwords, sign-in pauses for {minutes} min.",
-    too_often: "Too many attempts from your network. Try again in a minute.",
+    too_often: "Too many attempts from your network. Try again in {minutes} min.",
+    limit_reached: "Too many requests for now. Try again later.",
     try_again: "That did not work just now. Try again.",
     went_wrong: "Something went wrong",
 

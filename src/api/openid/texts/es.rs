@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "El usuario o la contraseña no son correctos. Puede que el bloqueo de mayúsculas esté activado.",
     user_disabled: "Este usuario está desactivado. Ponte en contacto con un administrador.",
     lock_hint: "Tras varias contraseñas incorrectas, el inicio de sesión se bloquea durante {minutes} min.",
-    too_often: "Demasiados intentos desde tu red. Vuelve a intentarlo dentro de un minuto.",
+    too_often: "Demasiados intentos desde tu red. Vuelve a intentarlo dentro de {minutes} min.",
+    limit_reached: "Demasiadas solicitudes por ahora. Vuelve a intentarlo más tarde.",
     try_again: "No ha funcionado en este momento. Inténtalo de nuevo.",
     went_wrong: "Algo ha salido mal",
 

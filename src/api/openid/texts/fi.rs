@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Väärä käyttäjänimi tai salasana. Caps Lock voi olla päällä.",
     user_disabled: "Käyttäjä on poistettu käytöstä. Ota yhteyttä järjestelmänvalvojaan.",
     lock_hint: "Usean väärän salasanan jälkeen kirjautuminen on estetty {minutes} minuutin ajan.",
-    too_often: "Verkostasi on tullut liian monta yritystä. Yritä uudelleen minuutin kuluttua.",
+    too_often: "Verkostasi on tullut liian monta yritystä. Yritä uudelleen {minutes} minuutin kuluttua.",
+    limit_reached: "Pyyntöjä on nyt liian monta. Yritä myöhemmin uudelleen.",
     try_again: "Toiminto ei onnistunut. Yritä uudelleen.",
     went_wrong: "Jotain meni pieleen",
 

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Identifiant ou mot de passe incorrect. Le verrouillage des majuscules est peut-être activé.",
     user_disabled: "Cet utilisateur est désactivé. Contactez un administrateur.",
     lock_hint: "Après plusieurs mots de passe incorrects, la connexion est bloquée pendant {minutes} min.",
-    too_often: "Trop de tentatives depuis votre réseau. Réessayez dans une minute.",
+    too_often: "Trop de tentatives depuis votre réseau. Réessayez dans {minutes} min.",
+    limit_reached: "Trop de demandes pour le moment. Réessayez plus tard.",
     try_again: "Cela n’a pas fonctionné. Réessayez.",
     went_wrong: "Un problème est survenu",
 

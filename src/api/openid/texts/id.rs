@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Nama pengguna atau kata sandi salah. Mungkin Caps Lock aktif.",
     user_disabled: "Pengguna ini dinonaktifkan. Hubungi administrator.",
     lock_hint: "Setelah beberapa kali salah kata sandi, proses masuk dihentikan selama {minutes} menit.",
-    too_often: "Terlalu banyak percobaan dari jaringan Anda. Coba lagi dalam satu menit.",
+    too_often: "Terlalu banyak percobaan dari jaringan Anda. Coba lagi dalam {minutes} menit.",
+    limit_reached: "Terlalu banyak permintaan saat ini. Coba lagi nanti.",
     try_again: "Permintaan tidak berhasil. Coba lagi.",
     went_wrong: "Terjadi masalah",
 

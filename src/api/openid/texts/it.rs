@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Nome utente o password non corretti. Il blocco maiuscole potrebbe essere attivo.",
     user_disabled: "Questo utente è disattivato. Contatta un amministratore.",
     lock_hint: "Dopo diverse password errate, l’accesso è sospeso per {minutes} min.",
-    too_often: "Troppi tentativi dalla tua rete. Riprova tra un minuto.",
+    too_often: "Troppi tentativi dalla tua rete. Riprova tra {minutes} min.",
+    limit_reached: "Troppe richieste al momento. Riprova più tardi.",
     try_again: "L’operazione non è riuscita. Riprova.",
     went_wrong: "Si è verificato un problema",
 

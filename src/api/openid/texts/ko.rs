@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "사용자 이름 또는 비밀번호가 올바르지 않습니다. Caps Lock이 켜져 있는지 확인하세요.",
     user_disabled: "사용 중지된 계정입니다. 관리자에게 문의하세요.",
     lock_hint: "비밀번호를 여러 번 잘못 입력하면 {minutes}분 동안 로그인할 수 없습니다.",
-    too_often: "사용 중인 네트워크에서 너무 많이 시도했습니다. 1분 후에 다시 시도하세요.",
+    too_often: "사용 중인 네트워크에서 너무 많이 시도했습니다. {minutes}분 후에 다시 시도하세요.",
+    limit_reached: "현재 요청이 너무 많습니다. 나중에 다시 시도하세요.",
     try_again: "요청을 처리하지 못했습니다. 다시 시도하세요.",
     went_wrong: "문제가 발생했습니다",
 

@@ -50,6 +50,7 @@ pub(super) struct Texts {
     pub(super) user_disabled: &'static str,
     pub(super) lock_hint: &'static str,
     pub(super) too_often: &'static str,
+    pub(super) limit_reached: &'static str,
     pub(super) try_again: &'static str,
     pub(super) went_wrong: &'static str,
 
@@ -235,6 +236,12 @@ impl Texts {
     pub(super) fn is_from_right(&self) -> bool {
         matches!(self.tag, "ar" | "he")
     }
+
+    /// Says that a rate limit was reached, and for how long, if that is known.
+    pub(super) fn too_often_for(&self, seconds: Option<u64>) -> String {
+        let Some(seconds) = seconds else { return self.limit_reached.to_owned() };
+        fill(self.too_often, &[("minutes", &seconds.div_ceil(60).max(1).to_string())])
+    }
 }
 
 /// All languages. The first is the default.
@@ -321,7 +328,7 @@ pub(super) fn sentences(text: &'static str) -> impl DoubleEndedIterator<Item = &
     text.split_inclusive(['.', '。', '।'])
 }
 
-/// Replaces the placeholders with values. Braces in a value are not replaced again.
+/// Replaces the placeholders with values. Braces in a value are not replaced again. Email addresses get their Unicode form.
 pub(super) fn fill(text: &str, values: &[(&str, &str)]) -> String {
     let mut filled = String::with_capacity(text.len());
     let mut rest = text;
@@ -330,7 +337,9 @@ pub(super) fn fill(text: &str, values: &[(&str, &str)]) -> String {
     {
         filled.push_str(before);
         let value = values.iter().find(|(name, _)| *name == word).map_or("", |(_, value)| value);
-        if matches!(word, "app" | "user") && !value.is_ascii() {
+        if word == "email" || (word == "user" && value.contains('@')) {
+            filled.push_str(&crate::domain::readable(value));
+        } else if matches!(word, "app" | "user") && !value.is_ascii() {
             // A name in a right-to-left script must not change the direction of the sentence.
             filled.extend(["\u{2068}", value, "\u{2069}"]);
         } else {

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Feil brukernavn eller passord. Caps Lock kan være på.",
     user_disabled: "Brukeren er deaktivert. Kontakt en administrator.",
     lock_hint: "Etter flere feil passord stoppes påloggingen i {minutes} min.",
-    too_often: "For mange forsøk fra nettverket ditt. Prøv igjen om ett minutt.",
+    too_often: "For mange forsøk fra nettverket ditt. Prøv igjen om {minutes} min.",
+    limit_reached: "For mange forespørsler akkurat nå. Prøv igjen senere.",
     try_again: "Det fungerte ikke akkurat nå. Prøv igjen.",
     went_wrong: "Noe gikk galt",
 

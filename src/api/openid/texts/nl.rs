@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Gebruikersnaam of wachtwoord is onjuist. Misschien staat Caps Lock aan.",
     user_disabled: "Deze gebruiker is uitgeschakeld. Neem contact op met een beheerder.",
     lock_hint: "Na meerdere onjuiste wachtwoorden kun je {minutes} min. niet inloggen.",
-    too_often: "Te veel pogingen vanaf je netwerk. Probeer het over een minuut opnieuw.",
+    too_often: "Te veel pogingen vanaf je netwerk. Probeer het over {minutes} min. opnieuw.",
+    limit_reached: "Er zijn nu te veel verzoeken. Probeer het later opnieuw.",
     try_again: "Dat is niet gelukt. Probeer het opnieuw.",
     went_wrong: "Er is iets misgegaan",
 

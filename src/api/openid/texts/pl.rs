@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Nieprawidłowa nazwa lub hasło. Być może Caps Lock jest włączony.",
     user_disabled: "To konto użytkownika jest wyłączone. Skontaktuj się z administratorem.",
     lock_hint: "Po kilku nieprawidłowych hasłach logowanie jest wstrzymywane na {minutes} min.",
-    too_often: "Zbyt wiele prób z Twojej sieci. Spróbuj ponownie za minutę.",
+    too_often: "Zbyt wiele prób z Twojej sieci. Spróbuj ponownie za {minutes} min.",
+    limit_reached: "Obecnie jest zbyt wiele żądań. Spróbuj ponownie później.",
     try_again: "Tym razem się nie udało. Spróbuj ponownie.",
     went_wrong: "Coś poszło nie tak",
 

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Usuário ou senha incorretos. O Caps Lock pode estar ativado.",
     user_disabled: "Este usuário está desativado. Fale com um administrador.",
     lock_hint: "Após várias senhas incorretas, o acesso fica bloqueado por {minutes} min.",
-    too_often: "Muitas tentativas a partir da sua rede. Tente novamente em um minuto.",
+    too_often: "Muitas tentativas a partir da sua rede. Tente novamente em {minutes} min.",
+    limit_reached: "Muitas solicitações no momento. Tente novamente mais tarde.",
     try_again: "Não funcionou agora. Tente de novo.",
     went_wrong: "Algo deu errado",
 

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Nume de utilizator sau parolă incorectă. Verificați dacă tasta Caps Lock este activată.",
     user_disabled: "Acest utilizator este dezactivat. Contactați un administrator.",
     lock_hint: "După mai multe parole greșite, conectarea este blocată timp de {minutes} min.",
-    too_often: "Prea multe încercări din rețeaua dvs. Încercați din nou peste un minut.",
+    too_often: "Prea multe încercări din rețeaua dvs. Încercați din nou peste {minutes} min.",
+    limit_reached: "Prea multe solicitări momentan. Încercați din nou mai târziu.",
     try_again: "Nu a funcționat. Încercați din nou.",
     went_wrong: "A apărut o problemă",
 

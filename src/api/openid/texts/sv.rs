@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Fel användarnamn eller lösenord. Caps Lock kan vara på.",
     user_disabled: "Användaren är inaktiverad. Kontakta en administratör.",
     lock_hint: "Efter flera felaktiga lösenord pausas inloggningen i {minutes} min.",
-    too_often: "För många försök från ditt nätverk. Försök igen om en minut.",
+    too_often: "För många försök från ditt nätverk. Försök igen om {minutes} min.",
+    limit_reached: "För många förfrågningar just nu. Försök igen senare.",
     try_again: "Det gick inte just nu. Försök igen.",
     went_wrong: "Något gick fel",
 

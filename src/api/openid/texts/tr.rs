@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Kullanıcı adı veya parola yanlış. Caps Lock açık olabilir.",
     user_disabled: "Bu kullanıcı devre dışı bırakılmış. Yöneticinize başvurun.",
     lock_hint: "Birkaç yanlış paroladan sonra oturum açma {minutes} dakika durdurulur.",
-    too_often: "Ağınızdan çok fazla deneme yapıldı. Bir dakika sonra tekrar deneyin.",
+    too_often: "Ağınızdan çok fazla deneme yapıldı. {minutes} dakika sonra tekrar deneyin.",
+    limit_reached: "Şu anda çok fazla istek var. Daha sonra tekrar deneyin.",
     try_again: "İşlem şu anda tamamlanamadı. Tekrar deneyin.",
     went_wrong: "Bir sorun oluştu",
 

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "Tên người dùng hoặc mật khẩu không đúng. Có thể phím Caps Lock đang bật.",
     user_disabled: "Người dùng này đã bị vô hiệu hóa. Hãy liên hệ với quản trị viên.",
     lock_hint: "Sau vài lần nhập sai mật khẩu, việc đăng nhập sẽ tạm dừng trong {minutes} phút.",
-    too_often: "Có quá nhiều lần thử từ mạng của bạn. Hãy thử lại sau một phút.",
+    too_often: "Có quá nhiều lần thử từ mạng của bạn. Hãy thử lại sau {minutes} phút.",
+    limit_reached: "Hiện có quá nhiều yêu cầu. Hãy thử lại sau.",
     try_again: "Không thực hiện được. Hãy thử lại.",
     went_wrong: "Đã xảy ra lỗi",
 

@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "用户名或密码不正确。请检查是否已开启大写锁定。",
     user_disabled: "此账号已被停用。请与管理员联系。",
     lock_hint: "多次输入错误密码后，登录将暂停 {minutes} 分钟。",
-    too_often: "来自您所在网络的尝试次数过多。请在 1 分钟后重试。",
+    too_often: "来自您所在网络的尝试次数过多。请在 {minutes} 分钟后重试。",
+    limit_reached: "当前请求过多。请稍后重试。",
     try_again: "暂时无法完成操作。请重试。",
     went_wrong: "出了点问题",
 

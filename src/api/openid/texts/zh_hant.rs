@@ -16,7 +16,8 @@ pub(super) const TEXTS: Texts = Texts {
     wrong_password: "使用者名稱或密碼不正確。請檢查 Caps Lock 是否已開啟。",
     user_disabled: "這個帳戶已停用。請與管理員聯絡。",
     lock_hint: "多次輸入錯誤密碼後，登入將暫停 {minutes} 分鐘。",
-    too_often: "來自您網路的嘗試次數過多。請在 1 分鐘後再試一次。",
+    too_often: "來自您網路的嘗試次數過多。請在 {minutes} 分鐘後再試一次。",
+    limit_reached: "目前要求過多。請稍後再試一次。",
     try_again: "目前無法完成操作。請再試一次。",
     went_wrong: "發生錯誤",
 

@@ -18,6 +18,7 @@ use super::{device, preview, recipient};
 use crate::app::openid::IssuerUrls;
 use crate::app::{App, Failure, links};
 use crate::domain::factor::{self, FactorKind, Passkey};
+use crate::domain::hosted::{self, WayBack};
 use crate::domain::mail::invitation;
 use crate::domain::mail::link::{self, Purpose};
 use crate::domain::mail::outbox::{Content, Mail, Notice};
@@ -132,8 +133,8 @@ impl App {
         let words = texts.words(kind);
         let mail = &self.dated(rows, mail);
         let (when, (named, value)) = (texts.moment(mail.created_at), detail(texts, &mail.content));
-        let values: [(&str, &str); 4] =
-            [("site", &site), ("when", &when), ("address", mail.to.as_str()), (named, &value)];
+        let to = crate::domain::readable(mail.to.as_str());
+        let values: [(&str, &str); 4] = [("site", &site), ("when", &when), ("address", &to), (named, &value)];
         let filled = |all: &[&str]| all.iter().map(|text| fill(text, &values)).collect::<Vec<_>>();
         let (mut before, mut after) = (filled(&before), filled(&after));
         let (mut button, mut code) = (None, None);
@@ -142,7 +143,7 @@ impl App {
             if !is_sign_in {
                 button = Some(Button {
                     label: words.button,
-                    address: self.address_of(&place, account, name)?,
+                    address: self.address_of(rows, &place, account, name)?,
                     until: fill(texts.until, &[("until", &texts.moment(mail.expires_at))]),
                     hint: texts.no_button,
                 });
@@ -154,7 +155,8 @@ impl App {
                 code = Some(Code { hint: fill(hint, &[("minutes", &minutes)]), digits });
             }
         } else if !words.button.is_empty() {
-            button = Some(own_page(&place, mail, words, texts));
+            let way_back = mail.user.map(|user| hosted::of_user(rows, account, user)).transpose()?.flatten();
+            button = Some(own_page(&place, mail, way_back.as_ref(), words, texts));
         }
         if mail.content.purpose() == Some(Purpose::NewPassword) {
             after.extend(self.factors_of(rows, account, mail, texts, &site)?);
@@ -251,11 +253,20 @@ impl RenderedMail {
 const LAST_DATE_MS: u64 = 253_402_214_400_000;
 
 /// The button of a notice. It leads to a page that requires a sign-in.
-fn own_page(place: &IssuerUrls, mail: &Mail, words: &Words, texts: &Texts) -> Button {
+fn own_page(
+    place: &IssuerUrls,
+    mail: &Mail,
+    way_back: Option<&WayBack>,
+    words: &Words,
+    texts: &Texts,
+) -> Button {
     let address = if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", place.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::ApprovalRequested) {
         format!("{}/users?state=waiting", place.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if mail.content == Content::Notice(Notice::ApprovalGranted) && way_back.is_some() {
+        let language = mail.language.as_ref().map_or("", Label::as_str);
+        format!("{}/sign-in?ui_locales={language}{}", place.endpoints, crate::app::hosted::query(way_back))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) {
         place.endpoints.replacen("/oidc/", "/me/", 1)
     } else if mail.content == Content::Notice(Notice::FactorsReset) {

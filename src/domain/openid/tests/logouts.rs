@@ -6,8 +6,8 @@ use crate::openid::logout::{self, TargetKey};
 use crate::openid::notice;
 use crate::restore::{NewPart, RestoredRow, WholeRestore};
 use crate::rows::prefix_of;
-use crate::{RestoreId, upkeep};
 use crate::user::UserStatus;
+use crate::{RestoreId, upkeep};
 
 const HOUR: u64 = 3_600 * SECOND;
 const DAY: u64 = 24 * HOUR;

@@ -14,7 +14,7 @@ pub(in crate::restore) enum Times {
 }
 
 /// All tables.
-pub(in crate::restore) const TABLES: [(&str, Times); 81] = [
+pub(in crate::restore) const TABLES: [(&str, Times); 84] = [
     ("ACCOUNT", Times::Move(|rows, account, back| back.table(&tables::ACCOUNT, rows, account))),
     ("HOLDER", Times::None),
     ("SETTINGS", Times::None),
@@ -84,6 +84,9 @@ pub(in crate::restore) const TABLES: [(&str, Times); 81] = [
     ("MAIL", Times::Dropped),
     ("INVITATION", Times::Dropped),
     ("MAIL_TEXT", Times::None),
+    ("USER_LANGUAGE", Times::None),
+    ("LINK_WAY_BACK", Times::Dropped),
+    ("USER_WAY_BACK", Times::None),
     ("OPENID_BASE", Times::None),
     ("OPERATOR", Times::None),
     ("LEADER_WORK", Times::None),
