@@ -75,9 +75,12 @@ def steady(value: Any, filled: float, dropped: set[str]) -> Any:
 
 def answer(port: int, question: dict[str, Any], token: str | None, filled: float, is_write: bool) -> Facts:
     """What a node answers to one question; of a list, all pages."""
-    path, items = question["path"], []
+    path, items, retries = question["path"], [], 3
     while True:
         reply = call(port, question["method"], path, question.get("body"), token, question.get("headers"))
+        # Nodes hash passwords at a low priority, so on a busy machine an expensive hash can time out.
+        if reply.status == 503 and (retries := retries - 1):
+            continue
         if reply.status >= 400 or reply.status == 0:
             return {"status": reply.status, "code": reply.code()}
         data = reply.data
