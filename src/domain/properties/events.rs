@@ -13,7 +13,7 @@ use super::{config, history, mails};
 use crate::audit::{self, AuditRecord, Trail};
 use crate::console::deletions;
 use crate::testing::MemoryRows;
-use crate::{AccountId, Principal, mail, user};
+use crate::{AccountId, Principal, openid, user};
 
 /// All that is known of each user of the account, by the target of its records.
 fn users(rows: &MemoryRows, account: AccountId) -> BTreeMap<String, String> {
@@ -21,10 +21,10 @@ fn users(rows: &MemoryRows, account: AccountId) -> BTreeMap<String, String> {
     let known = all.map(|one| {
         let password = user::find_password(rows, account, one.id).unwrap();
         let password = postcard::to_stdvec(&password.map(|row| row.value.hash)).unwrap();
-        let is_confirmed = mail::is_confirmed(rows, account, &one).unwrap();
+        let is_verified = openid::email::is_verified(rows, account, &one).unwrap();
         let is_leaving = deletions::find(rows, account, one.id).unwrap().is_some();
         let names = (&one.name, &one.email, &one.first_name, &one.last_name);
-        let all = postcard::to_stdvec(&(names, one.status, password, is_confirmed, is_leaving)).unwrap();
+        let all = postcard::to_stdvec(&(names, one.status, password, is_verified, is_leaving)).unwrap();
         (Principal::User(one.id).to_string(), format!("{all:?}"))
     });
     known.collect()

@@ -14,7 +14,7 @@ use crate::console::deletions;
 use crate::rows::tables;
 use crate::{
     AccountId, Action, Context, PasswordHash, Principal, RawRow, Read, Rejection, Reply, Rows, UserId, level,
-    mail,
+    openid,
 };
 
 /// The users that an action may have changed, as they were before it. `None` if they did not exist.
@@ -26,7 +26,7 @@ pub(crate) struct Touched(BTreeMap<UserId, Result<Option<State>, Rejection>>);
 struct State {
     user: User,
     password: Option<PasswordHash>,
-    is_confirmed: bool,
+    is_verified: bool,
     is_leaving: bool,
 }
 
@@ -83,7 +83,7 @@ fn changes(before: Option<&State>, after: Option<&State>, cause: &str) -> Vec<(&
     let (old, new) = (&before.user, &after.user);
     let fields = [
         ("email", old.email != new.email),
-        ("email_verified", before.is_confirmed != after.is_confirmed),
+        ("email_verified", before.is_verified != after.is_verified),
         ("first_name", old.first_name != new.first_name),
         ("last_name", old.last_name != new.last_name),
         ("name", old.name != new.name),
@@ -117,7 +117,7 @@ impl State {
         let Some(user) = found.filter(|user| user.status != UserStatus::Deleted) else { return Ok(None) };
         Ok(Some(Self {
             password: find_password(rows, account, id)?.map(|row| row.value.hash),
-            is_confirmed: mail::is_confirmed(rows, account, &user)?,
+            is_verified: openid::email::is_verified(rows, account, &user)?,
             is_leaving: deletions::find(rows, account, id)?.is_some(),
             user,
         }))
@@ -125,8 +125,13 @@ impl State {
 }
 
 /// The tables from which a [`State`] is read. All have the user's id as their key.
-const WATCHED: [u8; 4] =
-    [tables::USER.tag(), tables::PASSWORD.tag(), tables::CONFIRMED_EMAIL.tag(), tables::DELETION.tag()];
+const WATCHED: [u8; 5] = [
+    tables::USER.tag(),
+    tables::PASSWORD.tag(),
+    tables::CONFIRMED_EMAIL.tag(),
+    tables::VOUCHED_EMAIL.tag(),
+    tables::DELETION.tag(),
+];
 
 /// Rows that read the state of a user before the first write to it.
 struct Watched<'r> {

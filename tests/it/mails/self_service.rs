@@ -43,7 +43,7 @@ async fn the_limits_hold_on_every_api_and_page() {
     let mut root = Visitor::enter(&post, &account, &account.email).await;
     let client = json!({"name": "Wiki", "redirect_uris": ["https://wiki.example.com/callback"]});
     let client = account.send(&post, 0, "POST", "/clients", client).await.is(201).json;
-    let page = format!("/applications/{}", client["client_id"].as_str().unwrap());
+    let page = format!("/applications/{}", client["id"].as_str().unwrap());
     root.get(&page).await.says("Users can change their own username");
     root.post("/settings/profile", &[("users_change_email", "true")]).await.says("Undo");
     assert!(!root.get(&page).await.text.contains("Users can change their own username"));
