@@ -247,19 +247,23 @@ def an_application_describes_itself_with_its_key(at: tuple[Cluster, Site]) -> No
 def a_described_application_signs_its_pushed_requests(at: tuple[Cluster, Site]) -> None:
     """Also at a node that has not read the document yet."""
     cluster, site = at
-    key = Jwk.generate(alg="ES256").with_kid_thumbprint()
+    key, other = (Jwk.generate(alg="ES256").with_kid_thumbprint() for _ in range(2))
     jwks = {"keys": [key.public_jwk().to_dict()]}
     address = site.describe("pushing.json", token_endpoint_auth_method="private_key_jwt", jwks=jwks)
     request = {"response_type": "code", "redirect_uri": CALLBACK, "code_challenge": "a" * 43, "code_challenge_method": "S256"}
+    request["client_id"] = address
+    unsigned = requests.post(f"{cluster.issuer}/par", data=request, timeout=30).json()["request_uri"]
     for node in cluster.nodes:
-        endpoint, form = f"{node}/oidc/{cluster.account}/par", request | {"client_id": address}
-        refused(requests.post(endpoint, data=form, timeout=30), "invalid_client", 401)
+        endpoint, form = f"{node}/oidc/{cluster.account}/par", dict(request)
         form["client_assertion_type"] = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
-        form["client_assertion"] = PrivateKeyJwt(address, key, aud=cluster.issuer).client_assertion(cluster.issuer)
-        signed = requests.post(endpoint, data=form, timeout=30)
-        expect(signed.status_code == 201, signed.text)
-        public = requests.post(endpoint, data=request | {"client_id": site.describe("public.json")}, timeout=30)
-        expect(public.status_code == 201, public.text)
+        for signer, status in ((other, 401), (key, 201)):
+            form["client_assertion"] = PrivateKeyJwt(address, signer, aud=cluster.issuer).client_assertion(cluster.issuer)
+            signed = requests.post(endpoint, data=form, timeout=30)
+            expect(signed.status_code == status, signed.text)
+        refused(requests.post(endpoint, data=request, timeout=30), "invalid_client", 401)
+    query = urllib.parse.urlencode({"client_id": address, "request_uri": unsigned})
+    page = last_page(ada(cluster), f"{cluster.issuer}/authorize?{query}")
+    expect("client_assertion" in page, page)
 
 
 def an_inner_address_is_not_asked(at: tuple[Cluster, Site]) -> None:

@@ -2,7 +2,7 @@
 //!
 //! A node reads the document when a signed-in browser sends such an id. After that, the sealed request and the code contain
 //! what is necessary, whichever node continues. Only the document contains the keys of a client that authenticates by a
-//! signature: a node without it reads it when a request presents a code or token of that client, or is a pushed authorization
+//! signature: a node without it reads it when a request presents a code or token of that client, or is a signed pushed
 //! request. Only the latter lets an unauthenticated caller make a node send a request.
 
 use std::collections::BTreeMap;

@@ -62,8 +62,9 @@ impl App {
         resources: &[String],
         request: &Request,
     ) -> Result<Result<String, OAuthError>, Failure> {
-        // Only its document says how such a client authenticates. Anybody can ask for that, so it is rate-limited.
-        if self.wants_document(view, account, &proof.id)? {
+        // Only its document has the keys of such a client. Anybody can send an assertion, so this is rate-limited. Without one,
+        // the request is that of a public client, and `read_request` rejects it if the document turns out to have keys.
+        if proof.assertion.is_some() && self.wants_document(view, account, &proof.id)? {
             self.admit(Gate::Service, None, request).await?;
             if let Err(error) = self.require_document(view, account, &proof.id).await? {
                 return Ok(Err(error));

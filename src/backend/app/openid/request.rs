@@ -140,6 +140,9 @@ pub(super) const TOO_LONG: OAuthError = OAuthError(
     "The scopes and resources have more than 3072 bytes together, too many for a token: ask for fewer.",
 );
 
+const UNSIGNED: OAuthError =
+    OAuthError("invalid_request", "This client must send `client_assertion` with its pushed requests.");
+
 impl App {
     /// Checks a request: first the client and its redirect URI, because errors after that are sent to the application.
     ///
@@ -165,18 +168,23 @@ impl App {
             else {
                 return Ok(Err(Refused::Page(Fault::TooOld(Box::new(client)))));
             };
-            // The document of the client may have changed since then.
+            // The document of the client may have been read since then.
+            let is_unsigned = authorization.client_type == ClientType::Public
+                && client.row.client_type != ClientType::Public;
             authorization.client_type = client.row.client_type;
             authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);
             return Ok(match client.unregistered(&authorization.to.uri) {
                 Some(fault) => Err(Refused::Page(fault)),
+                None if is_unsigned => Err(Refused::Application(authorization.to, UNSIGNED)),
                 None => Ok((authorization, client)),
             });
         }
         let Some(uri) = authorization.redirect_uri.clone() else {
             return Ok(Err(Refused::Page(Fault::NoRedirectUri)));
         };
-        if let Some(fault) = client.unregistered(&uri) {
+        // The document is read when the browser arrives.
+        let is_unread = authorization.is_pushed && self.wants_document(view, account, id)?;
+        if let Some(fault) = client.unregistered(&uri).filter(|_| !is_unread) {
             return Ok(Err(Refused::Page(fault)));
         }
         let mode = response_mode(authorization.response_mode.as_deref());
