@@ -236,7 +236,9 @@ class Walk:
 
     def _has_ended(self, title: str) -> bool:
         is_at_application = self.page.url.startswith(self.world.application.url)
-        if not is_at_application and (title != "My account" or not self.has_read_email):
+        # While a new address waits for its confirmation, `/me` asks for the code.
+        is_at_me = title == "My account" and self.has_read_email and self.page.locator("[name=code]").count() == 0
+        if not is_at_application and not is_at_me:
             return False
         expect(is_at_application == self.at_application and title != "Wrong response", "the flow ends at the wrong place")
         continues = self.flow is not Flow.ADDRESS and len(self.pages) == 1
@@ -294,7 +296,8 @@ class Walk:
             page.fill("[name=code]", code_of(self.key, ahead=1))
         elif "code" in fields:
             self.has_read_email = True
-            page.fill("[name=code]", self.world.mailbox.newest(self.address, self.flow.value, r"\d{6,8}"))
+            page.fill("[name=code]", self.world.mailbox.newest(self.mailbox_address, self.flow.value, r"\d{6,8}"))
+            return page.locator("form:has([name=code]) button").first
         elif "new" in fields:
             self.password = NEW_PASSWORD
             page.fill("[name=new]", self.password)

@@ -41,7 +41,7 @@ async fn whoever_is_invited_chooses_a_password_and_has_the_roles() {
     accept(0, &[("name", "ann"), ("new", "password")]).await.is(422);
     let signed_in = accept(1, &[("name", "ann"), ("new", PASSWORD)]).await.is(303);
     let apps = post.get(2, format!("/oidc/{}/apps", account.id)).header("cookie", &cookie_in(&signed_in));
-    assert!(text(&apps.await.is(200)).contains("signed in as"));
+    assert!(text(&apps.await.is(200)).contains("angemeldet"), "the pages keep the invitation's language");
     assert_eq!(post.may(&account, &ann, "docs:write").await, true);
     accept(2, &[("name", "bob"), ("new", PASSWORD)]).await.is(410);
     let left = account.ask(&post, 0, "GET", "/invitations").await.is(200);

@@ -117,17 +117,17 @@ async fn a_flow_that_began_elsewhere_ends_at_me() {
 async fn a_password_reset_leads_back_in_both_browsers() {
     let post = Post::new();
     let account = shop(&post).await;
-    for name in ["same", "other"] {
+    for name in ["first", "second"] {
         let (_, email) = post.user(&account, name).await;
         let mut tab = at_application(&post, &account, &[]).await;
         tab.follow("Forgot your password?").await.submit(&[("login", name)]).await;
-        if name == "other" {
+        if name == "second" {
             tab = Tab::new(&post);
         }
         let link = link_in(&post.letter(&email, "new password").await);
         tab.open(&link).await.submit(&[("new", NEW_PASSWORD)]).await.go_on().await.says("Sign in to Orders");
         tab.submit(&[("login", name), ("password", NEW_PASSWORD)]).await;
-        if name == "other" { assert_eq!(tab.url, HOME) } else { has_code(&tab) }
+        if name == "second" { assert_eq!(tab.url, HOME) } else { has_code(&tab) }
     }
 }
 

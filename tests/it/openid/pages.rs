@@ -84,7 +84,7 @@ async fn a_new_password_signs_in_and_leads_on_to_the_application() {
     let typed = [("login", account.email.as_str()), ("current", NEW_PASSWORD), ("new", THIRD)];
     for _ in 0..2 {
         let page = browser.go("POST", &path, &filled(&fields, &typed)).await.unwrap();
-        assert!(page.contains("has been changed") && page.contains("/apps\""), "{page}");
+        assert!(page.contains("has been changed") && page.contains("/me/"), "{page}");
     }
     let silent = browser.go("GET", &application.request(&[("prompt", "none")]), &[]).await.unwrap_err();
     application.redeem(1, &code_in(&silent)).await.is(200);

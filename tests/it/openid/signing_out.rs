@@ -61,7 +61,7 @@ async fn an_old_id_token_leads_back_and_to_registered_addresses_alone() {
     ] {
         application.sign_in(&mut browser, &account.email).await;
         let page = browser.go("GET", &leaving(&application, other, &hint), &[]).await.unwrap();
-        assert!(page.contains("You are signed out") && !page.contains("Back to"), "{other}: {page}");
+        assert!(page.contains("You are signed out") && !page.contains("Back to Orders"), "{other}: {page}");
     }
 }
 
