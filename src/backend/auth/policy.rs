@@ -54,7 +54,7 @@ pub fn breaches(policy: &PasswordPolicy, password: &Password, about: &[&str]) ->
         (policy.required.lower && !has(char::is_lowercase), Breach::NoLower),
         (policy.required.digit && !has(char::is_numeric), Breach::NoDigit),
         (policy.required.special && !has(is_special), Breach::NoSpecial),
-        (names.iter().any(|name| folded.contains(name)), Breach::ContainsName),
+        (names.iter().any(|name| has_name(text, &folded, name, &names)), Breach::ContainsName),
         (policy.no_common && guesses::is_common(password, &names), Breach::Common),
         (policy.no_beginnings && begins_badly(&folded), Breach::ForbiddenBeginning),
         (policy.no_keyboard_rows && has_row(&folded), Breach::KeyboardRow),
@@ -107,6 +107,36 @@ impl fmt::Display for Breach {
             Self::Reused(last) => write!(f, "A new password differs from the last {last}."),
         }
     }
+}
+
+/// Names of up to this many characters are part of many ordinary words: "Ann" of "planning", "Mark" of "market".
+const SHORT_NAME: usize = 4;
+
+/// Whether the password contains the name. A short name does not count inside another word. A word ends where letters end, at a
+/// capital letter, and next to one of the `names`.
+fn has_name(text: &str, folded: &str, name: &str, names: &[String]) -> bool {
+    let length = name.chars().count();
+    if length > SHORT_NAME {
+        return folded.contains(name);
+    }
+    // Scripts without case may have no spaces between words.
+    let is_letter = |c: char| c.is_lowercase() || c.is_uppercase();
+    let is_boundary = |at: usize| {
+        let (before, after) = text.split_at(at);
+        let (Some(last), Some(next)) = (before.chars().next_back(), after.chars().next()) else {
+            return true;
+        };
+        !is_letter(last) || !is_letter(next) || (last.is_lowercase() && next.is_uppercase())
+    };
+    let lower = |part: &str| Zeroizing::new(part.to_lowercase());
+    let places: Vec<usize> = text.char_indices().map(|(at, _)| at).chain([text.len()]).collect();
+    places.iter().zip(places.iter().skip(length)).any(|(start, end)| {
+        let (head, after) = text.split_at(*end);
+        let (before, part) = head.split_at(*start);
+        *lower(part) == name
+            && (is_boundary(*start) || names.iter().any(|other| lower(before).ends_with(other)))
+            && (is_boundary(*end) || names.iter().any(|other| lower(after).starts_with(other)))
+    })
 }
 
 fn begins_badly(folded: &str) -> bool {

@@ -154,6 +154,24 @@ fn letters_and_digits_of_every_script_count() {
 }
 
 #[test]
+fn a_short_name_inside_another_word_does_not_count() {
+    for (text, counts) in [
+        ("planning seven quiet dinners", false),
+        ("ANNUAL FLEET OF KETTLES", false),
+        ("seven quiet dinners for ann", true),
+        ("kettle7ann7shelf", true),
+        ("KettleAnnShelf", true),
+        ("annlee on a shelf", true),
+        ("kettlemarieshelf", true),
+        ("我的名字是王小明啊你好", true),
+    ] {
+        let password = Password::parse(text.to_owned()).unwrap();
+        let found = breaches(&MODERN, &password, &["Ann", "Marie", "Lee", "王小明"]);
+        assert_eq!(found.contains(&Breach::ContainsName), counts, "{text}");
+    }
+}
+
+#[test]
 fn names_count_only_where_the_policy_says_so() {
     let policy = PasswordPolicy { no_names: false, ..MODERN };
     assert_eq!(judged(&policy, "walrus-conclave-teapot", &["walrus"]), "");
