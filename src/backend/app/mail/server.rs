@@ -132,8 +132,8 @@ impl App {
         if !(1..=MAX_RATE).contains(&rate) {
             return Err(Rejection::invalid("rate", "1 to 1000 mails a second are sent").into());
         }
+        let (from, reply_to) = (with_quoted_name(from), given(reply_to).map(with_quoted_name));
         mailbox("from", &from)?;
-        let reply_to = given(reply_to);
         if let Some(reply_to) = &reply_to {
             mailbox("reply_to", reply_to)?;
         }
@@ -187,7 +187,33 @@ fn text(field: &str, text: &str) -> Result<Label, Rejection> {
     Label::parse(text).map_err(|_| Rejection::invalid(field, rule))
 }
 
+/// Quotes a name that RFC 5322 allows only in quotes, as in `Example (IT) <login@example.com>`.
+fn with_quoted_name(sender: String) -> String {
+    match sender.rsplit_once('<') {
+        Some((name, address)) if sender.parse::<Mailbox>().is_err() => {
+            format!("\"{}\" <{address}", name.trim().replace('\\', "\\\\").replace('"', "\\\""))
+        }
+        Some(_) | None => sender,
+    }
+}
+
 fn mailbox(field: &str, text: &str) -> Result<Mailbox, Rejection> {
     let rule = "a sender looks like login@example.com or Example <login@example.com>";
     text.parse().map_err(|_| Rejection::invalid(field, rule))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_a_sender_needs_no_quotes() {
+        for name in ["Example", "Example (IT)", "Lee, Ann", "IT: Müller & Söhne"] {
+            for typed in [format!("{name} <login@example.com>"), format!("\"{name}\" <login@example.com>")] {
+                let sender = mailbox("from", &with_quoted_name(typed)).unwrap();
+                assert_eq!(sender.name.as_deref(), Some(name));
+            }
+        }
+        assert!(mailbox("from", &with_quoted_name("Example (IT) <login>".to_owned())).is_err());
+    }
 }
