@@ -19,7 +19,7 @@ use super::signed::{Signed, Varied, Writer, expected, signed_command};
 use super::{Answer, Api, Route, route};
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
-use crate::app::sign_in::{RefreshStyle, Who};
+use crate::app::sign_in::Who;
 use crate::app::tokens::Tokens;
 use crate::app::{Caller, Done, Failure};
 use crate::auth::password::Password;
@@ -87,6 +87,7 @@ pub(super) fn operations() -> Section {
             .gives_tagged::<UserRecord>(),
         route!(PUT "/iam/v1/users/{user}", Writer<Varied> => put_user, user)
             .write("iamUpdateUser", "Changes a user, by uuid or KRN")
+            .about("Users change their own `password` here only with a token from a sign-in at `/iam/v1`.")
             .guarded()
             .takes::<Changes>(json!({"firstName": "Alice"}))
             .gives_tagged::<UserRecord>()
@@ -176,7 +177,7 @@ async fn sign_in_root(api: &Api, call: &Call) -> Answer {
     let Ok(email) = Email::stored(&body.email) else {
         return signed_in(api.app.sign_in_nobody(password, &request).await);
     };
-    let terms = api.app.native_terms(RefreshStyle::Rotating);
+    let terms = api.app.iam_terms();
     signed_in(api.app.sign_in(&Who::Root(email), password, &terms, &request).await)
 }
 
@@ -254,7 +255,7 @@ async fn sign_in_iam(api: &Api, call: &Call) -> Answer {
         return signed_in(api.app.sign_in_nobody(password, &request).await);
     };
     let who = Who::NotRoot(account, body.email);
-    let terms = api.app.native_terms(RefreshStyle::Rotating);
+    let terms = api.app.iam_terms();
     signed_in(api.app.sign_in(&who, password, &terms, &request).await)
 }
 
@@ -299,6 +300,13 @@ async fn put_user(api: &Api, call: &Call, by: &Writer<Varied>, id: &str) -> Answ
     };
     let changes = names.parse()?;
     let password = body.password.kept("password")?;
+    if password.is_some() && api.app.needs_current_password(caller, id, request).await? {
+        return Err(Problem::forbidden(
+            "current_password_needed",
+            "Only tokens from a sign-in at /iam/v1 change their own password here. Send the current and the new password to PUT \
+             /v1/accounts/{account}/users/me/password.",
+        ));
+    }
     let password = password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;
     let expect = expected(call, Some(Resource::User(id)))?;
     let done = api.app.update_user(caller, id, changes, password, expect, request).await?;

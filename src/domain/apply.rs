@@ -7,6 +7,7 @@
 
 use super::authority::{Caller, administrators};
 use super::console::operators;
+use super::mail::link::LinkCommand;
 use super::{
     AccountId, Action, Command, Origin, Rejection, Reply, Resource, Rows, Timestamp, account, audit,
     authority, cluster, factor, holder, key, level, lockout, membership, node, reseal, restore, role,
@@ -115,6 +116,8 @@ pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
         Action::Trail(_) => "records leave a trail by a command of their own",
         Action::Console(command) if command.is_silent() => "it leaves no record, which others in it would",
         Action::OpenId(command) if command.is_silent() => "it leaves no record, which others in it would",
+        // It follows the action that replaces the password, and only an administrator sends it.
+        Action::Link(LinkCommand::DemandPassword { .. }) => return Ok(()),
         // Their replies must not tell who has an account, and what they count must not be undone.
         Action::Mail(_) | Action::Link(_) => "mails and links have commands of their own",
         // All variants are listed, so that a new one is not allowed by omission.
@@ -175,6 +178,7 @@ pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
 fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
     authority::may(context.rows, context.account, context.caller, action)?;
     factor::check_proof(context, action)?;
+    factor::track_address(context, action)?;
     let before = audit::facts(context, action)?;
     let taken_over = operators::taken_over(context, action)?;
     let (reply, touched) = user::events::watch(context, action, dispatch)?;

@@ -22,6 +22,7 @@ mod recovery_codes;
 mod removal;
 mod sensitive;
 mod sign_in;
+mod step_up;
 
 use serde::{Deserialize, Serialize};
 
@@ -42,10 +43,12 @@ pub(super) use first::enrol;
 pub use first::{check_address, takes_mail_code};
 pub use passkeys::{MAX_PASSKEYS, MAX_TRANSPORT_BYTES, MAX_TRANSPORTS, Passkey, check_room};
 pub(super) use recent::check_proof;
-pub use recent::has_recent_factor;
+pub use recent::{has_recent_factor, has_verified_factor};
 pub use recovery_codes::RecoveryCodes;
 pub(super) use removal::forget;
 pub(super) use sign_in::{prove, prove_by_passkey};
+pub(super) use step_up::track_address;
+pub use step_up::{accepts_email_code, added_in, check_own_change};
 
 /// A second factor of a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -183,6 +186,22 @@ impl FactorCommand {
             | Self::AddPasskey { .. }
             | Self::RememberDevice { .. }
             | Self::RemoveDevices { .. } => level::FACTORS,
+        }
+    }
+
+    /// The user whose factors or devices the command is about.
+    const fn user(&self) -> UserId {
+        match self {
+            Self::AddTotp { user, .. }
+            | Self::ConfirmTotp { user, .. }
+            | Self::NewRecoveryCodes { user, .. }
+            | Self::Rename { user, .. }
+            | Self::Remove { user, .. }
+            | Self::Reset { user }
+            | Self::Refuse { user, .. }
+            | Self::AddPasskey { user, .. }
+            | Self::RememberDevice { user, .. }
+            | Self::RemoveDevices { user, .. } => *user,
         }
     }
 

@@ -106,7 +106,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("First", variants::of::<super::session::First>().len(), 2),
         ("Why", variants::of::<super::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 24),
+        ("TextKind", variants::of::<TextKind>().len(), 26),
     ];
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
@@ -318,6 +318,8 @@ fn rows(text: &mut String) {
         LINK_AUTHOR(b"serial") = crate::Principal::User(sample::user());
         VOUCHED_EMAIL(b"id") = sample::email();
         REMEMBERED(b"path") = factors::stored_device();
+        ADDED_FACTOR(b"id") = factors::factor();
+        TRUSTED_EMAIL(b"id") = Some(sample::email());
         MAIL(b"serial") = mails::stored_mail();
         INVITATION(b"serial") = mails::stored_invitation();
         MAIL_TEXT(b"path") = mails::stored_text();

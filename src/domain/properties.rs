@@ -2,7 +2,7 @@
 //! accounts. Names, ids, roles and secrets come from small pools, so that they often collide.
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
-//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`].
+//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
@@ -22,6 +22,7 @@ mod pools;
 mod repair;
 mod restores;
 mod sessions;
+mod step_up;
 mod steps;
 mod trail;
 mod world;

@@ -435,6 +435,7 @@ const DROPPED_TAGS: [u8; 20] = [
     tables::CLIENT_SESSION.tag(),
     tables::DEVICE.tag(),
     tables::SESSION_PROOF.tag(),
+    tables::ADDED_FACTOR.tag(),
     tables::PRINCIPAL_SESSION.tag(),
     tables::REFRESH.tag(),
     tables::SESSION_EXPIRY.tag(),

@@ -84,6 +84,7 @@ scripts!(
     self_service,
     services,
     sessions,
+    step_up,
     subjects,
     transactions,
     users,

@@ -99,6 +99,10 @@ impl Grant {
     /// Stands for all scopes that the principal has, now or later. A permission `*` is never issued as a scope.
     pub const ALL_SCOPES: &str = "*";
 
+    /// Restricts a native session: it changes the password of its user only together with the current one. Sessions of
+    /// `/iam/v1` lack it, because that API has no field for the current password. It is never issued as a scope.
+    pub const PROVES_PASSWORD: &str = "iam:password:prove";
+
     /// A grant of the native profile, with all permissions of the principal.
     #[must_use]
     pub const fn native(access: Lifetime) -> Self {
@@ -110,6 +114,13 @@ impl Grant {
     #[must_use]
     pub fn is_for_all_scopes(&self) -> bool {
         self.scope.iter().any(|scope| scope.as_str() == Self::ALL_SCOPES)
+    }
+
+    /// Whether the session may replace the password of its user without the current one.
+    #[must_use]
+    pub fn skips_current_password(&self) -> bool {
+        self.profile == TokenProfile::Native
+            && !self.scope.iter().any(|scope| scope.as_str() == Self::PROVES_PASSWORD)
     }
 
     fn check(&self) -> Result<(), Rejection> {
@@ -411,6 +422,7 @@ pub(super) fn prune(
             tables::SESSION.delete(rows, account, id);
             tables::CLIENT_SESSION.delete(rows, account, id);
             tables::SESSION_PROOF.delete(rows, account, id);
+            tables::ADDED_FACTOR.delete(rows, account, id);
             tables::SESSION_EXPIRY.delete(rows, account, &key);
         }
     }

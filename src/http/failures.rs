@@ -232,7 +232,8 @@ impl From<Rejection> for Problem {
             }
             Rejection::ProofTooOld => sign_in_again(
                 "Bearer error=\"insufficient_user_authentication\", acr_values=\"aal2\", max_age=\"600\"",
-                "This needs a sign-in with a second factor, 10 minutes ago at most. Sign in again with it, and use the new token.",
+                "This needs a sign-in with a second factor, 10 minutes ago at most. Sign in again with it, and use the new token. \
+                 If the password alone signs the user in, use a passkey, or send \"acr\":\"aal2\" with the password.",
             ),
             Rejection::NotFound(_) => Self::not_found(said),
             Rejection::LinkExpired => {
@@ -245,7 +246,7 @@ impl From<Rejection> for Problem {
             ),
             Rejection::AddressUnproven => Self::forbidden(
                 code,
-                "To add a second factor, the user has to enter a code from a mail first. Send the user's e-mail address to PUT \
+                "To change second factors, the user has to enter a code from a mail first. Send the user's e-mail address to PUT \
                  /v1/accounts/{account}/users/me/email, and the code from the mail to POST /v1/accounts/{account}/email/confirm, \
                  both with the same access token. Then try again within 5 minutes.",
             ),

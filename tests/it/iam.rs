@@ -323,6 +323,25 @@ async fn a_new_password_counts_at_once_and_the_old_one_no_more() {
 }
 
 #[tokio::test]
+async fn only_sessions_of_this_api_set_their_own_password_without_the_current_one() {
+    let world = World::new();
+    let root = root(&world).await;
+    let (dev, dev_token) = iam_user(&world, &root, "dev@example.com").await;
+    let (own, new) = (path(&dev["uuid"]), json!({"password": "Another1"}));
+    let at = |path: &str| format!("/v1/accounts/{}/{path}", root.account);
+    let body = json!({"login": "dev@example.com", "password": DEV_PASSWORD});
+    let native = world.post(0, at("sign-in")).json(&body).await.is(200);
+    let body = json!({"refresh_token": native.text("refresh_token")});
+    let refreshed = world.post(1, at("tokens/refresh")).json(&body).await.is(200);
+    for token in [native.text("access_token"), refreshed.text("access_token")] {
+        world.put(2, &own).by(&token).json(&new).await.says(403, "current_password_needed");
+        world.put(0, &own).by(&token).json(&json!({"firstName": "Rob"})).await.is(200);
+    }
+    world.put(1, &own).by(&dev_token).json(&new).await.is(200);
+    sign_in_iam(&world, 2, &root.account, "dev@example.com", "Another1").await.is(200);
+}
+
+#[tokio::test]
 async fn deleted_users_are_gone_everywhere_and_their_address_is_free() {
     let world = World::new();
     let root = root(&world).await;

@@ -12,6 +12,7 @@ mod refusals;
 mod remembered;
 mod settings;
 mod signing_out;
+mod step_up;
 mod strictness;
 mod visitors;
 

@@ -30,7 +30,7 @@ pub(crate) async fn set_address(client: &Client, account: &Account) {
 }
 
 /// A device that makes a passkey for whoever has the token.
-async fn enrol(client: &Client, account: &Account, token: &str) -> Authenticator {
+pub(crate) async fn enrol(client: &Client, account: &Account, token: &str) -> Authenticator {
     let own = account.at("/users/me/factors/passkeys");
     let asked = client.post(0, format!("{own}/options")).by(token).await.is(200).json;
     let (device, made) = Authenticator::create(OPENID_BASE, &asked["publicKey"]).unwrap();
@@ -253,4 +253,30 @@ async fn what_a_browser_answers_too_late_is_refused() {
     let asked = options(&client, &account, 0, None).await;
     finish(&client, &account, 0, &asked, &device.sign(&asked["publicKey"]).unwrap()).await.is(200);
     node.stop().await;
+}
+
+#[tokio::test]
+async fn a_user_with_only_a_passkey_steps_up_with_it_to_change_factors() {
+    let world = World::new();
+    let account = world.account().await;
+    set_address(&world, &account).await;
+    let ann = account.user(&world, "ann", &[]).await;
+    let device = enrol(&world, &account, &ann.token).await;
+    let weak = account.sign_in(&world, 0, "ann", PASSWORD).await.is(200).text("access_token");
+    for path in ["recovery-codes", "totp", "passkeys/options"] {
+        let adding = world.post(1, account.at(&format!("/users/me/factors/{path}"))).by(&weak);
+        let rejected = adding.await.says(401, "insufficient_user_authentication");
+        assert!(rejected.header("www-authenticate").unwrap().contains("aal2"), "{path}");
+    }
+    let body = json!({"login": "ann", "password": PASSWORD, "acr": "aal2"});
+    let challenge =
+        world.post(2, account.at("/sign-in")).json(&body).await.says(401, "second_factor_required");
+    let asked = options(&world, &account, 0, Some(&challenge.text("flow"))).await;
+    let mut answer = device.sign(&asked["publicKey"]).unwrap();
+    // The user handle is not signed. It may be missing after a password, but must not be another one.
+    answer["response"]["userHandle"] = json!("c29tZWJvZHkgZWxzZQ");
+    finish(&world, &account, 1, &asked, &answer).await.says(401, "bad_credentials");
+    answer["response"]["userHandle"] = Value::Null;
+    let strong = finish(&world, &account, 2, &asked, &answer).await.is(200).text("access_token");
+    world.post(0, account.at("/users/me/factors/recovery-codes")).by(&strong).await.is(201);
 }

@@ -199,7 +199,10 @@ impl SignedIn {
     /// The problem for a failed change. If the user must sign in again first, the page offers that, keeps the typed values, and
     /// sends the form again afterwards.
     pub(super) fn refused(&self, call: &Call, failure: Failure) -> Problem {
-        let why = if failure == Failure::Rejected(Rejection::ProofTooOld) {
+        // The console asks for no email codes. Users who could enter one to remove a factor have a passkey.
+        let needs_factor =
+            matches!(failure, Failure::Rejected(Rejection::ProofTooOld | Rejection::AddressUnproven));
+        let why = if needs_factor {
             "Show your second factor once more: this change needs a sign-in of the last 10 minutes."
         } else if failure == Failure::SignInAgain {
             "Sign in once more: this change needs a sign-in of the last 10 minutes."

@@ -211,7 +211,7 @@ async fn confirm(api: &Api, call: &Call, by: &Writer<Varied>, text: &str, factor
     let user = myself(caller, text)?;
     let body: Confirmation = call.json()?;
     let factor = factor_id(factor)?;
-    let done = api.app.confirm_totp(caller, factor, body.code.expose(), request).await?;
+    let done = api.app.confirm_totp(caller, factor, body.code.expose(), None, request).await?;
     shown(caller, user, factor, &done)
 }
 

@@ -69,6 +69,8 @@ const KINDS: &str = "\
 | `webhook_fails` | the receiver of a webhook has not answered for a day |
 | `test` | an administrator tests whether mails arrive |
 | `sign_in` | somebody asks for a code to sign in with |
+| `step_up_code` | a user needs a code to add or change second factors on the hosted pages |
+| `password_demanded` | an administrator demands a new password in the console |
 
 ";
 

@@ -5,6 +5,7 @@ use serde_json::Value;
 use warp::http::StatusCode;
 
 use super::factor::{PendingSignIn, begin_anew, brought_back};
+use super::factor_names;
 use super::pages::{FirstFactor, OneField, TotpEnrolment, with_script};
 use super::passkeys::{default_name, elsewhere, is_security_key};
 use super::pending::PendingRequest;
@@ -25,7 +26,12 @@ pub(super) const NEW_FACTOR: &str = "new_factor";
 /// Shows the page for the next step.
 pub(super) async fn begin(visit: &Visit<'_>, pending: &PendingRequest, sign_in: PendingSignIn<'_>) -> Answer {
     let (language, request) = (Some(visit.texts.tag), visit.call.request_once());
-    match visit.api.app.enrol(visit.account, sign_in.flow, language, &request).await {
+    match visit
+        .api
+        .app
+        .enrol(visit.account, sign_in.flow, language, visit.sent_once().as_deref(), &request)
+        .await
+    {
         Ok((Enrolment::MailCode, flow)) => {
             code_page(visit, StatusCode::OK, pending, PendingSignIn { flow: &flow, ..sign_in }, None)
         }
@@ -105,6 +111,7 @@ fn factor_page(
         frame: visit.frame(None)?,
         hidden: &brought_back(pending, sign_in, NEW_FACTOR),
         totp,
+        label: factor_names::typed(visit).map(String::from).unwrap_or_default(),
         error,
         passkeys,
         passkey_error,
@@ -137,12 +144,13 @@ pub(super) async fn finish(
     request: &Request,
 ) -> Result<Tokens, Failure> {
     let (app, t, account) = (&visit.api.app, visit.texts, visit.account);
+    let name_or = |usual: &str| factor_names::typed(visit).map_or_else(|| Label::parse(usual), Ok);
     let Some((asked, credential)) = passkey else {
-        let (code, label) = (code.ok_or(Failure::WrongCode)?, Label::parse(t.authenticator)?);
+        let (code, label) = (code.ok_or(Failure::WrongCode)?, name_or(t.authenticator)?);
         let adding = app.sign_in_by_enrolling(account, flow, code.expose(), label, request);
         return in_time(visit, adding).await;
     };
-    let label = Label::parse(&default_name(visit, is_security_key(visit.call).unwrap_or_default()))?;
+    let label = name_or(&default_name(visit, is_security_key(visit.call).unwrap_or_default()))?;
     let answer = (asked.as_str(), &credential);
     in_time(visit, app.sign_in_by_new_passkey(account, flow, answer, label, request)).await
 }

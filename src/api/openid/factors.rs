@@ -8,11 +8,10 @@ use super::authorize::signed_in_as;
 use super::pages::{
     Factors, ListedFactor, NewAuthenticator, NewPasskey, Question, RecoveryCodes, TotpEnrolment, with_script,
 };
-use super::pending::{OwnPage, PendingRequest};
-use super::sign_in::{Typed, code_refusal, passkey_refusal, sign_in_page};
+use super::sign_in::{code_refusal, passkey_refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
-use super::{passkeys, remembered};
+use super::{factor_names, passkeys, remembered, step_up};
 use crate::api::call::Call;
 use crate::api::reply::time;
 use crate::api::{Answer, Api};
@@ -35,11 +34,9 @@ struct Form {
     factor: Option<String>,
     device: Option<String>,
     code: Option<Secret<String>>,
-    /// The name of a new passkey.
-    label: Option<String>,
     /// The answer to the confirmation question.
     confirmed: Option<String>,
-    /// The factor to add after the code from a mail was right.
+    /// The step that goes on after the code from a mail was right.
     then: Option<Step>,
     /// A new e-mail address, or the current one.
     email: Option<String>,
@@ -59,6 +56,24 @@ pub(super) enum Step {
     Remove,
     RemoveDevice,
     NewCodes,
+    Rename,
+}
+
+impl Step {
+    /// The value in forms.
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Add => "add",
+            Self::Confirm => "confirm",
+            Self::AddPasskey => "add_passkey",
+            Self::AddSecurityKey => "add_security_key",
+            Self::ConfirmAddress => "confirm_address",
+            Self::Remove => "remove",
+            Self::RemoveDevice => "remove_device",
+            Self::NewCodes => "new_codes",
+            Self::Rename => "rename",
+        }
+    }
 }
 
 pub(super) async fn factors(api: &Api, call: &Call, account: &str) -> Answer {
@@ -95,6 +110,7 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
     let page = Factors {
         frame: visit.frame(Some(("factors", &[])))?,
         is_on,
+        has_codes: count(|factor| factor.codes_left().is_some()) > 0,
         codes_left: codes_left(visit, browser)?,
         has_room: may_add(Kind::Totp)? && count(Factor::is_active_totp) < MAX_TOTP,
         passkeys: passkeys::elsewhere(visit, here).filter(|_| has_room_for_passkeys),
@@ -149,7 +165,7 @@ fn user_of(visit: &Visit<'_>, browser: &Browser) -> Result<Option<User>, Problem
 /// Carries out the action of a form on the page.
 pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
-    let (Form { ui_locales, step, factor, device, code, label, confirmed, then, email }, _) =
+    let (Form { ui_locales, step, factor, device, code, confirmed, then, email }, _) =
         call.form_with_resources()?;
     visit.speak(ui_locales.as_deref());
     super::way_back::recall(&mut visit)?;
@@ -159,33 +175,51 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
     let caller = api.app.browser_caller(&visit.view, visit.account, browser.session.id)?;
     let id: Option<FactorId> = factor.and_then(|id| id.parse().ok());
     let device: Option<DeviceId> = device.and_then(|id| id.parse().ok());
+    let Some(mut step) = step else { return back(&visit) };
+    // The user has answered the question before the code was asked for.
+    let is_confirmed = confirmed.is_some() || then.is_some();
+    if let Some(then) = then {
+        if let Some(page) = step_up::check_code(&visit, &caller, then).await? {
+            return Ok(page);
+        }
+        step = then;
+    }
     let done = match (step, id) {
-        (Some(Step::Add), _) => add(&visit, &caller).await,
-        (Some(Step::Confirm), Some(id)) => confirm(&visit, &caller, id, code).await,
-        (Some(step @ (Step::AddPasskey | Step::AddSecurityKey)), _) => {
-            add_passkey(&visit, &caller, step, label).await
+        (Step::Add, _) => add(&visit, &caller).await,
+        (Step::Confirm, Some(id)) => confirm(&visit, &caller, id, code).await,
+        (Step::AddPasskey | Step::AddSecurityKey, _) => add_passkey(&visit, &caller, step).await,
+        (Step::ConfirmAddress, _) => confirm_address(&visit, &caller, email, code).await,
+        (Step::Remove, Some(factor)) if is_confirmed => {
+            change(&visit, &caller, |user| FactorCommand::Remove { user, factor }).await
         }
-        (Some(Step::ConfirmAddress), _) => confirm_address(&visit, &caller, email, code, then).await,
-        (Some(Step::Remove), Some(factor)) if confirmed.is_some() => {
-            remove(&visit, &caller, |user| FactorCommand::Remove { user, factor }).await
+        (Step::Remove, Some(id)) => ask_before_removal(&visit, browser, id),
+        (Step::Rename, Some(id)) => factor_names::rename(&visit, &caller, id).await,
+        (Step::NewCodes, _) if is_confirmed => {
+            new_codes(&visit, &caller, &in_session(&visit, &caller)?).await
         }
-        (Some(Step::Remove), Some(id)) => ask_before_removal(&visit, browser, id),
-        (Some(Step::NewCodes), _) if confirmed.is_some() => {
-            new_codes(&visit, &caller, &call.request_once()).await
+        (Step::NewCodes, _) => ask_before_new_codes(&visit),
+        (Step::RemoveDevice, _) if device.is_some() => {
+            change(&visit, &caller, |user| FactorCommand::RemoveDevices { user, device }).await
         }
-        (Some(Step::NewCodes), _) => ask_before_new_codes(&visit),
-        (Some(Step::RemoveDevice), _) if device.is_some() => {
-            remove(&visit, &caller, |user| FactorCommand::RemoveDevices { user, device }).await
-        }
-        (Some(Step::Confirm | Step::Remove | Step::RemoveDevice) | None, _) => back(&visit),
+        (Step::Confirm | Step::Remove | Step::Rename | Step::RemoveDevice, _) => back(&visit),
     };
     match done {
-        Err(problem) if problem.code() == Rejection::ProofTooOld.code() => sign_in_again(&visit, &caller),
+        Err(problem) if problem.code() == Rejection::ProofTooOld.code() => {
+            step_up::sign_in_again(&visit, &caller)
+        }
         Err(problem) if problem.code() == Rejection::AddressUnproven.code() => {
-            confirm_address(&visit, &caller, None, None, then.or(step)).await
+            step_up::send_code(&visit, &caller, step).await
         }
         done => done,
     }
+}
+
+/// The request of a form that acts once, however often this session sends it.
+fn in_session(visit: &Visit<'_>, caller: &Caller) -> Result<Request, Problem> {
+    let (call, session) = (visit.call, caller.session().to_string());
+    let Some(once) = visit.sent_once() else { return Ok(call.request_once()) };
+    let said = call.form_text()?.as_bytes();
+    Ok(call.request_once().keyed(visit.account.as_str(), &session, &once, call.route, said).attempt(0))
 }
 
 /// Redirects to the page, which then shows the current state.
@@ -193,25 +227,28 @@ pub(super) fn back(visit: &Visit<'_>) -> Answer {
     visit.go_to("factors", &[("ui_locales", visit.texts.tag)])
 }
 
-/// Asks the user to sign in again, because another person may be using an open session.
-fn sign_in_again(visit: &Visit<'_>, caller: &Caller) -> Answer {
-    let error = Some(visit.texts.sign_in_again);
-    let typed = Typed { login: caller.name(), error, ..Typed::default() };
-    let pending = PendingRequest::Own { page: OwnPage::Factors, user_code: None, to: None };
-    sign_in_page(visit, StatusCode::OK, &pending, Some(typed))
-}
-
-pub(super) async fn add(visit: &Visit<'_>, caller: &Caller) -> Answer {
-    let label = Label::parse(visit.texts.authenticator)?;
-    match visit.api.app.add_totp(caller, label, &visit.call.request_once()).await {
-        Ok((new, _)) => new_page(visit, StatusCode::OK, new.id, &new.into(), None),
-        Err(failure) => refuse(visit, failure),
+/// Shows the key of a new app. The user may have scanned it already, so it stays the same until it is confirmed or expires.
+async fn add(visit: &Visit<'_>, caller: &Caller) -> Answer {
+    let app = &visit.api.app;
+    if let Some((new, label)) = app.waiting_totp(&visit.view, caller)? {
+        return new_page(visit, new.id, &new.into(), label.as_str(), None);
+    }
+    let label = factor_names::of_new_app(visit, caller)?;
+    match app.add_totp(caller, label.clone(), &visit.call.request_once()).await {
+        Ok((new, _)) => new_page(visit, new.id, &new.into(), label.as_str(), None),
+        Err(failure) => refuse(visit, caller, failure),
     }
 }
 
-/// Says until when the user cannot add the first second factor, because the e-mail address was changed.
-fn refuse(visit: &Visit<'_>, failure: Failure) -> Answer {
+/// Says until when the user cannot add the first second factor, because the e-mail address was changed. A user who has a
+/// passkey need not wait, and is asked for it.
+fn refuse(visit: &Visit<'_>, caller: &Caller, failure: Failure) -> Answer {
     let is_too_new = matches!(failure, Failure::Rejected(Rejection::AddressChanged { .. }));
+    if let (true, Principal::User(user)) = (is_too_new, caller.principal())
+        && factor::has_any(&visit.view, visit.account, user)?
+    {
+        return step_up::sign_in_again(visit, caller);
+    }
     let Some(refusal) = code_refusal(visit, &failure).filter(|_| is_too_new) else {
         return Err(failure.into());
     };
@@ -224,23 +261,25 @@ fn refuse(visit: &Visit<'_>, failure: Failure) -> Answer {
 
 fn new_page(
     visit: &Visit<'_>,
-    status: StatusCode,
     id: FactorId,
     totp: &TotpEnrolment,
+    label: &str,
     error: Option<&str>,
 ) -> Answer {
     let (frame, factor) = (visit.frame(None)?, id.to_string());
-    visit.show_own(status, &NewAuthenticator { frame, factor, totp, error })
+    let status = if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    visit.show_own(status, &NewAuthenticator { frame, factor, label, totp, error })
 }
 
 /// Accepts the first code of a new app.
 async fn confirm(visit: &Visit<'_>, caller: &Caller, id: FactorId, code: Option<Secret<String>>) -> Answer {
     let (app, code) = (&visit.api.app, code.unwrap_or_else(|| Secret::new(String::new())));
-    match app.confirm_totp(caller, id, code.expose(), &visit.call.request_once()).await {
+    let name = factor_names::typed(visit);
+    match app.confirm_totp(caller, id, code.expose(), name.clone(), &visit.call.request_once()).await {
         Ok(_) => first_codes(visit, caller, id).await,
         Err(Failure::WrongCode) => {
             let (totp, _): (TotpEnrolment, _) = visit.call.form_with_resources()?;
-            new_page(visit, StatusCode::UNPROCESSABLE_ENTITY, id, &totp, Some(visit.texts.wrong_code))
+            new_page(visit, id, &totp, name.as_ref().map_or("", Label::as_str), Some(visit.texts.wrong_code))
         }
         // The app was not confirmed in time.
         Err(Failure::Rejected(Rejection::NotFound(_))) => back(visit),
@@ -249,15 +288,10 @@ async fn confirm(visit: &Visit<'_>, caller: &Caller, id: FactorId, code: Option<
 }
 
 /// Asks the browser to create a passkey or a security key, and stores the result.
-pub(super) async fn add_passkey(
-    visit: &Visit<'_>,
-    caller: &Caller,
-    step: Step,
-    label: Option<String>,
-) -> Answer {
+async fn add_passkey(visit: &Visit<'_>, caller: &Caller, step: Step) -> Answer {
     let (app, t, call) = (&visit.api.app, visit.texts, visit.call);
     let is_security_key = step == Step::AddSecurityKey;
-    let label = label.map(|label| label.trim().to_owned()).filter(|label| !label.is_empty());
+    let label = factor_names::typed(visit).map(String::from);
     let label = label.unwrap_or_else(|| passkeys::default_name(visit, is_security_key));
     let mut error = None;
     if let Some((flow, credential)) = passkeys::answer(call)? {
@@ -273,15 +307,15 @@ pub(super) async fn add_passkey(
     }
     let request = match app.new_passkey(caller, is_security_key, call.context.deadline).await {
         Ok(request) => passkeys::for_script(&request).to_string(),
-        Err(failure) => return refuse(visit, failure),
+        Err(failure) => return refuse(visit, caller, failure),
     };
-    let (step, title, hint) = if is_security_key {
-        ("add_security_key", t.add_security_key, t.security_key_hint)
+    let (title, hint) = if is_security_key {
+        (t.add_security_key, t.security_key_hint)
     } else {
-        ("add_passkey", t.add_passkey, t.passkey_hint)
+        (t.add_passkey, t.passkey_hint)
     };
     let (frame, label) = (visit.frame(None)?, label.as_str());
-    let page = NewPasskey { frame, step, title, hint, label, request, passkey_error: error };
+    let page = NewPasskey { frame, step: step.name(), title, hint, label, request, passkey_error: error };
     let status = if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     visit.show_own(status, &page).map(with_script)
 }
@@ -305,8 +339,17 @@ async fn first_codes(visit: &Visit<'_>, caller: &Caller, new: FactorId) -> Answe
     new_codes(visit, caller, &request).await
 }
 
+/// Creates and shows recovery codes. A repeated request shows the same set, or none if the user has replaced it since.
 async fn new_codes(visit: &Visit<'_>, caller: &Caller, request: &Request) -> Answer {
-    let (codes, _) = visit.api.app.new_recovery_codes(caller, request).await?;
+    let (app, Principal::User(user)) = (&visit.api.app, caller.principal()) else { return back(visit) };
+    let codes = match app.new_recovery_codes(caller, request).await {
+        Ok((codes, _)) => codes,
+        Err(failure) => return refuse(visit, caller, failure),
+    };
+    let rows = app.view(Consistency::Linearizable, request.deadline).await?;
+    if factor::find(&rows, visit.account, user, FactorId::new(app.draw_id(request)?))?.is_none() {
+        return back(visit);
+    }
     codes_page(visit, &codes, visit.at("factors", &[("ui_locales", visit.texts.tag)]))
 }
 
@@ -320,7 +363,13 @@ pub(super) fn codes_page(visit: &Visit<'_>, codes: &[Secret<String>], on: String
 
 fn ask_before_new_codes(visit: &Visit<'_>) -> Answer {
     let t = visit.texts;
-    ask(visit, t.new_codes, &[t.new_codes_hint], t.new_codes, &[("step", "new_codes".to_owned())])
+    ask(
+        visit,
+        t.new_codes,
+        &[t.new_codes_hint],
+        t.new_codes,
+        &[("step", "new_codes".to_owned()), visit.once()?],
+    )
 }
 
 fn ask_before_removal(visit: &Visit<'_>, browser: &Browser, id: FactorId) -> Answer {
@@ -354,12 +403,17 @@ pub(super) fn ask(
     visit.show_own(StatusCode::OK, &page)
 }
 
-async fn remove(visit: &Visit<'_>, caller: &Caller, command: impl FnOnce(UserId) -> FactorCommand) -> Answer {
+/// Runs a command for the signed-in user, and shows the list again.
+pub(super) async fn change(
+    visit: &Visit<'_>,
+    caller: &Caller,
+    command: impl FnOnce(UserId) -> FactorCommand,
+) -> Answer {
     let Principal::User(user) = caller.principal() else { return back(visit) };
     let (request, action) = (visit.call.request_once(), Action::Factor(command(user)));
     match visit.api.app.execute(&caller.command(&request, Vec::new(), action), &request).await {
         // The user has already removed it, in another tab.
         Ok(_) | Err(Failure::Rejected(Rejection::NotFound(_))) => back(visit),
-        Err(failure) => Err(failure.into()),
+        Err(failure) => refuse(visit, caller, failure),
     }
 }

@@ -144,6 +144,8 @@ pub(super) struct Factors<'p> {
     /// Whether sign-ins ask for a code.
     pub(super) is_on: bool,
     pub(super) list: &'p [ListedFactor],
+    /// Whether the user has a set of recovery codes. A passkey brings one when it is first used as a second factor.
+    pub(super) has_codes: bool,
     pub(super) codes_left: String,
     pub(super) devices: &'p [ListedFactor],
     /// Whether the user may add another authenticator app.
@@ -185,6 +187,18 @@ pub(super) struct NewPasskey<'p> {
     pub(super) passkey_error: Option<&'p str>,
 }
 
+/// Asks for the code from an email, before a change of factors.
+#[derive(Template)]
+#[template(path = "step_up_code.html", config = "src/api/openid/pages/askama.toml")]
+pub(super) struct StepUpCode<'p> {
+    pub(super) frame: Frame,
+    pub(super) email: &'p str,
+    pub(super) hidden: &'p [(&'static str, String)],
+    pub(super) error: Option<&'p str>,
+    /// Whether the user can sign in with a passkey instead.
+    pub(super) has_passkey: bool,
+}
+
 /// A new authenticator app, which the user confirms with its first code.
 #[derive(Template)]
 #[template(path = "new_authenticator.html", config = "src/api/openid/pages/askama.toml")]
@@ -192,6 +206,8 @@ pub(super) struct NewAuthenticator<'p> {
     pub(super) frame: Frame,
     /// The id of the app.
     pub(super) factor: String,
+    /// Its suggested or typed name.
+    pub(super) label: &'p str,
     pub(super) totp: &'p TotpEnrolment,
     pub(super) error: Option<&'p str>,
 }
@@ -204,6 +220,8 @@ pub(super) struct FirstFactor<'p> {
     pub(super) hidden: &'p [(&'static str, String)],
     /// An authenticator app, if the account allows one.
     pub(super) totp: Option<&'p TotpEnrolment>,
+    /// The typed name of the new factor.
+    pub(super) label: String,
     /// The error for its code.
     pub(super) error: Option<&'p str>,
     /// The address at which the user can add a passkey or security key, if that is allowed.

@@ -81,6 +81,11 @@ fn is_in_console(to: &str) -> bool {
 impl PendingRequest {
     pub(super) const ME: Self = Self::Own { page: OwnPage::Me, user_code: None, to: None };
 
+    /// A new sign-in before a change on the page of factors. With `needs_factor`, users who have one must use it.
+    pub(super) fn step_up(needs_factor: bool) -> Self {
+        Self::Own { page: OwnPage::Factors, user_code: None, to: needs_factor.then(|| SENT_AGAIN.to_owned()) }
+    }
+
     /// The hidden fields of the form.
     pub(super) fn hidden(&self) -> Vec<(&'static str, String)> {
         match self {

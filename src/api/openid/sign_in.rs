@@ -73,9 +73,7 @@ pub(super) fn sign_in_page(
     let (t, mut hidden) = (visit.texts, pending.hidden());
     let frame = visit.frame(Some(("sign-in", &hidden)))?;
     let has_mail_codes = mail_sign_in::is_offered(visit)?;
-    if has_mail_codes {
-        hidden.push(visit.once()?);
-    }
+    hidden.push(visit.once()?);
     let (title, hint) = match pending {
         PendingRequest::Application(waiting) => {
             let Waiting { authorization, client, .. } = &**waiting;
@@ -243,6 +241,11 @@ pub(super) struct Refusal {
 }
 
 impl Refusal {
+    /// A limit that ends after this many seconds.
+    pub(super) const fn wait(text: String, seconds: u64) -> Self {
+        Self { status: StatusCode::TOO_MANY_REQUESTS, text, wait_s: Some(seconds) }
+    }
+
     /// The page that shows the reason, with `Retry-After` for programs.
     pub(super) fn shown_on(&self, page: Answer) -> Answer {
         let mut response = page?;

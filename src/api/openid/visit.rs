@@ -196,6 +196,11 @@ impl<'c> Visit<'c> {
         Ok(("once", self.api.app.draw_id(&self.call.request_once())?.to_string()))
     }
 
+    /// That number, if the form has one.
+    pub(super) fn sent_once(&self) -> Option<String> {
+        self.call.form_with_resources().ok().and_then(|(Sent { once }, _)| once)
+    }
+
     /// The request of a form with such a field.
     pub(super) fn request(&self) -> Result<Request, Problem> {
         let (request, (Sent { once }, _)) = (self.request_once()?, self.call.form_with_resources()?);

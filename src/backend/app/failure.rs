@@ -136,6 +136,7 @@ impl From<PasskeyError> for Failure {
             | PasskeyError::OtherHost
             | PasskeyError::NotVerified
             | PasskeyError::BadSignature
+            | PasskeyError::OtherUser
             | PasskeyError::OtherAlgorithm => Rejection::invalid("credential", &error.to_string()).into(),
         }
     }

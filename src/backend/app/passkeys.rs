@@ -158,7 +158,9 @@ impl App {
         let found = passkeys(&view, owner)?.into_iter().find(|(_, known)| known.credential == named);
         let (factor, passkey) = found.ok_or(Rejection::BadCredentials)?;
         let used = match party.verify_authentication(&begun.state, credential, owner, (factor, &passkey)) {
-            Err(PasskeyError::BadSignature) => return Err(Rejection::BadCredentials.into()),
+            Err(PasskeyError::BadSignature | PasskeyError::OtherUser) => {
+                return Err(Rejection::BadCredentials.into());
+            }
             used => used?,
         };
         let tokens = if let Some(flow) = after {
@@ -198,9 +200,9 @@ impl App {
     /// a device creates it.
     ///
     /// # Errors
-    /// [`Failure::SignInAgain`] in an older session, [`Rejection::ProofTooOld`] if the user's sign-ins need a second factor and
-    /// none was proved in the last minutes, [`Rejection::AddressUnproven`] if they need none yet and a code from a mail must
-    /// come first; [`Rejection::LimitReached`]; [`Rejection::Misplaced`] if browsers can use none.
+    /// [`Failure::SignInAgain`] in an older session, [`Rejection::ProofTooOld`] or [`Rejection::AddressUnproven`] if a
+    /// factor or a code from an email must come first;
+    /// [`Rejection::LimitReached`]; [`Rejection::Misplaced`] if browsers can use none.
     pub async fn new_passkey(
         &self,
         caller: &Caller,
@@ -211,13 +213,14 @@ impl App {
         self.needs_level(level::FACTORS, deadline).await?;
         let view = self.view(Consistency::Linearizable, deadline).await?;
         let added_at = self.now(&view).plus(MADE_WITHIN);
-        if !factor::has_recent_factor(&view, account, user, caller.session(), added_at)? {
+        let step_up = factor::check_own_change(&view, account, user, caller.session(), added_at);
+        if step_up == Err(Rejection::ProofTooOld) {
             return Err(Rejection::ProofTooOld.into());
         }
         if !self.is_new(&view, caller)? {
             return Err(Failure::SignInAgain);
         }
-        factor::check_address(&view, account, user, caller.session(), added_at)?;
+        step_up?;
         factor::check_room(&view, account, user)?;
         let owner = PasskeyUserHandle { account, user };
         self.registration_options(&view, owner, caller.name(), is_security_key)

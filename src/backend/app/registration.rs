@@ -139,6 +139,8 @@ fn given_by_link(
         | LinkCommand::AskSignIn { .. }
         | LinkCommand::AskFactorCode { .. }
         | LinkCommand::VerifyAddress { .. }
+        | LinkCommand::AskStepUpCode { .. }
+        | LinkCommand::DemandPassword { .. }
         | LinkCommand::CreatePasswordLink { .. } => return Ok(None),
     };
     let issued = link::find_valid(rows, account, user, purpose, link, Timestamp(0))?;

@@ -24,7 +24,7 @@ pub struct Terms {
     pub session: Lifetime,
     /// The lifetime of each access token, unless the client has its own.
     pub access: Lifetime,
-    /// The requested scopes; `None` requests all.
+    /// The requested scopes; `None` requests all. Native sessions have only [`Grant::PROVES_PASSWORD`].
     pub scope: Option<Vec<Permission>>,
     /// The requested audience; `None` uses the client's own list.
     pub audience: Option<Vec<Label>>,
@@ -51,12 +51,19 @@ const MAX_AUDIENCE_BYTES: usize = 5_000;
 pub const KEYSTONE: &str = "keystone-auth";
 
 impl App {
-    /// The terms of `/v1` and `/iam/v1`, for people.
+    /// The terms of `/v1`, for people.
     #[must_use]
     pub fn native_terms(&self, refresh: RefreshStyle) -> Terms {
+        let scope = Some(Permission::parse(Grant::PROVES_PASSWORD).into_iter().collect());
+        Terms { refresh: Some(refresh), scope, ..self.iam_terms() }
+    }
+
+    /// The terms of `/iam/v1`, whose sessions replace the password of their user without the current one.
+    #[must_use]
+    pub fn iam_terms(&self) -> Terms {
         let settings = self.settings();
         Terms {
-            refresh: Some(refresh),
+            refresh: Some(RefreshStyle::Rotating),
             session: settings.refresh_token,
             ..Terms::bare(TokenProfile::Native, settings.access_token)
         }
@@ -193,6 +200,7 @@ pub(super) fn grant(
     let mut grant = Grant { client: terms.client.clone(), ..Grant::native(terms.access) };
     grant.profile = terms.profile;
     if terms.profile != TokenProfile::Keystone {
+        grant.scope = terms.scope.clone().unwrap_or_default();
         return Ok(grant);
     }
     grant.scope = match &terms.scope {

@@ -280,7 +280,7 @@ pub(super) fn still_owned(
     account: AccountId,
     session: &session::Session,
 ) -> Result<Vec<Permission>, Failure> {
-    if session.grant.scope.is_empty() {
+    if session.grant.scope.is_empty() || session.grant.profile == TokenProfile::Native {
         return Ok(Vec::new());
     }
     let owned = scopes_of(view, account, &session.principal)?;

@@ -13,7 +13,7 @@ use crate::domain::service::{Client, NewApiKey, NewServiceAccount};
 use crate::domain::user::{self, Login, NewUser, User, UserChanges};
 use crate::domain::{
     AccountId, Action, ApiKeyId, Expectation, Label, Lifetime, Principal, Rejection, Reply, RoleName,
-    ServiceId, UserId, UserName,
+    ServiceId, UserId, UserName, session,
 };
 use crate::leader::Gate;
 use crate::secret::Secret;
@@ -120,6 +120,23 @@ impl App {
         let only = if actions.len() == 1 { actions.pop() } else { None };
         let action = only.unwrap_or(Action::Transaction(actions));
         self.execute(&caller.command(request, expect, action), request).await
+    }
+
+    /// Whether the caller needs the current password to set a new one for this user.
+    ///
+    /// # Errors
+    /// If the cluster cannot be read.
+    pub async fn needs_current_password(
+        &self,
+        caller: &Caller,
+        user: UserId,
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        if caller.principal() != Principal::User(user) {
+            return Ok(false);
+        }
+        let own = session::find(&self.rows_for(request).await?, caller.account(), caller.session())?;
+        Ok(!own.is_some_and(|row| row.value.grant.skips_current_password()))
     }
 
     /// The actions that change a user's names, without the removal of logins that the user does not have.

@@ -85,6 +85,8 @@ pub enum PasskeyError {
     NotVerified,
     #[error("the signature is not that of the passkey")]
     BadSignature,
+    #[error("the passkey belongs to another user")]
+    OtherUser,
     #[error("the passkey signs with an algorithm that was not offered")]
     OtherAlgorithm,
     /// Not an error of the browser.
@@ -259,6 +261,11 @@ impl RelyingParty {
     ) -> Result<UsedPasskey, PasskeyError> {
         let state = DiscoverableAuthenticationServerState::decode(state);
         let state = state.map_err(|_| PasskeyError::OtherRequest)?;
+        // WebAuthn Level 3, section 7.2, step 6. Some browsers send an empty handle for none.
+        let has_handle = text(credential, "/response/userHandle").is_ok_and(|handle| !handle.is_empty());
+        if has_handle && PasskeyUserHandle::of(credential) != Some(owner) {
+            return Err(PasskeyError::OtherUser);
+        }
         let answer = json!({
             "id": URL_SAFE_NO_PAD.encode(&passkey.credential),
             "authenticatorData": text(credential, "/response/authenticatorData")?,

@@ -8,7 +8,7 @@ use super::super::mail::outbox::{Notice, notify};
 use super::super::openid::session as proofs;
 use super::super::sign_in::{Kind, check_allowed};
 use super::super::{Context, FactorId, Label, Lifetime, Noun, Rejection, Reply, Timestamp, UserId};
-use super::{FactorKind, check_new, delete, existing, first, list, put_new, recent, save};
+use super::{FactorKind, check_new, delete, existing, first, list, put_new, recent, save, step_up};
 
 /// An authenticator app.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +68,7 @@ pub(super) fn add(
     }
     first::check_caller(context, user)?;
     forget_waiting(context, user)?;
+    step_up::record_added(context, id)?;
     let confirm_until = Some(context.at.plus(CONFIRM_WITHIN));
     let kind = FactorKind::Totp(Totp { secret: secret.clone(), last_step: 0, confirm_until });
     put_new(context, user, id, label.clone(), kind)
@@ -87,6 +88,8 @@ pub(super) fn confirm(
         Some(_) => {}
     }
     (totp.confirm_until, totp.last_step) = (None, step);
+    step_up::protect(context, user)?;
+    step_up::record_added(context, id)?;
     first::switch_on(context, user)?;
     recent::record_new(context, user, proofs::Factor::Totp)?;
     save(context, user, &factor)?;

@@ -14,10 +14,10 @@ use super::super::session::{self, First, NewFactor, NewKind};
 use super::super::sign_in::{Kind, check_allowed};
 use super::super::user::{self, User};
 use super::super::{AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, mail};
-use super::recent::{RECENT_FOR, is_recent};
+use super::recent::{RECENT_FOR, has_verified_factor, is_recent};
 use super::{
     Factor, FactorKind, Totp, apps, attempts, check_new, has_any, is_first_step_expired, is_on, passkeys,
-    recovery_codes, save, usable,
+    recovery_codes, save, step_up, usable,
 };
 
 /// Refuses to add a factor if sign-ins do not need one yet and the user has not recently entered such a code.
@@ -31,14 +31,17 @@ pub fn check_address(
     session: SessionId,
     now: Timestamp,
 ) -> Result<(), Rejection> {
-    let has_shown =
-        |is_enough: fn(&[proofs::Factor]) -> bool| is_recent(rows, account, session, now, is_enough);
-    if is_on(rows, account, user, now)? || !mail::is_configured(rows)? || has_shown(proofs::is_strong)? {
+    if is_on(rows, account, user, now)?
+        || !mail::is_configured(rows)?
+        || has_verified_factor(rows, account, session, now)?
+    {
         return Ok(());
     }
     mail::check_former(rows, account, user, now)?;
     // A user who has just signed in with a code from a mail needs no other code.
-    if has_shown(|shown| !proofs::is_usual(shown))? {
+    if is_recent(rows, account, session, now, |shown| !proofs::is_usual(shown))?
+        && !step_up::predates_address(rows, account, user, session)?
+    {
         return Ok(());
     }
     let found = user::existing(rows, account, user)?;
@@ -119,6 +122,7 @@ pub(in super::super) fn enrol(
             FactorKind::Passkey(passkey.clone())
         }
     };
+    step_up::protect(context, whose)?;
     apps::forget_waiting(context, whose)?;
     recovery_codes::forget(context, whose)?;
     let (id, label) = (new.factor, new.label.clone());

@@ -3,7 +3,8 @@
 //!
 //! # Why a first passkey ends no other sessions
 //! A first authenticator app does, because from then on the password alone is not enough. A passkey does not change that, so an
-//! attacker with the password could sign in again immediately.
+//! attacker with the password could sign in again immediately. If the account requires a second factor of the user, the first
+//! passkey does change that, and ends them too.
 //!
 //! # Why the signature counter refuses no sign-in
 //! Its purpose is to detect a copied key. But most vendors synchronize passkeys between the devices of a user, and these
@@ -14,9 +15,9 @@ use serde::{Deserialize, Serialize};
 use super::super::mail::outbox::{Notice, notify};
 use super::super::openid::session as proofs;
 use super::super::session::UsedPasskey;
-use super::super::sign_in::{Kind, check_allowed};
-use super::super::{AccountId, Context, FactorId, Label, Read, Rejection, Reply, UserId};
-use super::{FactorKind, check_new, first, list, put_new, recent};
+use super::super::sign_in::{Kind, check_allowed, demanded_from};
+use super::super::{AccountId, Context, FactorId, Label, Read, Rejection, Reply, UserId, level, user};
+use super::{FactorKind, check_new, first, has_any, list, put_new, recent, step_up};
 
 /// A key pair of a device or password manager, for this cluster only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,12 +85,22 @@ pub(super) fn add(
     check_new(context, user, id)?;
     must_be_new(context, user, passkey)?;
     first::check_caller(context, user)?;
-    if passkey.is_security_key {
+    step_up::protect(context, user)?;
+    step_up::record_added(context, id)?;
+    if passkey.is_security_key || ends_grace(context, user)? {
         first::switch_on(context, user)?;
     }
     recent::record_new(context, user, proofs::Factor::of_passkey(!passkey.is_security_key))?;
     notify(context, user, Notice::FactorAdded(label.clone()))?;
     put_new(context, user, id, label.clone(), FactorKind::Passkey(passkey.clone()))
+}
+
+/// Whether any new factor ends the grace period in which the password of the user is enough.
+fn ends_grace(context: &Context<'_>, id: UserId) -> Result<bool, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    Ok(context.level >= level::STEP_UP
+        && !has_any(rows, account, id)?
+        && demanded_from(rows, account, &user::existing(rows, account, id)?)?.is_some())
 }
 
 /// Refuses a passkey that is invalid, or that the user already has.

@@ -3,15 +3,16 @@
 //!
 //! # Why only users who need a second factor to sign in
 //! With the password alone, an attacker could open a new session at any time. And programs with older sessions continue to work.
+//! Changes of factors are the exception: see [`step_up`].
 
 use super::super::authority::Caller;
 use super::super::openid::session::{self as proofs, Factor};
 use super::super::rows::tables;
 use super::super::{
-    AccountId, Action, Context, Lifetime, Principal, Read, Rejection, SessionId, Timestamp, UserId,
+    AccountId, Action, Context, Lifetime, Principal, Read, Rejection, SessionId, Timestamp, UserId, level,
 };
-use super::is_on;
 use super::sensitive::is_sensitive;
+use super::{has_any, is_on, step_up};
 
 /// How long a verified second factor counts as recent.
 pub(super) const RECENT_FOR: Lifetime = Lifetime::from_secs(600);
@@ -21,8 +22,21 @@ pub(in super::super) fn check_proof(context: &Context<'_>, action: &Action) -> R
     let Caller::SignedIn { principal: Principal::User(user), session, .. } = context.caller else {
         return Ok(());
     };
-    let may = !is_sensitive(context, action)?
-        || has_recent_factor(context.rows, context.account, *user, *session, context.at)?;
+    if !is_sensitive(context, action)? {
+        return Ok(());
+    }
+    let (account, at) = (context.account, context.at);
+    let may = if let Action::Factor(command) = action
+        && context.level >= level::STEP_UP
+        && has_any(context.rows, account, *user)?
+    {
+        if command.user() == *user {
+            return step_up::check_own_change(context.rows, account, *user, *session, at);
+        }
+        has_verified_factor(context.rows, account, *session, at)?
+    } else {
+        has_recent_factor(context.rows, account, *user, *session, at)?
+    };
     if may { Ok(()) } else { Err(Rejection::ProofTooOld) }
 }
 
@@ -38,13 +52,27 @@ pub fn has_recent_factor(
     session: SessionId,
     now: Timestamp,
 ) -> Result<bool, Rejection> {
-    Ok(!is_on(rows, account, user, now)? || is_recent(rows, account, session, now, proofs::is_strong)?)
+    Ok(!is_on(rows, account, user, now)? || has_verified_factor(rows, account, session, now)?)
+}
+
+/// Whether a factor was verified in the session within the last 10 minutes: an app, a passkey, a security key or a recovery
+/// code. Every rule that asks for a recent factor uses this function.
+///
+/// # Errors
+/// As [`has_recent_factor`].
+pub fn has_verified_factor(
+    rows: &dyn Read,
+    account: AccountId,
+    session: SessionId,
+    now: Timestamp,
+) -> Result<bool, Rejection> {
+    is_recent(rows, account, session, now, proofs::is_strong)
 }
 
 /// Whether a second factor was verified recently in the caller's session.
 pub(super) fn caller_has_recent_factor(context: &Context<'_>) -> Result<bool, Rejection> {
     let Some(own) = context.caller.session() else { return Ok(false) };
-    is_recent(context.rows, context.account, own, context.at, proofs::is_strong)
+    has_verified_factor(context.rows, context.account, own, context.at)
 }
 
 /// Whether the factors that were verified recently in a session pass `is_enough`.

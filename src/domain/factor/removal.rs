@@ -39,6 +39,7 @@ pub(in super::super) fn forget(context: &mut Context<'_>, user: UserId) -> Resul
     for factor in list(context.rows, context.account, user)? {
         delete(context, user, factor.id);
     }
+    tables::TRUSTED_EMAIL.delete(context.rows, context.account, user.uuid().as_bytes());
     tables::FAILED_CODES.delete(context.rows, context.account, user.uuid().as_bytes());
     Ok(())
 }

@@ -13,10 +13,10 @@ use super::super::openid::OpenIdCommand;
 use super::super::openid::client::{self, Client, ClientSetting};
 use super::super::user::UserStatus;
 use super::super::{
-    Action, Context, Email, Principal, Rejection, RoleName, UserId, membership, role, service, user,
+    Action, Context, Email, Principal, Rejection, RoleName, UserId, level, membership, role, service, user,
 };
 use super::recent::RECENT_FOR;
-use super::{CONFIRM_WITHIN, Factor, FactorCommand, list};
+use super::{CONFIRM_WITHIN, Factor, FactorCommand, added_in, list};
 
 /// Whether the action needs one. All variants are listed, so that a new one is not left out by omission.
 pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<bool, Rejection> {
@@ -32,6 +32,7 @@ pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<boo
         | Action::RotateSigningKey { .. }
         // An attacker could use the mails to deceive all users.
         | Action::Mail(MailCommand::SetText { .. }) => true,
+        Action::Mail(MailCommand::ResetText { .. }) => context.level >= level::STEP_UP,
         Action::CreateUser(new) => !new.roles.is_empty(),
         Action::UpdateUser { user, changes } => match &changes.email {
             Some(email) => is_new_address(context, *user, email)?,
@@ -107,7 +108,6 @@ pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<boo
             | MailCommand::RecordResults(_)
             | MailCommand::Retry { .. }
             | MailCommand::Test { .. }
-            | MailCommand::ResetText { .. }
             | MailCommand::TryText { .. },
         ) => false,
     })
@@ -140,12 +140,20 @@ fn changes_factors(context: &Context<'_>, command: &FactorCommand) -> Result<boo
     })
 }
 
-/// Whether the user has just added a factor and has no recovery codes yet. Both belong together, and the check for the
-/// factor is enough.
+/// Whether the caller's session has just added a factor, and the user has no recovery codes yet. Both belong together, and the
+/// check for the factor is enough.
 fn awaits_codes(context: &Context<'_>, user: UserId) -> Result<bool, Rejection> {
     let factors = list(context.rows, context.account, user)?;
     let is_new = |factor: &Factor| context.at <= factor.created_at.plus(CONFIRM_WITHIN).plus(RECENT_FOR);
-    Ok(!factors.iter().any(Factor::is_recovery_codes) && factors.iter().any(is_new))
+    if factors.iter().any(Factor::is_recovery_codes) {
+        return Ok(false);
+    }
+    if context.level < level::STEP_UP {
+        return Ok(factors.iter().any(is_new));
+    }
+    let Some(own) = context.caller.session() else { return Ok(false) };
+    let added = added_in(context.rows, context.account, user, own)?;
+    Ok(added.is_some_and(|factor| !factor.is_waiting() && is_new(&factor)))
 }
 
 fn changes_users(context: &Context<'_>, command: &LinkCommand) -> Result<bool, Rejection> {
@@ -163,6 +171,8 @@ fn changes_users(context: &Context<'_>, command: &LinkCommand) -> Result<bool, R
         | LinkCommand::AskRegistration { .. }
         | LinkCommand::AcceptInvitation { .. }
         | LinkCommand::AskSignIn { .. }
+        | LinkCommand::AskStepUpCode { .. }
+        | LinkCommand::DemandPassword { .. }
         | LinkCommand::AskFactorCode { .. } => false,
     })
 }
@@ -178,7 +188,10 @@ fn opens_applications(context: &Context<'_>, command: &OpenIdCommand) -> Result<
         | OpenIdCommand::AddSecretOnTerms { .. } => true,
         OpenIdCommand::UpdateClient { client, settings } => {
             let found = client::find(context.rows, context.account, client)?;
-            found.is_some_and(|row| settings.iter().any(|setting| widens(&row.value, setting)))
+            let counts = |client: &Client, setting: &ClientSetting| {
+                widens(client, setting) || (context.level >= level::STEP_UP && loosens(client, setting))
+            };
+            found.is_some_and(|row| settings.iter().any(|setting| counts(&row.value, setting)))
         }
         OpenIdCommand::SetBase { .. }
         | OpenIdCommand::AddKeys { .. }
@@ -233,6 +246,38 @@ fn widens(client: &Client, setting: &ClientSetting) -> bool {
     }
 }
 
+/// Whether the setting removes a protection of the client, or lets it get tokens in another way or for another API.
+fn loosens(client: &Client, setting: &ClientSetting) -> bool {
+    match setting {
+        ClientSetting::Grants(grants) => has_new(grants, &client.grants),
+        ClientSetting::Resources(resources) => has_new(resources, &client.resources),
+        ClientSetting::ExchangesFor(resources) => has_new(resources, &client.exchanges_for),
+        ClientSetting::AsksConsent(asks) => !asks && client.asks_consent,
+        ClientSetting::IsPushedOnly(is_so) => !is_so && client.is_pushed_only,
+        ClientSetting::IsKeyBound(is_so) => !is_so && client.is_key_bound,
+        ClientSetting::IsWithoutPkce(is_so) => *is_so && !client.is_without_pkce,
+        ClientSetting::NamesEndpoint(may) => *may && !client.names_endpoint,
+        ClientSetting::RepeatsAssertions(may) => *may && !client.repeats_assertions,
+        ClientSetting::Name(_)
+        | ClientSetting::RedirectUris(_)
+        | ClientSetting::LogoutUris(_)
+        | ClientSetting::NoticeUri(_)
+        | ClientSetting::HomePage(_)
+        | ClientSetting::Scopes(_)
+        | ClientSetting::OpenScopes(_)
+        | ClientSetting::Keys(_)
+        | ClientSetting::GroupsClaim(_)
+        | ClientSetting::ActsAs(_)
+        | ClientSetting::Algorithm(_)
+        | ClientSetting::Access(_)
+        | ClientSetting::IsEnabled(_)
+        | ClientSetting::DefaultResource(_)
+        | ClientSetting::DefaultScopes(_)
+        | ClientSetting::Refresh(_)
+        | ClientSetting::HasSmallIdTokens(_) => false,
+    }
+}
+
 fn has_new<T: PartialEq>(wanted: &[T], present: &[T]) -> bool {
     wanted.iter().any(|one| !present.contains(one))
 }
@@ -243,6 +288,47 @@ mod tests {
     use super::super::super::openid::redirect::RedirectUri;
     use super::super::super::{Label, Permission, ServiceId, Timestamp};
     use super::*;
+
+    #[test]
+    fn a_client_is_loosened_only_by_a_real_change() {
+        let (id, name) = (ClientId::parse("orders").unwrap(), Label::parse("Orders").unwrap());
+        let apis = || vec![Label::parse("https://api.example.com").unwrap()];
+        let strict = Client {
+            grants: Vec::new(),
+            asks_consent: true,
+            is_pushed_only: true,
+            is_key_bound: true,
+            ..Client::new(id, name, ClientType::Confidential, Timestamp(1))
+        };
+        let grants =
+            Client::new(strict.id.clone(), strict.name.clone(), strict.client_type, Timestamp(1)).grants;
+        let loose = Client {
+            grants: grants.clone(),
+            resources: apis(),
+            exchanges_for: apis(),
+            asks_consent: false,
+            is_pushed_only: false,
+            is_key_bound: false,
+            is_without_pkce: true,
+            names_endpoint: true,
+            repeats_assertions: true,
+            ..strict.clone()
+        };
+        for setting in [
+            ClientSetting::Grants(grants),
+            ClientSetting::Resources(apis()),
+            ClientSetting::ExchangesFor(apis()),
+            ClientSetting::AsksConsent(false),
+            ClientSetting::IsPushedOnly(false),
+            ClientSetting::IsKeyBound(false),
+            ClientSetting::IsWithoutPkce(true),
+            ClientSetting::NamesEndpoint(true),
+            ClientSetting::RepeatsAssertions(true),
+        ] {
+            assert!(loosens(&strict, &setting) && !loosens(&loose, &setting), "{setting:?}");
+        }
+        assert!(!loosens(&loose, &ClientSetting::AsksConsent(true)));
+    }
 
     #[test]
     fn an_application_may_lose_something_or_get_what_it_has() {

@@ -9,7 +9,7 @@ use super::super::{DeviceId, FactorId};
 use super::mails::serial;
 use super::samples::{at, label, secret, user, uuid};
 
-fn factor() -> FactorId {
+pub(super) fn factor() -> FactorId {
     FactorId::new(uuid(0xa9))
 }
 

@@ -66,6 +66,8 @@ pub(super) fn link_commands() -> Vec<LinkCommand> {
         LinkCommand::AskFactorCode { user, language },
         LinkCommand::CreatePasswordLink { user },
         LinkCommand::VerifyAddress { user, email: email() },
+        LinkCommand::AskStepUpCode { user, language: Some(label()) },
+        LinkCommand::DemandPassword { user },
     ]
 }
 
@@ -82,6 +84,8 @@ pub(super) fn contents() -> Vec<Content> {
         Content::Notice(Notice::PasswordChanged),
         Content::Test,
         Content::Sample { kind: TextKind::Invitation, text: stored_text() },
+        Content::StepUpCode,
+        Content::PasswordDemanded,
     ]
 }
 

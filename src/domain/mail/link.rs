@@ -10,6 +10,7 @@ use super::super::{
     AccountId, Context, Email, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply, RoleName,
     Timestamp, UserId, account, level, openid, self_service,
 };
+use super::outbox::Content;
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, invitation, password, sign_in};
 
@@ -75,6 +76,11 @@ pub enum LinkCommand {
     CreatePasswordLink { user: UserId },
     /// An administrator vouches for the current address of a user, without a link. `email` is the address that the caller saw.
     VerifyAddress { user: UserId, email: Email },
+    /// Sends a code without a link to a signed-in user who wants to change factors. [`LinkCommand::ConfirmAddress`] uses it.
+    AskStepUpCode { user: UserId, language: Option<Label> },
+    /// Tells the user that an administrator demands a new password, with a link to set it. In a transaction, this replaces the
+    /// notice of an earlier action that has changed the password.
+    DemandPassword { user: UserId },
 }
 
 /// How long the code in a mail can be used instead of the link.
@@ -132,6 +138,7 @@ impl LinkCommand {
             | Self::AskFactorCode { .. }
             | Self::CreatePasswordLink { .. } => level::MAILS,
             Self::VerifyAddress { .. } => level::ADDRESSES,
+            Self::AskStepUpCode { .. } | Self::DemandPassword { .. } => level::STEP_UP,
         }
     }
 
@@ -152,6 +159,8 @@ impl LinkCommand {
             | Self::Invite { .. }
             | Self::Uninvite { .. }
             | Self::VerifyAddress { .. }
+            | Self::AskStepUpCode { .. }
+            | Self::DemandPassword { .. }
             | Self::CreatePasswordLink { .. } => false,
         }
     }
@@ -172,12 +181,12 @@ impl LinkCommand {
                 me.need(permission::WRITE_USERS)?;
                 me.take_over_user(*user)
             }
-            Self::RefuseCode { user, .. } => me.must_be(*user),
+            Self::RefuseCode { user, .. } | Self::AskStepUpCode { user, .. } => me.must_be(*user),
             Self::Invite { roles, .. } => {
                 me.need(permission::WRITE_USERS)?;
                 me.give_new(roles)
             }
-            Self::Uninvite { .. } => me.need(permission::WRITE_USERS),
+            Self::Uninvite { .. } | Self::DemandPassword { .. } => me.need(permission::WRITE_USERS),
             Self::AskNewPassword { .. }
             | Self::SetPassword { .. }
             | Self::ConfirmAddress { .. }
@@ -213,10 +222,14 @@ impl LinkCommand {
                 sign_in::ask(context, login, others, language.as_ref())
             }
             Self::AskFactorCode { user, language } => {
-                sign_in::ask_before_factor(context, *user, language.as_ref())
+                sign_in::ask_before_factor(context, *user, language.as_ref(), Content::SignIn)
             }
             Self::CreatePasswordLink { user } => password::create_link(context, *user),
             Self::VerifyAddress { user, email } => openid::email::vouch(context, *user, email),
+            Self::AskStepUpCode { user, language } => {
+                sign_in::ask_before_factor(context, *user, language.as_ref(), Content::StepUpCode)
+            }
+            Self::DemandPassword { user } => password::demand(context, *user),
         }
     }
 
@@ -240,7 +253,10 @@ impl LinkCommand {
             Self::AskRegistration { email, .. } => ("registration.request", typed(email.as_str())),
             Self::AcceptInvitation { user, .. } => ("invitation.accept", of(&user.id)),
             Self::AskSignIn { login, .. } => ("sign-in-code.request", typed(login)),
-            Self::AskFactorCode { user, .. } => ("factor-code.request", of(user)),
+            Self::AskFactorCode { user, .. } | Self::AskStepUpCode { user, .. } => {
+                ("factor-code.request", of(user))
+            }
+            Self::DemandPassword { user } => ("password-reset.request", of(user)),
             Self::CreatePasswordLink { user } => ("password-link.create", of(user)),
             Self::VerifyAddress { user, .. } => ("email.verify", of(user)),
         }

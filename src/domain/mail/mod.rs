@@ -32,6 +32,7 @@ use super::{Context, Read, Rejection, UserId, openid};
 pub use address::{ConfirmedEmail, check_former, confirmed_email, is_confirmed};
 pub(super) use address_change::{address_changed, password_changed};
 pub(super) use queue::{forget_all, links_of_command};
+pub use sent::next_confirmation_at;
 pub(super) use sent::{revoke_all, revoke_all_but_undo};
 
 /// The id of a mail or invitation: the revision of the command that created it, and its number within the command. So

@@ -87,6 +87,10 @@ pub enum Content {
         kind: TextKind,
         text: MailText,
     },
+    /// A code for a change of factors. There is no link, because the owner might open it for an attacker.
+    StepUpCode,
+    /// A link to set a new password, because an administrator has invalidated the old one.
+    PasswordDemanded,
 }
 
 /// An event that the user should know about, because an attacker may have caused it. New variants go at the end.
@@ -181,8 +185,8 @@ impl Content {
     #[must_use]
     pub const fn purpose(&self) -> Option<Purpose> {
         match self {
-            Self::NewPassword | Self::AddressRestored => Some(Purpose::NewPassword),
-            Self::ConfirmAddress => Some(Purpose::Address),
+            Self::NewPassword | Self::AddressRestored | Self::PasswordDemanded => Some(Purpose::NewPassword),
+            Self::ConfirmAddress | Self::StepUpCode => Some(Purpose::Address),
             Self::Invitation | Self::Registration => Some(Purpose::Invitation),
             Self::SignIn => Some(Purpose::SignIn),
             Self::AddressChanged { .. } => Some(Purpose::Undo),
@@ -200,6 +204,8 @@ impl Content {
             Self::Invitation => TextKind::Invitation,
             Self::Registration => TextKind::Registration,
             Self::SignIn => TextKind::SignIn,
+            Self::StepUpCode => TextKind::StepUpCode,
+            Self::PasswordDemanded => TextKind::PasswordDemanded,
             Self::AddressChanged { .. } => TextKind::AddressChanged,
             Self::AddressReplaced => TextKind::AddressReplaced,
             Self::Notice(Notice::PasswordChanged) => TextKind::PasswordChanged,
@@ -219,6 +225,11 @@ impl Content {
             Self::Notice(Notice::UnconfirmedAddressChanged) => TextKind::UnconfirmedAddressChanged,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
+    }
+
+    /// The feature level that a row with this content requires.
+    pub(crate) const fn level(&self) -> u32 {
+        if let Self::Sample { kind, .. } = self { kind.level() } else { self.text_kind().level() }
     }
 
     /// The kind by which the mail is counted.
@@ -249,10 +260,11 @@ impl Content {
             | Self::ConfirmAddress
             | Self::Registration
             | Self::SignIn
+            | Self::StepUpCode
             | Self::AddressChanged { .. }
             | Self::Test
             | Self::Sample { .. } => 0,
-            Self::Invitation => 1,
+            Self::Invitation | Self::PasswordDemanded => 1,
             Self::AddressReplaced | Self::Notice(_) => 2,
         }
     }

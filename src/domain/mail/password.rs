@@ -2,7 +2,7 @@
 
 use super::super::{Context, Label, PasswordHash, Rejection, Reply, UserId, account, lockout, user};
 use super::link::{self, Purpose};
-use super::outbox::{self, Content};
+use super::outbox::{self, Content, Notice};
 use super::queue::{self, Recipient};
 use super::{ItemId, address, address_change, author, invitation, must_be_configured, must_have_address};
 
@@ -32,6 +32,19 @@ pub(super) fn offer(
     let has_one = user::find_password(context.rows, context.account, user)?.is_some();
     let content = if has_one { Content::NewPassword } else { Content::AddressRestored };
     queue::write_to_user(context, user, language, content)
+}
+
+/// Sends the link to a user whose password an administrator has invalidated. If the user has received too many links, the notice
+/// of the change is sent instead.
+pub(super) fn demand(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
+    must_be_configured(context.rows)?;
+    let user = user::existing(context.rows, context.account, id)?;
+    let Some(email) = user.email.as_ref().filter(|_| user.is_active()) else { return Ok(Reply::Done) };
+    let to = Recipient { user: Some(id), email, language: None };
+    if queue::write(context, &to, Content::PasswordDemanded)?.is_some() {
+        queue::cancel(context, id, &Content::Notice(Notice::PasswordChanged))?;
+    }
+    Ok(Reply::Done)
 }
 
 /// Creates a link that the caller passes on to the user.

@@ -166,6 +166,19 @@ pub(super) fn retry(context: &mut Context<'_>, id: ItemId) -> Result<Reply, Reje
     Ok(Reply::Changed(true))
 }
 
+/// Deletes the mails with this content that the present command has written to the user.
+pub(super) fn cancel(context: &mut Context<'_>, user: UserId, content: &Content) -> Result<(), Rejection> {
+    for (id, _) in sent::to(context.rows, context.account, user, content.kind())? {
+        if id.revision == context.revision
+            && let Some(mail) = outbox::find(context.rows, context.account, id)?
+            && mail.content == *content
+        {
+            remove(context, &mail)?;
+        }
+    }
+    Ok(())
+}
+
 /// Deletes all mails to a deleted user, and the links in them.
 pub(super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     for id in sent::all_of(context.rows, context.account, user)? {

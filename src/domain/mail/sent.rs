@@ -104,6 +104,22 @@ pub(super) fn is_too_much(context: &Context<'_>, recipient: UserId, kind: Kind) 
     })
 }
 
+/// When the limits allow the next email that confirms an address of the user, or has a code for a change of factors.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row does not decode.
+pub fn next_confirmation_at(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Timestamp, Rejection> {
+    let mails = to(rows, account, user, Kind::Link(Purpose::Address))?;
+    let free_at = |most: usize, time: Lifetime| {
+        mails.iter().rev().nth(most - 1).map_or(Timestamp(0), |(_, issued)| issued.issued_at.plus(time))
+    };
+    Ok(free_at(IN_A_QUARTER, QUARTER).max(free_at(IN_A_DAY, DAY)))
+}
+
 /// The error for signed-in callers. Other callers must not learn whether the user exists.
 pub(super) fn too_much() -> Rejection {
     let what = format!("mails of a kind in 15 minutes, and {IN_A_DAY} in a day: try again later");

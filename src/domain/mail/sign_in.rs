@@ -49,17 +49,18 @@ pub(super) fn ask(
     Ok(Reply::Done)
 }
 
-/// Sends a code to a user who entered the correct password and must add a first factor.
+/// Sends the code that a user needs in addition to the password, to add a first factor or to change factors.
 pub(super) fn ask_before_factor(
     context: &mut Context<'_>,
     id: UserId,
     language: Option<&Label>,
+    content: Content,
 ) -> Result<Reply, Rejection> {
     must_be_configured(context.rows)?;
     let user = user::existing(context.rows, context.account, id)?;
     let email = user.email.as_ref().ok_or(Rejection::NoMail)?;
     let to = Recipient { user: Some(id), email, language };
-    queue::write(context, &to, Content::SignIn)?.ok_or_else(sent::too_much)?;
+    queue::write(context, &to, content)?.ok_or_else(sent::too_much)?;
     Ok(Reply::Done)
 }
 

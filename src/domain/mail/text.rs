@@ -43,6 +43,10 @@ pub enum TextKind {
     ApprovalGranted,
     ApprovalDenied,
     UnconfirmedAddressChanged,
+    /// A code for a change of factors.
+    StepUpCode,
+    /// An administrator has invalidated the password.
+    PasswordDemanded,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -63,7 +67,7 @@ const CODE: &str = "code";
 
 impl TextKind {
     /// All kinds, in the order of the enum.
-    pub const ALL: [Self; 24] = [
+    pub const ALL: [Self; 26] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -88,6 +92,8 @@ impl TextKind {
         Self::ApprovalGranted,
         Self::ApprovalDenied,
         Self::UnconfirmedAddressChanged,
+        Self::StepUpCode,
+        Self::PasswordDemanded,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -117,12 +123,20 @@ impl TextKind {
             Self::ApprovalGranted => ("approval_granted", None, &[LINK]),
             Self::ApprovalDenied => ("approval_denied", None, &[]),
             Self::UnconfirmedAddressChanged => ("unconfirmed_address_changed", None, &[]),
+            Self::StepUpCode => ("step_up_code", None, &[CODE]),
+            Self::PasswordDemanded => ("password_demanded", None, &[LINK]),
         }
     }
 
     /// The feature level that introduced this kind.
     pub(super) const fn level(self) -> u32 {
-        if self as usize <= Self::WebhookFails as usize { level::MAILS } else { level::INVITATIONS }
+        if self as usize <= Self::WebhookFails as usize {
+            level::MAILS
+        } else if matches!(self, Self::StepUpCode | Self::PasswordDemanded) {
+            level::STEP_UP
+        } else {
+            level::INVITATIONS
+        }
     }
 
     /// The name in the API.

@@ -198,6 +198,9 @@ fn sessions(world: &World, account: AccountId) {
         assert_eq!(twin, None, "two refresh tokens have one hash");
     }
     assert_eq!(all(world, account, &tables::REFRESH), pointers, "REFRESH");
+    for id in all(world, account, &tables::ADDED_FACTOR).keys() {
+        assert!(tables::SESSION.has(&world.rows, account, id), "a factor that no session has added");
+    }
     for id in all(world, account, &tables::SESSION_PROOF).keys() {
         assert!(tables::SESSION.has(&world.rows, account, id), "a proof of no session");
     }
@@ -223,6 +226,7 @@ fn factors(world: &World, account: AccountId) {
         assert!(active <= MAX_TOTP && factors.len() - active - passkeys - codes <= 1, "{factors:?}");
         assert!(codes <= usize::from(active + passkeys > 0), "{factors:?}");
     }
+    assert!(all(world, account, &tables::TRUSTED_EMAIL).keys().all(|id| is_kept(id)));
     assert!(all(world, account, &tables::FAILED_CODES).keys().all(|id| is_kept(id)));
     for path in all(world, account, &tables::REMEMBERED).keys() {
         assert_eq!(users[&path[..16]].status, UserStatus::Active, "a device of somebody who may not act");

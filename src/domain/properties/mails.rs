@@ -110,6 +110,8 @@ fn of_users() -> BoxedStrategy<LinkCommand> {
             LinkCommand::AskSignIn { login: login.to_string(), others: Vec::new(), language: None }
         }),
         1 => any_user().prop_map(|user| LinkCommand::AskFactorCode { user, language: None }),
+        1 => any_user().prop_map(|user| LinkCommand::AskStepUpCode { user, language: None }),
+        1 => any_user().prop_map(|user| LinkCommand::DemandPassword { user }),
         3 => (any_user(), any_mail(), any_password()).prop_map(|(user, link, password)| {
             LinkCommand::SetPassword { user, link, password, history: 2 }
         }),

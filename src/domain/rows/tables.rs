@@ -12,7 +12,7 @@ use super::super::holder::KeyHolder;
 use super::super::hosted::WayBack;
 use super::super::key::SigningKey;
 use super::super::level::{
-    ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID,
+    ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID, STEP_UP,
 };
 use super::super::lockout::Attempts;
 use super::super::mail::ConfirmedEmail;
@@ -45,7 +45,7 @@ use super::super::subject::Subject;
 use super::super::subject_key::SubjectKey;
 use super::super::user::{Password, User};
 use super::super::{
-    AccountId, ApiKeyId, Email, GroupId, Principal, SecretHash, ServiceId, SubjectId, Timestamp, UserId,
+    AccountId, ApiKeyId, Email, FactorId, GroupId, Principal, SecretHash, ServiceId, SubjectId, Timestamp, UserId,
 };
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, Table, from_bytes};
 
@@ -112,6 +112,10 @@ pub(crate) const SESSION_EXPIRY: Table<()> = Table::new(0x53);
 pub(crate) const SESSION_REFRESH: Table<SecretHash> = Table::new(0x54);
 /// By session id: only if the last proof of the user differs from a password at the opening of the session.
 pub(crate) const SESSION_PROOF: Table<SessionProof> = Table::new(0x55);
+/// By session id: the factor that was last added in the session.
+pub(crate) const ADDED_FACTOR: Table<FactorId> = Table::new(0x56);
+/// By user id: the only address at which an email code can replace a factor.
+pub(crate) const TRUSTED_EMAIL: Table<Option<Email>> = Table::new(0x57);
 /// By key id.
 pub(crate) const SIGNING_KEY: Table<SigningKey> = Table::new(0x60);
 /// By trail.
@@ -210,7 +214,7 @@ pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
 
 /// All tables with rows of accounts. Rows of other tables are not restored from a backup.
-pub(crate) const OF_ACCOUNTS: [Kind; 68] = [
+pub(crate) const OF_ACCOUNTS: [Kind; 70] = [
     ACCOUNT.kind(),
     HOLDER.kind(),
     SETTINGS.kind(),
@@ -244,6 +248,8 @@ pub(crate) const OF_ACCOUNTS: [Kind; 68] = [
     REFRESH.kind(),
     SESSION_EXPIRY.kind(),
     SESSION_REFRESH.kind(),
+    ADDED_FACTOR.kind().since(STEP_UP),
+    TRUSTED_EMAIL.kind().since(STEP_UP),
     SIGNING_KEY.kind(),
     AUDIT_HEAD.kind(),
     AUDIT.kind(),
@@ -273,7 +279,7 @@ pub(crate) const OF_ACCOUNTS: [Kind; 68] = [
     CLIENT_CUTOFF.kind().since(CLIENT_SESSIONS),
     OPENID_EXPIRY.kind().since(CLIENT_SESSIONS),
     OWN_EMAIL.kind().since(OPENID),
-    MAIL.kind().since(MAILS),
+    MAIL.kind().since(MAILS).read_by(is_mail),
     INVITATION.kind().since(MAILS),
     MAIL_TEXT.kind().since(MAILS),
     USER_LANGUAGE.kind().since(HOSTED_FLOWS),
@@ -297,4 +303,9 @@ fn is_client(value: &[u8], level: u32) -> bool {
 /// The same applies to the proofs of their users.
 fn is_proof(value: &[u8], level: u32) -> bool {
     from_bytes::<SessionProof>(value).is_ok_and(|proof| proof.level() <= level)
+}
+
+/// And to the contents of emails.
+fn is_mail(value: &[u8], level: u32) -> bool {
+    from_bytes::<Mail>(value).is_ok_and(|mail| mail.content.level() <= level)
 }

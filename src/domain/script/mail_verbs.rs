@@ -85,6 +85,8 @@ fn link_command(
             let password = PasswordHash::new(second.to_owned());
             LinkCommand::SetPassword { user, link: link(Purpose::NewPassword), password, history: 3 }
         }
+        "ask-step-up-code" => LinkCommand::AskStepUpCode { user, language },
+        "demand-password" => LinkCommand::DemandPassword { user },
         "password-link" => LinkCommand::CreatePasswordLink { user },
         "ask-address" => LinkCommand::AskAddress { user, email: email(second), language },
         "verify-address" => LinkCommand::VerifyAddress { user, email: email(second) },

@@ -117,12 +117,19 @@ async fn a_new_password_is_demanded_and_the_link_comes_by_mail() {
     let done = finish(&mut visitor, preview).await.says("New password demanded of 1 user");
     assert!(!done.text.contains(">Undo<"), "{}", done.text);
     account.sign_in(&client, 1, "ann", PASSWORD).await.is(401);
-    eventually("a link", async || {
+    let letter = eventually("a link", async || {
         let mails = SENDING.mailbox.mails();
         let mut letters = mails.iter().map(|(_, mail)| ParsedMail::read(mail.as_bytes()));
-        letters.any(|letter| letter.to == email && letter.text.contains("/link?t=")).then_some(())
+        letters.find(|letter| letter.to == email && letter.text.contains("/link?t="))
     })
     .await;
+    assert!(
+        letter.text.contains("An administrator of") && letter.text.contains("Forgot your"),
+        "{}",
+        letter.text
+    );
+    let outbox = account.ask(&client, 2, "GET", "/mail").await.is(200);
+    assert_eq!(outbox.items().len(), 1, "no notice of the change: {outbox:?}");
 }
 
 #[tokio::test]

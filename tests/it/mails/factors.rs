@@ -1,6 +1,7 @@
 //! First factors: a stolen password is not enough to add one, and so to lock its owner out.
 
 use conclave::auth::authenticator::Authenticator;
+use conclave::dev::ParsedMail;
 use serde_json::json;
 
 use super::invitations::cookie_in;
@@ -20,7 +21,10 @@ async fn confirmed_user(post: &Post, account: &Account) -> String {
 
 /// The code in the mail to somebody who adds a first factor.
 async fn mailed_code(post: &Post, to: &str) -> String {
-    let letter = post.letter(to, "Confirm your email address").await;
+    code_in(&post.letter(to, "Confirm your email address").await)
+}
+
+fn code_in(letter: &ParsedMail) -> String {
     let is_code = |line: &&str| line.len() == 6 && line.bytes().all(|byte| byte.is_ascii_digit());
     letter.text.lines().find(is_code).unwrap().to_owned()
 }
@@ -67,7 +71,10 @@ async fn the_page_asks_for_the_code_and_goes_on() {
     };
     let wrong = text(&answer(2, "0").await.is(422));
     assert!(wrong.contains("This code is wrong") && wrong.contains("name=\"then\""), "{wrong}");
-    let page = text(&answer(0, &mailed_code(&post, &email).await).await.is(200));
+    let letter = post.letter(&email, "Your code for two-step verification").await;
+    assert!(!letter.text.contains("://") && !letter.html.contains("href"), "{}", letter.text);
+    let page = text(&answer(0, &code_in(&letter)).await.is(200));
+    assert_eq!(hidden(&text(&answer(1, &code_in(&letter)).await.is(200))), hidden(&page), "a reload");
     assert!(page.contains("<svg xmlns="), "the QR code of the new app: {page}");
     let page = text(&send(1, &[("step", "add_passkey")]).await.is(200));
     assert!(page.contains("data-request="), "{page}");
@@ -125,5 +132,58 @@ async fn whoever_takes_over_an_address_adds_no_first_factor_for_a_week() {
     for step in ["add", "add_passkey", "add_security_key"] {
         let page = post.form(1, &path, &[("step", step)]).header("cookie", &cookie).await.is(403);
         assert!(text(&page).contains("Your email address was changed recently."), "{step}: {page:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_code_from_an_email_replaces_a_lost_passkey() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let (ann, email) = post.user(&account, "ann").await;
+    crate::passkeys::enrol(&post, &account, &ann.token).await;
+    post.put(0, account.at("/users/me/email")).by(&ann.token).json(&json!({"email": email})).await.is(202);
+    let link = link_in(&post.letter(&email, "Confirm your email address").await);
+    post.use_link(1, &link, "address", &[]).await.is(200);
+    let weak = account.sign_in(&post, 2, "ann", PASSWORD).await.is(200).text("access_token");
+    post.post(0, account.at("/users/me/factors/recovery-codes"))
+        .by(&weak)
+        .await
+        .says(403, "email_code_needed");
+
+    let factors = account.ask(&post, 1, "GET", "/users/ann/factors").await.is(200);
+    let id = factors.items()[0]["id"].as_str().unwrap().to_owned();
+    let [sign_in, path] = ["sign-in", "factors"].map(|page| format!("/oidc/{}/{page}", account.id));
+    let cookie =
+        cookie_in(&post.form(0, &sign_in, &[("login", "ann"), ("password", PASSWORD)]).await.is(303));
+    let remove = [("step", "remove"), ("factor", &id), ("confirmed", "yes")];
+    let page = text(&post.form(1, &path, &remove).header("cookie", &cookie).await.is(200));
+    assert!(page.contains("Code from the mail") && page.contains("Sign in with a passkey"), "{page}");
+    let code = code_in(&post.letter(&email, "Your code for two-step verification").await);
+    let fields = hidden(&page);
+    let fields = fields.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    let fields: Vec<_> = fields.chain([("code", code.as_str())]).collect();
+    post.form(2, &path, &fields).header("cookie", &cookie).await.is(303);
+    assert!(account.ask(&post, 0, "GET", "/users/ann/factors").await.is(200).items().is_empty());
+}
+
+#[tokio::test]
+async fn the_page_says_when_no_email_was_sent() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let email = confirmed_user(&post, &account).await;
+    let [sign_in, path] = ["sign-in", "factors"].map(|page| format!("/oidc/{}/{page}", account.id));
+    let typed = [("login", email.as_str()), ("password", NEW_PASSWORD)];
+    let cookie = cookie_in(&post.form(0, &sign_in, &typed).await.is(303));
+    let send = |fields: &[(&str, &str)]| post.form(1, &path, fields).header("cookie", &cookie);
+    for _ in 0..3 {
+        send(&[("step", "confirm_address"), ("email", &address("new"))]).await.is(200);
+    }
+    let fourth = address("fourth");
+    for (step, kept) in [("confirm_address", &fourth), ("add", &email)] {
+        let rejected = send(&[("step", step), ("email", &fourth)]).await.is(429);
+        let seconds: u64 = rejected.header("retry-after").unwrap().parse().unwrap();
+        let (page, wait) = (text(&rejected), format!("Try again in {} min", seconds.div_ceil(60)));
+        assert!((600..=900).contains(&seconds), "{seconds}");
+        assert!(page.contains("No email was sent") && page.contains(&wait) && page.contains(kept), "{page}");
     }
 }

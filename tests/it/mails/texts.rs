@@ -49,3 +49,27 @@ async fn people_get_what_an_administrator_has_written() {
     assert_eq!(account.ask(&post, 2, "DELETE", path).await.is(200).json, built_in);
     invite("en", "Your invitation").await;
 }
+
+#[tokio::test]
+async fn a_brand_name_forms_no_link_in_the_text_or_the_subject() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let invite = async |brand: &str| {
+        account.send(&post, 0, "PATCH", "/openid", json!({"brand": {"name": brand}})).await.is(200);
+        let email = address("ann");
+        account.send(&post, 1, "POST", "/invitations", json!({"emails": [email]})).await.is(201);
+        post.letter(&email, "").await
+    };
+    let encoded = "=?utf-8?q?shop=2Eexample?=";
+    assert_eq!(invite(encoded).await.subject, format!("Your invitation to {encoded}"));
+
+    let own = json!({"subject": "Hi", "text": "Open https:/{{site}}com/login\n{{link}}"});
+    account.send(&post, 2, "PUT", "/mail/texts/invitation/en", own).await.is(200);
+    let letter = invite("/example.").await;
+    assert!(
+        letter.subject.starts_with("Your invitation") && !letter.text.contains("com/login"),
+        "{}",
+        letter.text
+    );
+    assert_eq!(invite("Acme").await.subject, "Hi");
+}

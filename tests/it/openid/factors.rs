@@ -39,7 +39,7 @@ pub(super) fn way_on(page: &str) -> String {
     address.strip_prefix(OPENID_BASE).unwrap().to_owned()
 }
 
-fn codes_in(page: &str) -> Vec<String> {
+pub(super) fn codes_in(page: &str) -> Vec<String> {
     all_between(page, "<li><code dir=\"ltr\">", "<").into_iter().map(str::to_owned).collect()
 }
 
@@ -64,7 +64,7 @@ pub(super) async fn enrol(browser: &mut Browser, path: &str) -> (Phone, Vec<Stri
 }
 
 /// Adds a passkey in a browser that is signed in, and gives its device with the page that follows.
-async fn add_passkey(browser: &mut Browser, path: &str) -> (Authenticator, String) {
+pub(super) async fn add_passkey(browser: &mut Browser, path: &str) -> (Authenticator, String) {
     let page = browser.go("POST", path, &[("step", "add_passkey")]).await.unwrap();
     let request = all_between(&page, "data-request=\"", "\"")[0].replace("&#34;", "\"");
     let request: Value = serde_json::from_str(&request).unwrap();
@@ -75,7 +75,12 @@ async fn add_passkey(browser: &mut Browser, path: &str) -> (Authenticator, Strin
 }
 
 /// Shows the passkey that a page asks for, and gives what comes then.
-async fn show_passkey(browser: &mut Browser, issuer: &str, page: &str, device: &Authenticator) -> String {
+pub(super) async fn show_passkey(
+    browser: &mut Browser,
+    issuer: &str,
+    page: &str,
+    device: &Authenticator,
+) -> String {
     let fields = hidden(page);
     let flow = &fields.iter().find(|(name, _)| name == "flow").unwrap().1;
     let asking = posted(browser.client.post(2, format!("{issuer}/passkey")), &[("flow", flow)]);

@@ -37,6 +37,10 @@ pub(super) const fn of(kind: TextKind) -> (&'static str, &'static str) {
         TextKind::NewSignIn => ("New sign-in", "a user has signed in from a new IP address"),
         TextKind::Test => ("Test", "an administrator tries whether mails arrive"),
         TextKind::SignIn => ("Sign-in code", "somebody asks for a code to sign in with"),
+        TextKind::StepUpCode => {
+            ("Code for MFA changes", "a user needs a code to add or change second factors")
+        }
+        TextKind::PasswordDemanded => ("New password demanded", "an administrator demands a new password"),
         TextKind::WebhookFails => {
             ("Webhook without answer", "the receiver of a webhook has not answered for a day")
         }

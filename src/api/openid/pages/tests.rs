@@ -246,6 +246,7 @@ impl Reader {
             frame: frame(),
             is_on: true,
             list: &[listed(), listed()],
+            has_codes: true,
             codes_left: t.codes_left.to_owned(),
             devices: &[listed()],
             has_room: true,
@@ -260,12 +261,18 @@ impl Reader {
         let uri = format!("otpauth://totp/Example:ann?secret={key}&issuer=Example");
         let (totp, error) =
             (TotpEnrolment { key: Secret::new(key), uri: Secret::new(uri) }, Some(t.wrong_code));
-        let new_authenticator =
-            NewAuthenticator { frame: frame(), factor: "r".repeat(36), totp: &totp, error };
+        let new_authenticator = NewAuthenticator {
+            frame: frame(),
+            factor: "r".repeat(36),
+            label: t.authenticator,
+            totp: &totp,
+            error,
+        };
         let first_factor = FirstFactor {
             frame: frame(),
             hidden,
             totp: Some(&totp),
+            label: String::new(),
             error,
             passkeys: Some(self.elsewhere()),
             passkey_error: None,
@@ -283,6 +290,13 @@ impl Reader {
             label: "Linux",
             request,
             passkey_error: None,
+        };
+        let step_up_code = StepUpCode {
+            frame: frame(),
+            email: "ann@example.com",
+            hidden,
+            error: Some(t.no_email_sent),
+            has_passkey: true,
         };
         let codes = [(); 10].map(|()| Secret::new("CODE-CODE-CODE".to_owned()));
         let recovery_codes = RecoveryCodes {
@@ -315,6 +329,7 @@ impl Reader {
             without_picture(made("new_authenticator", &new_authenticator)),
             without_picture(made("first_factor", &first_factor)),
             made("new_passkey", &new_passkey),
+            made("step_up_code", &step_up_code),
             made("recovery_codes", &recovery_codes),
             made("apps", &apps),
             made("device", &device),

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Vaše organizace vyžaduje dvoufázové ověření. Chcete-li pokračovat, nastavte si ho.",
     remember_device: "Na tomto zařízení se po dobu {days} dní znovu neptat",
     remembered_devices: "Zapamatovaná zařízení",
+    rename: "Přejmenovat",
+    no_email_sent: "E-mail nebyl odeslán: vyžádali jste si jich příliš mnoho. Zkuste to znovu za {minutes} min.",
 
     passkey: "Přístupový klíč",
     passkey_hint: "S přístupovým klíčem se přihlašujete otiskem prstu, obličejem nebo kódem PIN místo hesla.",

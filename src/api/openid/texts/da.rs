@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Din organisation kræver totrinsbekræftelse. Konfigurer den for at fortsætte.",
     remember_device: "Spørg ikke igen på denne enhed i {days} dage",
     remembered_devices: "Huskede enheder",
+    rename: "Omdøb",
+    no_email_sent: "Der blev ikke sendt nogen mail: Du har bedt om for mange. Prøv igen om {minutes} min.",
 
     passkey: "Adgangsnøgle",
     passkey_hint: "Med en adgangsnøgle logger du ind med fingeraftryk, ansigt eller pinkode i stedet for din adgangskode.",

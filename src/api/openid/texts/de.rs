@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Ihre Organisation verlangt die Bestätigung in zwei Schritten. Richten Sie sie ein, um fortzufahren.",
     remember_device: "Auf diesem Gerät {days} Tage lang nicht mehr fragen",
     remembered_devices: "Gemerkte Geräte",
+    rename: "Umbenennen",
+    no_email_sent: "Es wurde keine E-Mail gesendet: Sie haben zu viele angefordert. Versuchen Sie es in {minutes} Min. erneut.",
 
     passkey: "Passkey",
     passkey_hint: "Mit einem Passkey melden Sie sich per Fingerabdruck, Gesicht oder PIN statt mit Ihrem Passwort an.",

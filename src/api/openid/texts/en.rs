@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Your organisation requires two-step verification. Set it up to go on.",
     remember_device: "Do not ask again on this device for {days} days",
     remembered_devices: "Remembered devices",
+    rename: "Rename",
+    no_email_sent: "No email was sent: you have asked for too many. Try again in {minutes} min.",
 
     passkey: "Passkey",
     passkey_hint: "With a passkey you sign in by fingerprint, face or PIN instead of your password.",

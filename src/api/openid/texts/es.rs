@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Tu organización exige la verificación en dos pasos. Configúrala para continuar.",
     remember_device: "No volver a preguntar en este dispositivo durante {days} días",
     remembered_devices: "Dispositivos recordados",
+    rename: "Cambiar nombre",
+    no_email_sent: "No se envió ningún correo: se han pedido demasiados. Se podrá pedir otro en {minutes} min.",
 
     passkey: "Llave de acceso",
     passkey_hint: "Con una llave de acceso inicias sesión con la huella digital, la cara o un PIN en lugar de tu contraseña.",

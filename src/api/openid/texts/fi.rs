@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Organisaatiosi vaatii kaksivaiheisen vahvistuksen. Ota se käyttöön, niin voit jatkaa.",
     remember_device: "Älä kysy uudelleen tällä laitteella {days} päivään",
     remembered_devices: "Muistetut laitteet",
+    rename: "Nimeä uudelleen",
+    no_email_sent: "Sähköpostia ei lähetetty: olet pyytänyt niitä liian monta. Yritä uudelleen {minutes} min kuluttua.",
 
     passkey: "Pääsyavain",
     passkey_hint: "Pääsyavaimen avulla kirjaudut sisään sormenjäljellä, kasvoilla tai PIN-koodilla salasanan sijaan.",

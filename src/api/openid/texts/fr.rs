@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Votre organisation exige la validation en deux étapes. Configurez-la pour continuer.",
     remember_device: "Ne plus demander sur cet appareil pendant {days} jours",
     remembered_devices: "Appareils mémorisés",
+    rename: "Renommer",
+    no_email_sent: "Aucun e-mail n’a été envoyé : vous en avez demandé trop. Réessayez dans {minutes} min.",
 
     passkey: "Clé d’accès",
     passkey_hint: "Une clé d’accès vous permet de vous connecter avec votre empreinte digitale, votre visage ou un code PIN au lieu de votre mot de passe.",

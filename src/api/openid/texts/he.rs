@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "הארגון שלך דורש אימות דו-שלבי. כדי להמשיך, יש להגדיר אותו.",
     remember_device: "לא לשאול שוב במכשיר הזה במשך {days} ימים",
     remembered_devices: "מכשירים מהימנים",
+    rename: "שינוי שם",
+    no_email_sent: "לא נשלח אימייל: ביקשת יותר מדי הודעות. אפשר לנסות שוב בעוד {minutes} דק׳.",
 
     passkey: "מפתח גישה",
     passkey_hint: "עם מפתח גישה אפשר להיכנס באמצעות טביעת אצבע, זיהוי פנים או קוד PIN במקום סיסמה.",

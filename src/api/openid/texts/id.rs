@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Organisasi Anda mewajibkan verifikasi dua langkah. Siapkan untuk melanjutkan.",
     remember_device: "Jangan tanya lagi di perangkat ini selama {days} hari",
     remembered_devices: "Perangkat yang diingat",
+    rename: "Ganti nama",
+    no_email_sent: "Tidak ada email yang dikirim: Anda meminta terlalu banyak. Coba lagi dalam {minutes} menit.",
 
     passkey: "Kunci sandi",
     passkey_hint: "Dengan kunci sandi, Anda masuk menggunakan sidik jari, wajah, atau PIN, bukan kata sandi.",

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "La tua organizzazione richiede la verifica in due passaggi. Configurala per continuare.",
     remember_device: "Non chiedere più su questo dispositivo per {days} giorni",
     remembered_devices: "Dispositivi memorizzati",
+    rename: "Rinomina",
+    no_email_sent: "Nessuna email è stata inviata: ne hai richieste troppe. Riprova tra {minutes} min.",
 
     passkey: "Passkey",
     passkey_hint: "Con una passkey accedi con l’impronta digitale, il volto o un PIN invece che con la password.",

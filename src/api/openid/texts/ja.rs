@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "組織で 2 段階認証が必須になっています。続けるには、設定してください。",
     remember_device: "このデバイスでは {days} 日間、再度確認しない",
     remembered_devices: "記憶済みのデバイス",
+    rename: "名前を変更",
+    no_email_sent: "リクエストが多すぎるため、メールは送信されませんでした。{minutes} 分後にもう一度お試しください。",
 
     passkey: "パスキー",
     passkey_hint: "パスキーを使うと、パスワードの代わりに指紋、顔、PIN でログインできます。",

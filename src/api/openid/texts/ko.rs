@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "조직에서 2단계 인증을 요구합니다. 계속하려면 설정하세요.",
     remember_device: "이 기기에서 {days}일 동안 다시 묻지 않기",
     remembered_devices: "기억된 기기",
+    rename: "이름 바꾸기",
+    no_email_sent: "요청이 너무 많아 이메일을 보내지 않았습니다. {minutes}분 후에 다시 시도하세요.",
 
     passkey: "패스키",
     passkey_hint: "패스키를 사용하면 비밀번호 대신 지문, 얼굴 또는 PIN으로 로그인할 수 있습니다.",

@@ -101,6 +101,8 @@ pub(super) struct Texts {
     pub(super) must_add_factor: &'static str,
     pub(super) remember_device: &'static str,
     pub(super) remembered_devices: &'static str,
+    pub(super) rename: &'static str,
+    pub(super) no_email_sent: &'static str,
 
     // Passkeys
     pub(super) passkey: &'static str,

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Organisasjonen din krever totrinnsbekreftelse. Konfigurer den for å fortsette.",
     remember_device: "Ikke spør igjen på denne enheten på {days} dager",
     remembered_devices: "Huskede enheter",
+    rename: "Gi nytt navn",
+    no_email_sent: "Ingen e-post ble sendt: Du har bedt om for mange. Prøv igjen om {minutes} min.",
 
     passkey: "Passnøkkel",
     passkey_hint: "Med en passnøkkel logger du på med fingeravtrykk, ansikt eller PIN-kode i stedet for passordet ditt.",

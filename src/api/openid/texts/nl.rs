@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Je organisatie vereist verificatie in twee stappen. Stel dit in om door te gaan.",
     remember_device: "Op dit apparaat {days} dagen niet meer vragen",
     remembered_devices: "Onthouden apparaten",
+    rename: "Naam wijzigen",
+    no_email_sent: "Er is geen e-mail verstuurd: er zijn er te veel aangevraagd. Probeer het over {minutes} min opnieuw.",
 
     passkey: "Passkey",
     passkey_hint: "Met een passkey log je in met je vingerafdruk, gezicht of pincode in plaats van je wachtwoord.",

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Twoja organizacja wymaga weryfikacji dwuetapowej. Aby kontynuować, skonfiguruj ją.",
     remember_device: "Nie pytaj ponownie na tym urządzeniu przez {days} dni",
     remembered_devices: "Zapamiętane urządzenia",
+    rename: "Zmień nazwę",
+    no_email_sent: "Nie wysłano e-maila: zbyt wiele próśb. Spróbuj ponownie za {minutes} min.",
 
     passkey: "Klucz dostępu",
     passkey_hint: "Z kluczem dostępu logujesz się odciskiem palca, twarzą lub kodem PIN zamiast hasłem.",

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Sua organização exige a verificação em duas etapas. Configure-a para continuar.",
     remember_device: "Não perguntar novamente neste dispositivo por {days} dias",
     remembered_devices: "Dispositivos lembrados",
+    rename: "Renomear",
+    no_email_sent: "Nenhum e-mail foi enviado: você pediu muitos. Tente novamente em {minutes} min.",
 
     passkey: "Chave de acesso",
     passkey_hint: "Com uma chave de acesso, você entra com impressão digital, rosto ou PIN em vez da senha.",

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Organizația dvs. impune verificarea în doi pași. Configurați-o pentru a continua.",
     remember_device: "Nu mai întrebați pe acest dispozitiv (număr de zile: {days})",
     remembered_devices: "Dispozitive memorate",
+    rename: "Redenumire",
+    no_email_sent: "Nu a fost trimis niciun e-mail: au fost cerute prea multe. Se poate cere altul peste {minutes} min.",
 
     passkey: "Cheie de acces",
     passkey_hint: "Cu o cheie de acces vă conectați folosind amprenta, fața sau codul PIN în locul parolei.",

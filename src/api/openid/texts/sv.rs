@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Din organisation kräver tvåstegsverifiering. Konfigurera den för att fortsätta.",
     remember_device: "Fråga inte igen på den här enheten på {days} dagar",
     remembered_devices: "Ihågkomna enheter",
+    rename: "Byt namn",
+    no_email_sent: "Inget mejl skickades: du har begärt för många. Försök igen om {minutes} min.",
 
     passkey: "Lösennyckel",
     passkey_hint: "Med en lösennyckel loggar du in med fingeravtryck, ansikte eller PIN-kod i stället för ditt lösenord.",

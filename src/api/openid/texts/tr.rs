@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Kuruluşunuz iki adımlı doğrulamayı zorunlu kılıyor. Devam etmek için bunu ayarlayın.",
     remember_device: "Bu cihazda {days} gün boyunca tekrar sorma",
     remembered_devices: "Hatırlanan cihazlar",
+    rename: "Yeniden adlandır",
+    no_email_sent: "E-posta gönderilmedi: çok fazla istekte bulundunuz. {minutes} dk sonra tekrar deneyin.",
 
     passkey: "Geçiş anahtarı",
     passkey_hint: "Geçiş anahtarıyla, parolanız yerine parmak iziniz, yüzünüz veya PIN’inizle oturum açarsınız.",

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "Tổ chức của bạn yêu cầu xác minh hai bước. Hãy thiết lập để tiếp tục.",
     remember_device: "Không hỏi lại trên thiết bị này trong {days} ngày",
     remembered_devices: "Thiết bị được ghi nhớ",
+    rename: "Đổi tên",
+    no_email_sent: "Chưa gửi email nào: bạn đã yêu cầu quá nhiều. Hãy thử lại sau {minutes} phút.",
 
     passkey: "Khóa truy cập",
     passkey_hint: "Với khóa truy cập, bạn đăng nhập bằng vân tay, khuôn mặt hoặc mã PIN thay cho mật khẩu.",

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "贵组织要求使用两步验证。请完成设置以继续。",
     remember_device: "{days} 天内不在此设备上再次询问",
     remembered_devices: "已记住的设备",
+    rename: "重命名",
+    no_email_sent: "请求次数过多，未发送邮件。请在 {minutes} 分钟后重试。",
 
     passkey: "通行密钥",
     passkey_hint: "有了通行密钥，您可以使用指纹、面容或 PIN 码登录，无需输入密码。",

@@ -66,6 +66,8 @@ pub(super) const TEXTS: Texts = Texts {
     must_add_factor: "貴機構要求使用兩步驟驗證。請完成設定以繼續。",
     remember_device: "{days} 天內不在這部裝置上再次詢問",
     remembered_devices: "已記住的裝置",
+    rename: "重新命名",
+    no_email_sent: "要求次數過多，未寄出郵件。請在 {minutes} 分鐘後再試一次。",
 
     passkey: "密碼金鑰",
     passkey_hint: "有了密碼金鑰，您可以使用指紋、臉孔或 PIN 碼登入，不必輸入密碼。",

@@ -26,7 +26,7 @@ use crate::domain::user::list::changed_at;
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{
     AccountId, Action, Actor, MAX_TRANSACTION, PasswordHash, Rejection, RoleName, SessionId, Timestamp,
-    UserId, mail,
+    UserId, level, mail,
 };
 use crate::replica::Consistency;
 pub use judge::restoring;
@@ -130,7 +130,7 @@ impl Change {
 
     /// The maximum number of users in one transaction. Restoring a user may take two actions.
     fn at_once(&self) -> usize {
-        if *self == Self::Restore { MAX_TRANSACTION / 2 } else { MAX_TRANSACTION }
+        if matches!(self, Self::Restore | Self::NewPassword) { MAX_TRANSACTION / 2 } else { MAX_TRANSACTION }
     }
 }
 
@@ -257,6 +257,7 @@ impl App {
             looking.await.map_err(|_| Failure::Internal("looking for users panicked"))??
         };
         let is_new_password = run.change == Change::NewPassword;
+        let sends_demand = is_new_password && level::of(&view)? >= level::STEP_UP;
         let password = if is_new_password {
             self.unknown_password(&view, caller.account(), request).await?
         } else {
@@ -274,13 +275,18 @@ impl App {
                 skipped.push(why);
                 continue;
             }
-            actions.push((user.id, judge.action(&run.change, user.id, &password)?));
+            let mut action = judge.action(&run.change, user.id, &password)?;
+            if sends_demand {
+                let email = Action::Link(LinkCommand::DemandPassword { user: user.id });
+                action = Action::Transaction(vec![action, email]);
+            }
+            actions.push((user.id, action));
             logins.push((user.id, user.login()));
         }
         let refused = self.try_all(caller, actions, request).await?;
         logins.retain(|(id, _)| !refused.iter().any(|(refused, _)| refused == id));
         let done = logins.len();
-        if is_new_password {
+        if is_new_password && !sends_demand {
             // Without a link, these users cannot sign in. If this fails, the next call repeats the change for all of them.
             self.mail_links(caller, logins, request).await?;
         }
@@ -387,7 +393,8 @@ impl App {
         Ok(refused)
     }
 
-    /// Mails links to set a new password. Users who got too many such mails lately get none, and can request one later.
+    /// Mails links to set a new password, until all nodes know [`LinkCommand::DemandPassword`].
+    /// Users who got too many such mails lately get none, and can request one later.
     async fn mail_links(
         &self,
         caller: &Caller,

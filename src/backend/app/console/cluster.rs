@@ -24,7 +24,7 @@ use crate::domain::audit::search::{Order, Pattern, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Observation, Trail};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::console::operators::{self, OperatorCommand, Rights};
-use crate::domain::{AccountId, Action, Actor, Label, Lifetime, Origin, Rejection, Timestamp, node};
+use crate::domain::{AccountId, Action, Actor, Label, Lifetime, Origin, Rejection, Timestamp, factor, node};
 use crate::replica::Consistency;
 
 /// The state of the cluster a moment ago.
@@ -113,8 +113,6 @@ const KEPT: Duration = Duration::from_secs(10);
 const BETWEEN: Duration = Duration::from_secs(2);
 /// The maximum number of pages of the audit log that are searched for a backup.
 const PAGES: usize = 25;
-/// The maximum age of the sign-in for an operator's command.
-const FRESH: Lifetime = Lifetime::from_secs(600);
 
 impl Watched {
     fn look(&self) {
@@ -366,8 +364,7 @@ impl App {
         if browser.within_reach == Assurance::Password {
             return Err(Rejection::Forbidden("a second factor".to_owned()).into());
         }
-        let is_fresh = self.now(&view) <= browser.authenticated_at.plus(FRESH);
-        if browser.assurance == Assurance::Password || !is_fresh {
+        if !factor::has_verified_factor(&view, caller.account(), caller.session(), self.now(&view))? {
             return Err(Rejection::ProofTooOld.into());
         }
         let order = Observation {

@@ -8,7 +8,6 @@ use crate::app::links::label;
 use crate::app::tokens::Tokens;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::mail_link::LinkName;
-use crate::auth::mint::Mint;
 use crate::auth::passkey::PasskeyUserHandle;
 use crate::auth::recovery_code::CodeSet;
 use crate::auth::{qr_code, totp};
@@ -21,7 +20,7 @@ use crate::domain::openid::{self, settings};
 use crate::domain::session::{self, NewKind, Proof};
 use crate::domain::sign_in::{self, Kind};
 use crate::domain::user::{self, User};
-use crate::domain::{AccountId, Action, FactorId, Label, Lifetime, Noun, Rejection};
+use crate::domain::{AccountId, Action, FactorId, Label, Lifetime, Noun, Rejection, UserId, level};
 use crate::replica::Consistency;
 use crate::secret::Secret;
 
@@ -75,7 +74,44 @@ impl App {
         Ok((new, self.execute(&command, request).await?))
     }
 
-    /// Confirms the first code of a new authenticator app. From then on, sign-ins ask for its codes.
+    /// The unconfirmed app that the caller's own session has added, with its name. No other session gets to see its key.
+    ///
+    /// # Errors
+    /// If a row does not decode.
+    pub fn waiting_totp(&self, view: &View, caller: &Caller) -> Result<Option<(NewTotp, Label)>, Failure> {
+        let account = caller.account();
+        let Some(added) = factor::added_in(view, account, person(caller)?, caller.session())? else {
+            return Ok(None);
+        };
+        let FactorKind::Totp(app) = &added.kind else { return Ok(None) };
+        if app.confirm_until.is_none_or(|until| until <= self.now(view)) {
+            return Ok(None);
+        }
+        Ok(Some((NewTotp::of(view, account, caller.name(), added.id, &app.secret)?, added.label)))
+    }
+
+    /// Emails the code that the caller needs to change factors.
+    ///
+    /// # Errors
+    /// [`Rejection::LimitReached`] for too many emails; [`Rejection::NoMail`].
+    pub async fn ask_step_up_code(
+        &self,
+        caller: &Caller,
+        user: UserId,
+        language: &str,
+        request: &Request,
+    ) -> Result<(), Failure> {
+        let (view, language) = (self.rows_for(request).await?, label(Some(language))?);
+        let command = if level::of(&view)? >= level::STEP_UP {
+            LinkCommand::AskStepUpCode { user, language }
+        } else {
+            let email = user::find(&view, caller.account(), user)?.and_then(|row| row.value.email);
+            LinkCommand::AskAddress { user, email: email.ok_or(Rejection::NoMail)?, language }
+        };
+        self.execute(&caller.command(request, Vec::new(), Action::Link(command)), request).await.map(drop)
+    }
+
+    /// Confirms the first code of a new authenticator app, and gives it the `name`. From then on, sign-ins ask for its codes.
     ///
     /// # Errors
     /// [`Failure::WrongCode`]; [`Failure::Rejected`] if a rule refuses the app.
@@ -84,6 +120,7 @@ impl App {
         caller: &Caller,
         factor: FactorId,
         code: &str,
+        name: Option<Label>,
         request: &Request,
     ) -> Result<Done, Failure> {
         let user = person(caller)?;
@@ -98,7 +135,14 @@ impl App {
             Some(_) => totp::step_of(&app.secret, code, self.cluster.wall_time()),
         };
         let step = step.ok_or(Failure::WrongCode)?;
-        let action = Action::Factor(FactorCommand::ConfirmTotp { user, factor, step });
+        let mut action = Action::Factor(FactorCommand::ConfirmTotp { user, factor, step });
+        // The notice of the new app has its name, so the name comes first.
+        if let Some(label) = name.filter(|_| app.confirm_until.is_some()) {
+            action = Action::Transaction(vec![
+                Action::Factor(FactorCommand::Rename { user, factor, label }),
+                action,
+            ]);
+        }
         self.execute(&caller.command(request, Vec::new(), action), request).await
     }
 
@@ -122,6 +166,9 @@ impl App {
     /// The next step for a user who needs a second factor and has none: to add one or, before that, to enter the code from a
     /// mail. Also returns the sealed sign-in that continues with the answer.
     ///
+    /// The key of the app is the same whenever one sign-in gets here. A reload of the first step opens another sign-in, so `form`
+    /// identifies that step: a random value that only its browser knows.
+    ///
     /// # Errors
     /// [`Rejection::Unauthenticated`] if the user must sign in from the start, or has a second factor by now.
     /// [`Rejection::AddressChanged`]; [`Rejection::LimitReached`] for too many mails.
@@ -130,6 +177,7 @@ impl App {
         account: AccountId,
         flow: &str,
         language: Option<&str>,
+        form: Option<&str>,
         request: &Request,
     ) -> Result<(Enrolment, String), Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
@@ -147,7 +195,10 @@ impl App {
         }
         let (mut app, mut new_totp) = (None, None);
         if sign_in::allows(&view, account, Kind::Totp)? {
-            let mut mint = Mint::random();
+            let (session, whose) = (flow.session.to_string(), format!("{} {}", user.id, flow.epoch));
+            let sign_in = form.filter(|_| flow.mail.is_none()).unwrap_or(&session);
+            let mut mint =
+                self.mint(&request.clone().keyed(account.as_str(), &whose, sign_in, "first factor", &[]))?;
             let (id, secret) = (FactorId::new(mint.uuid()?), mint.totp_secret()?);
             app = Some(NewTotp::of(&view, account, &user.login(), id, &secret)?);
             new_totp = Some((id, secret));
@@ -292,11 +343,12 @@ impl NewTotp {
 }
 
 /// The issuer name that apps show with the codes of an account: the brand name of the account, or the host of the hosted pages.
+/// All accounts share that host, and some apps overwrite an entry with the same names, so the account ID follows it.
 fn issuer(view: &View, account: AccountId) -> Result<String, Rejection> {
     if let Some((brand, _)) = settings::brand(view, account)? {
         return Ok(brand.name.to_string());
     }
     let base = openid::base(view)?;
     let host = base.as_ref().and_then(|base| base.address.as_str().split("://").nth(1));
-    Ok(host.unwrap_or("Conclave").to_owned())
+    Ok(format!("{} ({account})", host.unwrap_or("Conclave")))
 }

@@ -13,6 +13,7 @@ use lettre::Message;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart, SinglePart};
 
+use super::safe_text::{has_foreign_link, subject_header};
 use super::texts::{self, Texts, Words, fill};
 use super::{device, preview, recipient};
 use crate::app::openid::IssuerUrls;
@@ -128,19 +129,24 @@ impl App {
             Some(text) => Some(text.clone()),
             None => text::find(rows, account, kind, texts.tag)?,
         };
-        let text = own.unwrap_or_else(|| texts.text(kind));
-        let (before, after) = text.paragraphs(kind).ok_or(Rejection::Damaged)?;
         let words = texts.words(kind);
         let mail = &self.dated(rows, mail);
         let (when, (named, value)) = (texts.moment(mail.created_at), detail(texts, &mail.content));
         let to = crate::domain::readable(mail.to.as_str());
         let values: [(&str, &str); 4] = [("site", &site), ("when", &when), ("address", &to), (named, &value)];
+        let mut own_links = vec![host_of(&place.endpoints), to.as_str()];
+        if let Content::Notice(Notice::NewSignIn { address: Some(address), .. }) = &mail.content {
+            own_links.push(address.as_str());
+        }
+        let text = own.filter(|text| !has_foreign_link(text, &values, &own_links));
+        let text = text.unwrap_or_else(|| texts.text(kind));
+        let (before, after) = text.paragraphs(kind).ok_or(Rejection::Damaged)?;
         let filled = |all: &[&str]| all.iter().map(|text| fill(text, &values)).collect::<Vec<_>>();
         let (mut before, mut after) = (filled(&before), filled(&after));
         let (mut button, mut code) = (None, None);
         if let Some(name) = links::name_in(mail) {
-            let is_sign_in = name.purpose == Purpose::SignIn;
-            if !is_sign_in {
+            let is_code_only = words.button.is_empty();
+            if !is_code_only {
                 button = Some(Button {
                     label: words.button,
                     address: self.address_of(rows, &place, account, name)?,
@@ -148,10 +154,10 @@ impl App {
                     hint: texts.no_button,
                 });
             }
-            if is_sign_in || name.purpose == Purpose::Address {
+            if is_code_only || name.purpose == Purpose::Address {
                 let minutes = (link::CODE_LIFETIME.seconds() / 60).to_string();
                 let digits = name.code(self.sealing_key()?, account);
-                let hint = if is_sign_in { texts.sign_in_code } else { texts.code };
+                let hint = if is_code_only { texts.sign_in_code } else { texts.code };
                 code = Some(Code { hint: fill(hint, &[("minutes", &minutes)]), digits });
             }
         } else if !words.button.is_empty() {
@@ -238,7 +244,7 @@ impl RenderedMail {
             .date(sent_at)
             .from(sender.from.clone())
             .to(Mailbox::new(None, to))
-            .subject(self.subject.as_str())
+            .raw_header(subject_header(&self.subject))
             .raw_header(HeaderValue::new(header, "auto-generated".to_owned()));
         if let Some(reply_to) = &sender.reply_to {
             message = message.reply_to(reply_to.clone());
@@ -308,6 +314,8 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
         | Content::Invitation
         | Content::Registration
         | Content::SignIn
+        | Content::StepUpCode
+        | Content::PasswordDemanded
         | Content::AddressChanged { .. }
         | Content::AddressReplaced
         | Content::Test

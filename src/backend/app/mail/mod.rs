@@ -15,10 +15,12 @@
 //! and the commit of the result; or this node is cut off, or delayed by the server, for 10 s while the leader changes.
 
 mod device;
+mod line_by_line;
 mod message;
 mod preview;
 pub mod recipient;
 mod round_robin;
+mod safe_text;
 mod server;
 mod smtp;
 mod status;

@@ -93,6 +93,8 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         }
         TextKind::Test => Content::Test,
         TextKind::SignIn => Content::SignIn,
+        TextKind::StepUpCode => Content::StepUpCode,
+        TextKind::PasswordDemanded => Content::PasswordDemanded,
         TextKind::WebhookFails => Content::Notice(Notice::WebhookFails),
         TextKind::ApprovalRequested => Content::Notice(Notice::ApprovalRequested),
         TextKind::ApprovalPending => Content::Notice(Notice::ApprovalPending),

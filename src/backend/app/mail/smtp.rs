@@ -22,6 +22,7 @@ use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter,
 use lettre::transport::smtp::response::Response;
 use tokio::time::{Instant, timeout};
 
+use super::line_by_line::LineByLine;
 use crate::domain::Rejection;
 
 /// The address of the mail server, and the protection of the connection.
@@ -228,8 +229,15 @@ impl SmtpClient {
         let tls = || TlsParameters::new(host.clone()).map_err(|error| server_reply(&error));
         let at_once = if *security == Security::Tls { Some(tls()?) } else { None };
         let (server, within) = ((host.as_str(), *port), Some(OPENING_TIMEOUT));
-        let opening = AsyncSmtpConnection::connect_tokio1(server, within, &self.hello, at_once, None);
-        let mut connection = opening.await.map_err(|error| server_reply(&error) + self.server.advice())?;
+        let opened = if *security == Security::StartTls {
+            let stream = LineByLine::connect(server)
+                .await
+                .map_err(|error| error.to_string() + self.server.advice())?;
+            AsyncSmtpConnection::connect_with_transport(Box::new(stream), &self.hello).await
+        } else {
+            AsyncSmtpConnection::connect_tokio1(server, within, &self.hello, at_once, None).await
+        };
+        let mut connection = opened.map_err(|error| server_reply(&error) + self.server.advice())?;
         if *security == Security::StartTls {
             if !connection.can_starttls() {
                 return Err("it does not offer STARTTLS, and without TLS it is told nothing".to_owned());
@@ -411,6 +419,26 @@ mod tests {
     #[test]
     fn a_line_that_begins_with_a_dot_does_not_end_a_mail() {
         assert_eq!(with_end(b"To: a\r\n\r\n.\r\n..b\r\n"), "To: a\r\n\r\n..\r\n...b\r\n\r\n.\r\n");
+    }
+
+    /// The server never answers the handshake, so only the injected line can end it before the timeout.
+    #[tokio::test]
+    async fn plain_text_behind_the_response_to_starttls_fails_the_handshake() {
+        use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let client = client(&format!("smtp://{}", listener.local_addr().unwrap()));
+        let server = tokio::spawn(async move {
+            let mut stream = BufReader::new(listener.accept().await.unwrap().0);
+            for response in ["220 hello\r\n", "250-mail\r\n250 STARTTLS\r\n"] {
+                stream.write_all(response.as_bytes()).await.unwrap();
+                stream.read_line(&mut String::new()).await.unwrap();
+            }
+            stream.write_all(b"220 go on\r\n250 injected\r\n").await.unwrap();
+            let _ = stream.read_to_end(&mut Vec::new()).await;
+        });
+        let fault = client.fault(Duration::from_secs(20)).await.unwrap();
+        assert!(fault.contains("corrupt message"), "{fault}");
+        server.await.unwrap();
     }
 
     #[tokio::test]

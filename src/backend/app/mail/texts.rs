@@ -22,11 +22,15 @@ pub(super) struct Texts {
     pub(super) new_password: Words,
     /// Like `new_password`, if the old password became invalid because an address was given back.
     pub(super) password_gone: Words,
+    /// Like `new_password`, if an administrator has invalidated the old password.
+    pub(super) password_demanded: Words,
     pub(super) confirm_address: Words,
     pub(super) invitation: Words,
     pub(super) registration: Words,
     /// With a code and no link.
     pub(super) sign_in: Words,
+    /// The same, before a change of factors.
+    pub(super) step_up_code: Words,
     pub(super) address_changed: Words,
 
     // Notices
@@ -128,6 +132,8 @@ impl Texts {
             TextKind::NewSignIn => &self.new_sign_in,
             TextKind::Test => &self.test,
             TextKind::SignIn => &self.sign_in,
+            TextKind::StepUpCode => &self.step_up_code,
+            TextKind::PasswordDemanded => &self.password_demanded,
             TextKind::WebhookFails => &self.webhook_fails,
             TextKind::ApprovalRequested => &self.approval_requested,
             TextKind::ApprovalPending => &self.approval_pending,

@@ -14,7 +14,7 @@ pub(in crate::restore) enum Times {
 }
 
 /// All tables.
-pub(in crate::restore) const TABLES: [(&str, Times); 84] = [
+pub(in crate::restore) const TABLES: [(&str, Times); 86] = [
     ("ACCOUNT", Times::Move(|rows, account, back| back.table(&tables::ACCOUNT, rows, account))),
     ("HOLDER", Times::None),
     ("SETTINGS", Times::None),
@@ -51,6 +51,8 @@ pub(in crate::restore) const TABLES: [(&str, Times); 84] = [
     ("REFRESH", Times::Dropped),
     ("SESSION_EXPIRY", Times::Dropped),
     ("SESSION_REFRESH", Times::Dropped),
+    ("ADDED_FACTOR", Times::Dropped),
+    ("TRUSTED_EMAIL", Times::None),
     ("SIGNING_KEY", Times::Move(|rows, account, back| back.table(&tables::SIGNING_KEY, rows, account))),
     // These two change together with the trail.
     ("AUDIT_HEAD", Times::None),

@@ -36,6 +36,16 @@ pub(super) static TEXTS: Texts = Texts {
         button: "Neues Passwort wählen",
         after: &["Wenn Sie davon nichts wissen, wenden Sie sich an einen Administrator von {{site}}."],
     },
+    password_demanded: Words {
+        subject: "Neues Passwort für {{site}} wählen",
+        before: &[
+            "Ein Administrator von {{site}} verlangt, dass Sie ein neues Passwort wählen. Ihr bisheriges Passwort gilt nicht mehr.",
+        ],
+        button: "Neues Passwort wählen",
+        after: &[
+            "Wenn der Link abgelaufen ist, öffnen Sie die Anmeldeseite und wählen Sie „Passwort vergessen?“, um einen neuen zu bekommen.",
+        ],
+    },
     confirm_address: Words {
         subject: "E-Mail-Adresse für {{site}} bestätigen",
         before: &[
@@ -72,6 +82,16 @@ pub(super) static TEXTS: Texts = Texts {
         button: "",
         after: &[
             "Wenn Sie das nicht waren, müssen Sie nichts tun. Sagen Sie den Code niemandem: Wer ihn hat, kann sich als Sie anmelden.",
+        ],
+    },
+    step_up_code: Words {
+        subject: "Ihr Code für die Bestätigung in zwei Schritten bei {{site}}",
+        before: &[
+            "Jemand ist bei {{site}} mit Ihrem Konto angemeldet, möchte die Bestätigung in zwei Schritten einrichten oder ändern und hat am {{when}} einen Code angefordert. Wenn Sie das waren, geben Sie den Code auf der Seite ein, auf der Sie ihn angefordert haben.",
+        ],
+        button: "",
+        after: &[
+            "Wenn Sie das nicht waren, kann jemand anderes Ihr Konto benutzen: Ändern Sie sofort Ihr Passwort. Sagen Sie den Code niemandem: Wer ihn hat, kann Sie aussperren.",
         ],
     },
     address_changed: Words {

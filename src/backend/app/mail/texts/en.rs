@@ -36,6 +36,16 @@ pub(super) static TEXTS: Texts = Texts {
         button: "Choose a new password",
         after: &["If you do not know about this, ask an administrator of {{site}}."],
     },
+    password_demanded: Words {
+        subject: "Choose a new password for {{site}}",
+        before: &[
+            "An administrator of {{site}} requires you to choose a new password. Your old password no longer works.",
+        ],
+        button: "Choose a new password",
+        after: &[
+            "If the link has expired, open the page where you sign in and select “Forgot your password?” to get another one.",
+        ],
+    },
     confirm_address: Words {
         subject: "Confirm your email address for {{site}}",
         before: &[
@@ -72,6 +82,16 @@ pub(super) static TEXTS: Texts = Texts {
         button: "",
         after: &[
             "If it was not you, you do not have to do anything. Never tell anybody the code: whoever has it can sign in as you.",
+        ],
+    },
+    step_up_code: Words {
+        subject: "Your code for two-step verification at {{site}}",
+        before: &[
+            "Somebody who is signed in to your account at {{site}} wants to set up or change two-step verification, and asked for a code on {{when}}. If it was you, enter the code on the page where you asked for it.",
+        ],
+        button: "",
+        after: &[
+            "If it was not you, somebody else can use your account: change your password at once. Never tell anybody the code: whoever has it can lock you out.",
         ],
     },
     address_changed: Words {
