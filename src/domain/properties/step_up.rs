@@ -1,4 +1,5 @@
-//! Tests that for a user who has a factor, a password alone never reaches `aal2` or changes factors.
+//! Tests that for a user who has a factor, a password alone never reaches `aal2` or changes factors. Nor does it keep
+//! a session when a new factor turns MFA on.
 //!
 //! The owner of the user and an attacker take turns. Both know the password. The owner has one mailbox and the attacker has the
 //! others, and each uses only own sessions, factors and devices. The attacker also works in browsers that the owner has had
@@ -96,18 +97,27 @@ fn step() -> impl Strategy<Value = Step> {
 
 /// The owner begins with a factor in most histories, because the property says nothing before that.
 fn history() -> impl Strategy<Value = Vec<(Person, Step)>> {
-    let confirm = Step::ConfirmAddress { address: 0, by_link: false };
-    let passkey = Step::AddPasskey { is_security_key: false };
+    use Person::{Attacker, Owner};
+    let confirm = |address| Step::ConfirmAddress { address, by_link: false };
+    let passkey = (Owner, Step::AddPasskey { is_security_key: false });
+    let by_email = Step::SignIn { by_email: true, wants_more: false };
     let start = prop::sample::select(vec![
         vec![],
         vec![passkey],
-        vec![confirm, passkey],
-        vec![Step::Require(Some(DAY_S)), passkey],
-        vec![Step::AddApp, Step::ConfirmApp, Step::RememberDevice],
+        vec![(Owner, confirm(0)), passkey],
+        vec![(Attacker, Step::AddApp), passkey],
+        vec![
+            (Owner, confirm(0)),
+            passkey,
+            (Attacker, confirm(2)),
+            (Attacker, by_email),
+            (Attacker, Step::SetAddress(0)),
+        ],
+        vec![(Owner, Step::Require(Some(DAY_S))), passkey],
+        vec![(Owner, Step::AddApp), (Owner, Step::ConfirmApp), (Owner, Step::RememberDevice)],
     ]);
-    let person = prop_oneof![1 => Just(Person::Owner), 2 => Just(Person::Attacker)];
-    (start, prop::collection::vec((person, step()), 1..30))
-        .prop_map(|(start, rest)| start.into_iter().map(|step| (Person::Owner, step)).chain(rest).collect())
+    let person = prop_oneof![1 => Just(Owner), 2 => Just(Attacker)];
+    (start, prop::collection::vec((person, step()), 1..30)).prop_map(|(start, rest)| [start, rest].concat())
 }
 
 struct Contest {
@@ -343,10 +353,17 @@ impl Contest {
         })
     }
 
+    fn is_mfa_on(&self) -> bool {
+        factor::is_on(&self.world.rows, account(0), ada(), self.world.at).unwrap()
+    }
+
+    fn is_attacker_signed_in(&self) -> bool {
+        session::live(&self.world.rows, account(0), self.sessions[&Person::Attacker], self.world.at).is_ok()
+    }
+
     fn is_attacker_at_aal2(&self) -> bool {
-        let (rows, id) = (&self.world.rows, self.sessions[&Person::Attacker]);
-        session::live(rows, account(0), id, self.world.at).is_ok()
-            && proofs::is_strong(&proofs::factors(rows, account(0), id).unwrap())
+        let shown = proofs::factors(&self.world.rows, account(0), self.sessions[&Person::Attacker]).unwrap();
+        self.is_attacker_signed_in() && proofs::is_strong(&shown)
     }
 }
 
@@ -372,9 +389,12 @@ proptest! {
         let mut contest = Contest::new();
         let ids = |contest: &Contest| contest.factors().iter().map(|factor| factor.id).collect::<BTreeSet<_>>();
         for (person, step) in steps {
-            let before = ids(&contest);
+            let (before, was_on) = (ids(&contest), contest.is_mfa_on());
             contest.take(person, step);
             let after = ids(&contest);
+            if person == Person::Owner && before != after && !was_on && contest.is_mfa_on() {
+                prop_assert!(!contest.is_attacker_signed_in(), "a session outlives the password: {step:?}");
+            }
             if before.is_empty() {
                 let is_lost = person == Person::Attacker
                     || contest.address().is_some_and(|email| reader_of(&email) == Person::Attacker);
