@@ -418,7 +418,7 @@ fn all<V>(page: Result<Page<V>, Rejection>) -> Result<Vec<(Vec<u8>, V)>, Rejecti
 
 /// Tables that are never restored: data of sessions, apart from the sessions themselves; mails, which were already sent and whose
 /// links may have been used; and remembered devices, which may have been removed since.
-const DROPPED_TAGS: [u8; 20] = [
+const DROPPED_TAGS: [u8; 21] = [
     tables::MAIL.tag(),
     tables::LINK_WAY_BACK.tag(),
     tables::MAIL_LINK.tag(),

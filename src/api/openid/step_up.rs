@@ -38,7 +38,7 @@ pub(super) fn sign_in_again(visit: &Visit<'_>, caller: &Caller) -> Answer {
 /// Sends a code, and asks for it. `then` is the step that waits.
 pub(super) async fn send_code(visit: &Visit<'_>, caller: &Caller, then: Step) -> Answer {
     let Principal::User(user) = caller.principal() else { return back(visit) };
-    match visit.api.app.ask_step_up_code(caller, user, visit.texts.tag, &visit.call.request_once()).await {
+    match visit.api.app.ask_step_up_code(caller, user, visit.texts.tag, &visit.request_once()?).await {
         Ok(()) => code_page(visit, user, then, None),
         // The code of an earlier email may still work.
         Err(Failure::Rejected(Rejection::LimitReached { .. })) => {

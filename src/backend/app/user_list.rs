@@ -373,7 +373,8 @@ impl<'s> RowFilter<'s> {
         let Some(names) = names_in(row) else { return true };
         // A host that starts with `xn--` stands for other letters. This loop has no early exit, so that it is vectorized.
         let pairs = names.iter().zip(names.get(1..).unwrap_or_default());
-        if pairs.fold(0, |found, (one, next)| found | (u8::from(*one == b'-') & u8::from(*next == b'-'))) != 0 {
+        if pairs.fold(0, |found, (one, next)| found | (u8::from(*one == b'-') & u8::from(*next == b'-'))) != 0
+        {
             return true;
         }
         if !names.is_ascii() {

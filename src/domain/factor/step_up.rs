@@ -10,12 +10,13 @@
 
 use super::recent::has_verified_factor;
 use super::{apps, first, has_any, is_on};
+use crate::address::is_same;
 use crate::authority::Caller;
 use crate::mail::link::LinkCommand;
 use crate::rows::tables;
 use crate::{
-    AccountId, Action, Context, Email, FactorId, Principal, Read, Rejection, SessionId, Timestamp, UserId,
-    level, mail, user,
+    AccountId, Action, Context, FactorId, Principal, Read, Rejection, SessionId, Timestamp, UserId, level,
+    mail, user,
 };
 
 /// Rejects a change of the user's own factors, unless this session has proved enough.
@@ -56,7 +57,7 @@ pub fn accepts_email_code(
     let found = user::existing(rows, account, user)?;
     // A user without this row has not requested another address since the upgrade that introduced it.
     let trusted = tables::TRUSTED_EMAIL.get(rows, account, user.uuid().as_bytes())?;
-    Ok(trusted.is_none_or(|row| is_same(row.value.as_ref(), found.email.as_ref()))
+    Ok(trusted.is_none_or(|row| is_same(level::STEP_UP, row.value.as_ref(), found.email.as_ref()))
         && mail::is_configured(rows)?
         && mail::is_confirmed(rows, account, &found)?
         && mail::check_former(rows, account, user, now).is_ok()
@@ -100,7 +101,7 @@ pub(crate) fn track_address(context: &mut Context<'_>, action: &Action) -> Resul
         Caller::Anonymous => false,
     };
     // Some clients send all fields of a user to change one.
-    if is_same(present.as_ref(), Some(email)) && !(is_link && is_trusted) {
+    if is_same(context.level, present.as_ref(), Some(email)) && !(is_link && is_trusted) {
         return Ok(());
     }
     let trusted = if is_trusted {
@@ -146,8 +147,4 @@ pub fn added_in(
         Some(row) => super::find(rows, account, user, row.value),
         None => Ok(None),
     }
-}
-
-fn is_same(one: Option<&Email>, other: Option<&Email>) -> bool {
-    one.map(Email::folded) == other.map(Email::folded)
 }

@@ -45,7 +45,8 @@ use super::super::subject::Subject;
 use super::super::subject_key::SubjectKey;
 use super::super::user::{Password, User};
 use super::super::{
-    AccountId, ApiKeyId, Email, FactorId, GroupId, Principal, SecretHash, ServiceId, SubjectId, Timestamp, UserId,
+    AccountId, ApiKeyId, Email, FactorId, GroupId, Principal, SecretHash, ServiceId, SubjectId, Timestamp,
+    UserId,
 };
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, Table, from_bytes};
 
