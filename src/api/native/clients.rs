@@ -15,10 +15,10 @@ use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::openid::clients::MintedSecret;
 use crate::app::permit::ReadClients;
-use crate::domain::openid::client::{self, ClientId, NewClient};
+use crate::domain::openid::client::{self, ClientId, ClientSetting, GroupsClaim, NewClient};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, pattern};
-use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource};
+use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource, level};
 use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -148,7 +148,8 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
         None => ClientId::parse(&api.app.draw_id(request)?.simple().to_string())?,
     };
     let client_type = body.client_type();
-    let settings = settings_of(body.into(), &api.app.rows_for(request).await?, caller)?;
+    let settings =
+        without_new_defaults(api, settings_of(body.into(), &api.app.rows_for(request).await?, caller)?)?;
     pattern::check_settings(&settings, None)?;
     let new = NewClient { id: id.clone(), client_type, settings, secret: None };
     let (minted, done) = api.app.create_openid_client(caller, new, request).await?;
@@ -162,6 +163,14 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
     Ok(reply::created(done.revision, stored.revision, &location, &body))
 }
 
+/// During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
+fn without_new_defaults(api: &Api, mut settings: Vec<ClientSetting>) -> Result<Vec<ClientSetting>, Problem> {
+    if api.app.level()? < level::CLIENT_SESSIONS {
+        settings.retain(|setting| *setting != ClientSetting::GroupsClaim(GroupsClaim::default()));
+    }
+    Ok(settings)
+}
+
 async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
     let Reader { signed, permit } = by;
     let stored = client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?;
@@ -172,7 +181,7 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answ
 async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
     let Writer { caller, request, .. } = by;
     let (patch, rows) = (call.json::<ClientPatch>()?, api.app.rows_for(request).await?);
-    let settings = settings_of(patch, &rows, caller)?;
+    let settings = without_new_defaults(api, settings_of(patch, &rows, caller)?)?;
     let client = client_id(client)?;
     let before = client::find(&rows, caller.account(), &client)?.map(|row| row.value);
     pattern::check_settings(&settings, before.as_ref())?;

@@ -15,7 +15,7 @@ use crate::app::passwords::WantedPassword;
 use crate::app::{Done, Failure};
 use crate::domain::mail::ItemId;
 use crate::domain::mail::link::LinkCommand;
-use crate::domain::{AccountId, Action, Email, Label, Principal};
+use crate::domain::{AccountId, Action, Email, Label, Principal, openid};
 use crate::http::json;
 use crate::http::problem::Problem;
 use crate::leader::Gate;
@@ -218,11 +218,11 @@ struct VerifiedEmail {
 
 async fn verify_email(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
     let Writer { caller, request, .. } = by;
-    // It is compared with the stored address, which may be in an older spelling.
-    let email = Email::stored(&call.json::<VerifiedEmail>()?.email)?;
+    let seen = call.json::<VerifiedEmail>()?.email;
     let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
         return Err(bad_id());
     };
+    let email = openid::email::as_stored(&api.app.rows_for(request).await?, caller.account(), user, &seen)?;
     let action = Action::Link(LinkCommand::VerifyAddress { user, email });
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
     Ok(reply::empty(done.revision))

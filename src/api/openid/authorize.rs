@@ -106,7 +106,8 @@ fn sign_in_before_reading(visit: &Visit<'_>, parameters: &Parameters) -> Answer 
     };
     let locales = locales.as_deref().map(|locales| ("ui_locales", locales));
     let again = with_pushed_kept(visit, visit.call.query_text())?;
-    let query: Vec<(&str, &str)> = [("authorize", again.as_str())].into_iter().chain(locales).collect();
+    let query: Vec<(&str, &str)> =
+        [(super::pending::query_field(visit)?, again.as_str())].into_iter().chain(locales).collect();
     if !is_silent {
         return visit.go_to("sign-in", &query);
     }

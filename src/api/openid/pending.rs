@@ -12,8 +12,8 @@ use crate::api::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, OAuthError};
-use crate::domain::Principal;
 use crate::domain::console::deletions;
+use crate::domain::{Principal, level};
 use crate::http::problem::Problem;
 use crate::http::query::decode;
 
@@ -22,7 +22,7 @@ pub(super) enum PendingRequest {
     /// An application waits.
     Application(Box<Waiting>),
     /// An application whose client document must still be read, with its original request.
-    Again { query: String },
+    Again { field: &'static str, query: String },
     /// The flow began at an application, but this browser has no request of it: the flow ends at the application's URL.
     Return(Application),
     /// One of our own pages.
@@ -90,7 +90,7 @@ impl PendingRequest {
     pub(super) fn hidden(&self) -> Vec<(&'static str, String)> {
         match self {
             Self::Application(waiting) => vec![("r", waiting.sealed.clone())],
-            Self::Again { query } => vec![("authorize", query.clone())],
+            Self::Again { field, query } => vec![(*field, query.clone())],
             Self::Return(application) => application.way_back.parameters(),
             Self::Own { page: OwnPage::Me, .. } => Vec::new(),
             Self::Own { page, user_code, to } => {
@@ -114,7 +114,7 @@ impl PendingRequest {
             Self::Application(waiting) => {
                 waiting.authorization.acr.is_some_and(|least| least > Assurance::Password)
             }
-            Self::Again { query } => query.contains("acr_values="),
+            Self::Again { query, .. } => query.contains("acr_values="),
             Self::Return(_) => false,
             // Operators need a second factor for each command, even if sign-ins need none.
             Self::Own { to, .. } => to.as_ref().is_some_and(|to| to.ends_with(SENT_AGAIN)),
@@ -145,7 +145,10 @@ impl PendingRequest {
             // Before anything else, the user can keep the account.
             let base = visit.urls.endpoints.split("/oidc/").next().unwrap_or_default();
             let page = format!("{base}/me/{}/stay", visit.account);
-            return redirect(&with_query(&page, &[("then", &self.address(visit)?)]));
+            // That page continues only at our own URLs. `apps` has a button to the application.
+            let then =
+                if let Self::Return(_) = self { self.through(visit, "apps") } else { self.address(visit)? };
+            return redirect(&with_query(&page, &[("then", &then)]));
         }
         match self {
             Self::Application(waiting) => {
@@ -175,7 +178,7 @@ impl PendingRequest {
                 let uri = visit.api.app.keep_pushed(visit.account, authorization)?;
                 Ok(visit.at("authorize", &[("client_id", &client), ("request_uri", &uri)]))
             }
-            Self::Again { query } => {
+            Self::Again { query, .. } => {
                 let query = with_pushed_kept(visit, &without_sign_in(&query))?;
                 Ok(format!("{}/authorize?{query}", visit.urls.endpoints))
             }
@@ -195,6 +198,11 @@ impl PendingRequest {
             }
         }
     }
+}
+
+/// The field for the query of [`PendingRequest::Again`]. During a rolling upgrade, a node of 0.3.0 may get the next request.
+pub(super) fn query_field(visit: &Visit<'_>) -> Result<&'static str, Problem> {
+    Ok(if level::of(&visit.view)? < level::HOSTED_FLOWS { "again" } else { "authorize" })
 }
 
 /// Whether the user has deleted the account some days ago, and signs in nevertheless.
@@ -256,7 +264,7 @@ pub(super) fn as_given(
         let is_query =
             |query: &String| query.contains('=') && query.bytes().all(|byte| byte.is_ascii_graphic());
         return Ok(Ok(match (authorize.or(again).filter(is_query), visit.application.clone()) {
-            (Some(query), _) => PendingRequest::Again { query },
+            (Some(query), _) => PendingRequest::Again { field: query_field(visit)?, query },
             (None, Some(application)) => PendingRequest::Return(application),
             (None, None) => PendingRequest::Own { page: page.unwrap_or(OwnPage::Me), user_code, to },
         }));

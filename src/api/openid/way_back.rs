@@ -150,7 +150,7 @@ pub(super) fn forget_answered(
             let opened = visit.api.app.open_authorization(&visit.view, visit.account, sealed)?;
             opened.is_none_or(|(authorization, _)| authorization.to == *to)
         }
-        None => stored.starts_with("authorize="),
+        None => stored.starts_with("authorize=") || stored.starts_with("again="),
     };
     if is_answered { forget(visit.call, response, &visit.urls, visit.account) } else { Ok(()) }
 }

@@ -71,6 +71,16 @@ pub(crate) fn vouch(context: &mut Context<'_>, id: UserId, email: &Email) -> Res
     Ok(Reply::Changed(true))
 }
 
+/// The user's stored address if `text` is a spelling of it, such as the Unicode form that pages show. Otherwise `text`.
+///
+/// # Errors
+/// [`Rejection::Invalid`] if the text is no email address.
+pub fn as_stored(rows: &dyn Read, account: AccountId, id: UserId, text: &str) -> Result<Email, Rejection> {
+    let stored = user::find(rows, account, id)?.and_then(|row| row.value.email);
+    let stored = stored.filter(|email| address::keys_of(text).contains(&email.folded()));
+    stored.map_or_else(|| Email::stored(text), Ok)
+}
+
 /// Records whether the user entered the new address.
 pub(in super::super) fn written(
     context: &mut Context<'_>,

@@ -104,7 +104,8 @@ async fn an_undo_link_does_not_take_a_repaired_user_over_again() {
 async fn an_administrator_verifies_one_address_in_the_console() {
     let world = World::new();
     let account = world.account().await;
-    let email = address("ann");
+    // The page has the Unicode form, and the row has the ASCII form.
+    let email = "ann@bücher.test".to_owned();
     let new = json!({"name": "ann", "email": email, "password": PASSWORD});
     let ann = account.send(&world, 0, "POST", "/users", new).await.is(201).json;
     let page = format!("/users/{}", ann["id"].as_str().unwrap());

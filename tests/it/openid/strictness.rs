@@ -143,7 +143,10 @@ async fn a_refresh_token_is_bound_from_the_first_proof_on() {
     let second = refresh(0, &first, &key).await.is(200).text("refresh_token");
     assert_eq!(application.refresh(1, &second).await.is(400).json["error"], "invalid_dpop_proof");
     refresh(2, &second, &Key::new()).await.is(400);
-    refresh(2, &second, &key).await.is(200);
+    let third = refresh(2, &second, &key).await.is(200).text("refresh_token");
+    // The key may be a thief's, so a used token still ends the session.
+    application.refresh(0, &first).await.is(400);
+    refresh(1, &third, &key).await.is(400);
 }
 
 #[tokio::test]

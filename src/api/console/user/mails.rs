@@ -17,7 +17,7 @@ use crate::domain::authority::permission;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::outbox;
-use crate::domain::{Action, Email, UserId, user};
+use crate::domain::{Action, UserId, openid, user};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
@@ -79,8 +79,9 @@ pub(super) async fn show_password_link(api: &Api, call: &Call, signed: &SignedIn
 
 pub(super) async fn verify_email(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     must_hold(signed, permission::WRITE_USERS)?;
-    let (user, email) = (user_in(call)?, Email::stored(&fields_of::<Seen>(call)?.email)?);
-    let text = format!("Applications now get {email} as a verified address.");
+    let (user, seen) = (user_in(call)?, fields_of::<Seen>(call)?.email);
+    let email = openid::email::as_stored(&signed.view, signed.account, user, &seen)?;
+    let text = format!("Applications now get {seen} as a verified address.");
     carry_out(api, call, signed, Vec::new(), Action::Link(LinkCommand::VerifyAddress { user, email }))
         .await?;
     done(signed, &page_of(signed, user), &text, None)

@@ -20,7 +20,7 @@ use crate::app::permit::ReadAudit;
 use crate::domain::mail::link::{self, Purpose};
 use crate::domain::openid::consent;
 use crate::domain::sign_in::{self, Kind};
-use crate::domain::{Action, Email, UserId, is_same_address, level, mail};
+use crate::domain::{Action, UserId, is_same_address, level, mail};
 use crate::http::form;
 use crate::http::problem::Problem;
 
@@ -46,7 +46,7 @@ struct OwnPage {
     /// Whether the user can confirm the address by a mail.
     sends_mails: bool,
     /// Another address that waits for its link, and whether the code in that email still works.
-    new_address: Option<(Email, bool)>,
+    new_address: Option<(String, bool)>,
     factors: Factors,
     /// Whether the account allows authenticator apps.
     takes_apps: bool,
@@ -96,7 +96,8 @@ async fn own_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         name: called(&about.user),
         profile: Profile::new(&about)?,
         sends_mails: mail::is_configured(rows)?,
-        new_address: waiting.map(|issued| (issued.email.clone(), issued.takes_codes(about.now))),
+        new_address: waiting
+            .map(|issued| (crate::domain::readable(issued.email.as_str()), issued.takes_codes(about.now))),
         factors: Factors::new(&about)?,
         takes_apps: sign_in::allows(rows, account, Kind::Totp)?,
         devices: Devices::new(&about)?,

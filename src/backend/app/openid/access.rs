@@ -7,9 +7,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::clients::KnownClient;
-use super::grants::session_of_refresh;
 use super::keys::AccountKeys;
 use super::lists::Lists;
+use super::refresh_token::session_of_refresh;
 use super::token::{AccessClaims, still_granted};
 use super::{by_system, claims};
 use crate::app::terms::scopes_of;

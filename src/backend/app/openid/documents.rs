@@ -20,7 +20,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 use super::clients::KnownClient;
-use super::grants::session_of_refresh;
+use super::refresh_token::session_of_refresh;
 use super::registration::self_made;
 use super::request::OAuthError;
 use crate::app::outbound::NamedBy;

@@ -8,6 +8,7 @@ use super::authorize::Code;
 use super::by_system;
 use super::clients::{ClientProof, KnownClient};
 use super::device::{Allowed, Polled};
+use super::refresh_token::session_of_refresh;
 use super::request::OAuthError;
 use super::token::{ACCESS_LIFETIME, Given, OpenIdTokens, s256};
 use crate::app::refresh::successor;
@@ -19,7 +20,7 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientType, GrantType};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::resource::resource_key;
-use crate::domain::openid::session::{self as client_session, CODE_LIFETIME, ClientSession, Redemption};
+use crate::domain::openid::session::{CODE_LIFETIME, ClientSession, Redemption};
 use crate::domain::session::{self, NewRefresh, Refresh, Session};
 use crate::domain::{AccountId, Action, Label, Rejection, level};
 use crate::secret::Secret;
@@ -299,6 +300,7 @@ impl App {
         };
         // A confidential client is authenticated by its credentials, and may have a new key (RFC 9449, section 5).
         if own.key.is_some() && own.key != sought.key && client.row.client_type == ClientType::Public {
+            self.report_if_used(view, account, &session, token, request).await?;
             return Ok(Err(NO_PROOF));
         }
         let narrower = match narrower(&own.scopes, &own.resources, &sought) {
@@ -351,7 +353,7 @@ impl App {
 
     /// Draws the successor of a refresh token, or the refresh token for a device code. It is the same on every node, so that a
     /// client that lost a response gets it again.
-    fn repeatable(&self, account: AccountId, token: &str) -> Result<Mint, Failure> {
+    pub(super) fn repeatable(&self, account: AccountId, token: &str) -> Result<Mint, Failure> {
         let name = RequestName {
             account: account.as_str(),
             principal: "refresh token",
@@ -387,20 +389,6 @@ struct Shown<'r> {
     code: &'r str,
     verifier: Option<&'r str>,
     redirect_uri: Option<&'r str>,
-}
-
-/// The client session of a refresh token, live or not.
-pub(super) fn session_of_refresh(
-    view: &View,
-    account: AccountId,
-    token: &str,
-) -> Result<Option<(ClientSession, Session)>, Failure> {
-    let Some(pointer) = session::pointer(view, account, &token::refresh_hash(token))? else {
-        return Ok(None);
-    };
-    let own = client_session::find(view, account, pointer.session)?;
-    let session = session::find(view, account, pointer.session)?.map(|row| row.value);
-    Ok(own.zip(session))
 }
 
 fn may_refresh(client: &KnownClient) -> bool {

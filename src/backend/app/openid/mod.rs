@@ -20,6 +20,7 @@ mod programs;
 pub mod proof;
 pub mod published;
 pub mod pushed;
+mod refresh_token;
 pub mod registration;
 pub mod request;
 mod seen;

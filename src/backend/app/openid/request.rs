@@ -14,7 +14,7 @@ use crate::domain::openid::client::ClientType;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::OFFLINE_ACCESS;
 use crate::domain::openid::{resource, settings};
-use crate::domain::{AccountId, Label, Permission, SessionId, Timestamp};
+use crate::domain::{AccountId, Label, Permission, SessionId, Timestamp, level};
 
 /// The parameters of a request, as they were received.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -169,7 +169,9 @@ impl App {
                 return Ok(Err(Refused::Page(Fault::TooOld(Box::new(client)))));
             };
             // The document of the client may have been read since then.
-            let is_unsigned = authorization.client_type == ClientType::Public
+            // Nodes of 0.3.0 do not record that a request was signed.
+            let is_unsigned = level::of(view)? >= level::CLIENT_SESSIONS
+                && authorization.client_type == ClientType::Public
                 && client.row.client_type != ClientType::Public;
             authorization.client_type = client.row.client_type;
             authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);

@@ -1,0 +1,49 @@
+//! Finds the session of an application's refresh token, and detects its reuse.
+
+use conclave_cluster::state::View;
+
+use super::by_system;
+use crate::app::refresh::successor;
+use crate::app::{App, Failure, Request};
+use crate::auth::token;
+use crate::domain::openid::session::{self as client_session, ClientSession};
+use crate::domain::session::{self, Refresh, Session};
+use crate::domain::{AccountId, Rejection};
+
+/// The client session of a refresh token, live or not.
+pub(super) fn session_of_refresh(
+    view: &View,
+    account: AccountId,
+    token: &str,
+) -> Result<Option<(ClientSession, Session)>, Failure> {
+    let Some(pointer) = session::pointer(view, account, &token::refresh_hash(token))? else {
+        return Ok(None);
+    };
+    let own = client_session::find(view, account, pointer.session)?;
+    let session = session::find(view, account, pointer.session)?.map(|row| row.value);
+    Ok(own.zip(session))
+}
+
+impl App {
+    /// Presents a used refresh token to the log, which ends its session. Otherwise a thief who has bound a stolen token to a key
+    /// would keep the session when its owner returns without that key.
+    pub(super) async fn report_if_used(
+        &self,
+        view: &View,
+        account: AccountId,
+        session: &Session,
+        token: &str,
+        request: &Request,
+    ) -> Result<(), Failure> {
+        let is_current =
+            session::find_by_refresh(view, account, &token::refresh_hash(token), self.now(view)).is_ok();
+        if is_current || session.refresh == Refresh::Fixed {
+            return Ok(());
+        }
+        let (_, action) = successor(session, token, &mut self.repeatable(account, token)?)?;
+        match self.execute(&by_system(account, action, request), request).await {
+            Ok(_) | Err(Failure::Rejected(Rejection::BadRefreshToken)) => Ok(()),
+            Err(failure) => Err(failure),
+        }
+    }
+}
