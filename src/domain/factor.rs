@@ -48,7 +48,7 @@ pub use recovery_codes::RecoveryCodes;
 pub(super) use removal::forget;
 pub(super) use sign_in::{prove, prove_by_passkey};
 pub(super) use step_up::track_address;
-pub use step_up::{accepts_email_code, added_in, check_own_change};
+pub use step_up::{TrustedEmail, accepts_email_code, added_in, check_own_change};
 
 /// A second factor of a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

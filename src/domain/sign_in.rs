@@ -196,7 +196,15 @@ pub(super) fn may_change(me: &Me<'_>, changes: &[SignInSetting]) -> Result<(), R
         return Ok(());
     };
     let policy = of(me.rows(), me.account())?;
-    if changes.iter().any(|change| policy.is_widened_by(change)) { me.give_new(&roles) } else { Ok(()) }
+    if !changes.iter().any(|change| policy.is_widened_by(change)) {
+        return Ok(());
+    }
+    match me.give_new(&roles) {
+        Err(Rejection::NotFound(_)) => Err(Rejection::Forbidden(
+            "the root user, while `registration.roles` names a role that does not exist,".to_owned(),
+        )),
+        result => result,
+    }
 }
 
 pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Result<Reply, Rejection> {

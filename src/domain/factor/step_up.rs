@@ -6,18 +6,29 @@
 //!
 //! # Why only one email address is trusted with such codes
 //! The password is enough to change the address of these users. So codes count only at the address that the user had with
-//! the first factor, or at one that an administrator or a session with a recent factor has requested since.
+//! the first factor, or at one that an administrator or a session with a recent factor has chosen since.
+
+use serde::{Deserialize, Serialize};
 
 use super::recent::has_verified_factor;
 use super::{apps, first, has_any, is_on};
 use crate::address::is_same;
 use crate::authority::Caller;
-use crate::mail::link::LinkCommand;
+use crate::mail::ItemId;
+use crate::mail::link::{self, LinkCommand, Purpose};
 use crate::rows::tables;
 use crate::{
-    AccountId, Action, Context, FactorId, Principal, Read, Rejection, SessionId, Timestamp, UserId, level,
-    mail, user,
+    AccountId, Action, Context, Email, FactorId, Principal, Read, Rejection, SessionId, Timestamp, UserId,
+    level, mail, user,
 };
+
+/// The only address at which an email code can replace a factor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrustedEmail {
+    pub email: Option<Email>,
+    /// The address that replaces it once its link is used. A mistyped one never is.
+    pub next: Option<Email>,
+}
 
 /// Rejects a change of the user's own factors, unless this session has proved enough.
 ///
@@ -57,7 +68,7 @@ pub fn accepts_email_code(
     let found = user::existing(rows, account, user)?;
     // A user without this row has not requested another address since the upgrade that introduced it.
     let trusted = tables::TRUSTED_EMAIL.get(rows, account, user.uuid().as_bytes())?;
-    Ok(trusted.is_none_or(|row| is_same(level::STEP_UP, row.value.as_ref(), found.email.as_ref()))
+    Ok(trusted.is_none_or(|row| is_same(level::STEP_UP, row.value.email.as_ref(), found.email.as_ref()))
         && mail::is_configured(rows)?
         && mail::is_confirmed(rows, account, &found)?
         && mail::check_former(rows, account, user, now).is_ok()
@@ -79,17 +90,25 @@ pub(super) fn predates_address(
 
 /// Decides which address is trusted after this action. Call it before the action is applied.
 pub(crate) fn track_address(context: &mut Context<'_>, action: &Action) -> Result<(), Rejection> {
-    let (id, email, is_link) = if let Action::UpdateUser { user, changes } = action
+    if context.level < level::STEP_UP {
+        return Ok(());
+    }
+    if let Action::UpdateUser { user, changes } = action
         && let Some(email) = &changes.email
     {
-        (*user, email, false)
+        requested(context, *user, email, false)
     } else if let Action::Link(LinkCommand::AskAddress { user, email, .. }) = action {
-        (*user, email, true)
+        requested(context, *user, email, true)
+    } else if let Action::Link(LinkCommand::ConfirmAddress { user, link }) = action {
+        confirmed(context, *user, *link)
     } else {
-        return Ok(());
-    };
-    let account = context.account;
-    if context.level < level::STEP_UP || !has_any(context.rows, account, id)? {
+        Ok(())
+    }
+}
+
+fn requested(context: &mut Context<'_>, id: UserId, email: &Email, is_link: bool) -> Result<(), Rejection> {
+    let (account, key) = (context.account, id.uuid().as_bytes());
+    if !has_any(context.rows, account, id)? {
         return Ok(());
     }
     let present = user::existing(context.rows, account, id)?.email;
@@ -97,21 +116,36 @@ pub(crate) fn track_address(context: &mut Context<'_>, action: &Action) -> Resul
         Caller::SignedIn { principal, session, .. } if *principal == Principal::User(id) => {
             has_verified_factor(context.rows, account, *session, context.at)?
         }
+        // An application requests links for its users, who may have given it only the password.
+        Caller::SignedIn { principal: Principal::Service(_), .. } => !is_link,
         Caller::SignedIn { .. } | Caller::System | Caller::KeyHolder(_) => true,
         Caller::Anonymous => false,
     };
+    let is_present = is_same(context.level, present.as_ref(), Some(email));
     // Some clients send all fields of a user to change one.
-    if is_same(context.level, present.as_ref(), Some(email)) && !(is_link && is_trusted) {
+    if is_present && !(is_link && is_trusted) {
         return Ok(());
     }
-    let trusted = if is_trusted {
-        Some(email.clone())
+    let before =
+        tables::TRUSTED_EMAIL.get(context.rows, account, key)?.map_or(present, |row| row.value.email);
+    let trusted = if is_trusted && (is_present || !is_link) {
+        TrustedEmail { email: Some(email.clone()), next: None }
     } else {
-        tables::TRUSTED_EMAIL
-            .get(context.rows, account, id.uuid().as_bytes())?
-            .map_or(present, |row| row.value)
+        TrustedEmail { email: before, next: is_trusted.then(|| email.clone()) }
     };
-    tables::TRUSTED_EMAIL.put(context.rows, account, id.uuid().as_bytes(), &trusted)
+    tables::TRUSTED_EMAIL.put(context.rows, account, key, &trusted)
+}
+
+/// Moves the trust to the address of a link that a trusted caller requested.
+fn confirmed(context: &mut Context<'_>, id: UserId, link: ItemId) -> Result<(), Rejection> {
+    let (account, key) = (context.account, id.uuid().as_bytes());
+    let next = tables::TRUSTED_EMAIL.get(context.rows, account, key)?.and_then(|row| row.value.next);
+    match link::find_valid(context.rows, account, id, Purpose::Address, link, context.at)? {
+        Some(issued) if is_same(context.level, next.as_ref(), Some(&issued.email)) => {
+            tables::TRUSTED_EMAIL.put(context.rows, account, key, &TrustedEmail { email: next, next: None })
+        }
+        Some(_) | None => Ok(()),
+    }
 }
 
 /// Call this before a usable factor is stored. If it is the first, the password alone can no longer change the trusted address,
@@ -122,7 +156,12 @@ pub(super) fn protect(context: &mut Context<'_>, user: UserId) -> Result<(), Rej
     }
     apps::forget_waiting(context, user)?;
     let email = user::existing(context.rows, context.account, user)?.email;
-    tables::TRUSTED_EMAIL.put(context.rows, context.account, user.uuid().as_bytes(), &email)
+    tables::TRUSTED_EMAIL.put(
+        context.rows,
+        context.account,
+        user.uuid().as_bytes(),
+        &TrustedEmail { email, next: None },
+    )
 }
 
 /// Records that the caller's session adds this factor.

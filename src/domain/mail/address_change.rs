@@ -23,9 +23,8 @@ enum By {
     User,
     /// The same, with a link to the new address. An application may have requested the link for its user.
     UsersLink,
+    /// At once, or with a link that the administrator requested.
     Administrator,
-    /// A link that an administrator requested.
-    AdministratorsLink,
 }
 
 const UNDO: Kind = Kind::Link(Purpose::Undo);
@@ -73,9 +72,9 @@ pub(super) fn by_link(
     let author = author::of(context.rows, context.account, link)?;
     let is_administrators = matches!(author, Some(Principal::User(author)) if author != id);
     let by = match By::caller(context, id) {
-        _ if is_administrators => By::AdministratorsLink,
+        _ if is_administrators => By::Administrator,
         By::User => By::UsersLink,
-        other @ (By::UsersLink | By::Administrator | By::AdministratorsLink) => other,
+        other @ (By::UsersLink | By::Administrator) => other,
     };
     changed(context, &before, Some(email), by)
 }
@@ -108,7 +107,9 @@ fn changed(context: &mut Context<'_>, before: &User, now: Option<&Email>, by: By
     sent::revoke_all_but_undo(context, id)?;
     let links = undo_links(context, id)?;
     // Unproven, an earlier address is like any other. Otherwise it would end a confirmation without a mail and without a wait.
-    let back = link_to(&links, now).filter(|(_, issued)| issued.is_confirmed || by != By::User);
+    let proven: Vec<_> =
+        links.iter().filter(|(_, issued)| issued.is_confirmed || by != By::User).cloned().collect();
+    let back = link_to(&proven, now);
     let first_ended = back.map(|(link, _)| *link);
     sent::revoke(context, id, UNDO, |link| !by.is_user() || first_ended.is_some_and(|first| link >= first))?;
     if back.is_none() {
@@ -117,11 +118,8 @@ fn changed(context: &mut Context<'_>, before: &User, now: Option<&Email>, by: By
         let content = match by {
             By::User | By::UsersLink if !is_owners => Content::Notice(Notice::UnconfirmedAddressChanged),
             By::User | By::UsersLink => Content::AddressChanged { now: now.cloned() },
-            // After a recent change, the old address may be the attacker's.
-            By::AdministratorsLink if is_owners && links.is_empty() => {
-                Content::AddressChanged { now: now.cloned() }
-            }
-            By::Administrator | By::AdministratorsLink => Content::AddressReplaced,
+            // The old address may be an attacker's.
+            By::Administrator => Content::AddressReplaced,
         };
         // The mail records whether its address is confirmed, so it comes before the end of the confirmation.
         tell(context, before, content)?;

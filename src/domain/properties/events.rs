@@ -7,9 +7,9 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 
 use super::pools::{ACCOUNTS, account};
-use super::steps::{By, Step};
+use super::steps::Step;
 use super::world::World;
-use super::{config, history, mails};
+use super::{config, history, links};
 use crate::audit::{self, AuditRecord, Trail};
 use crate::console::deletions;
 use crate::testing::MemoryRows;
@@ -58,14 +58,8 @@ fn follow(steps: &[Step]) -> Result<Vec<AuditRecord>, TestCaseError> {
 
 /// Histories with many links: their commands have names of their own.
 fn with_links() -> impl Strategy<Value = Vec<Step>> {
-    let link = mails::action().prop_map(|action| Step {
-        account: 0,
-        by: By::System,
-        wait_ms: 1,
-        expect: None,
-        action,
-    });
-    (prop::collection::vec(link, 0..40), history()).prop_map(|(links, others)| [links, others].concat())
+    (prop::collection::vec(links::step(), 0..40), history())
+        .prop_map(|(first, others)| [first, others].concat())
 }
 
 proptest! {

@@ -6,10 +6,9 @@ use proptest::prelude::*;
 use super::super::audit::in_files::{Files, command};
 use super::super::audit::search::{InRows, NotHere, Records};
 use super::super::audit::{self, AuditHead, AuditRecord, Chain, Trail, TrailCommand};
-use super::super::level::HISTORY;
 use super::super::settings::{Retention, SettingsChanges};
 use super::super::testing::MemoryRows;
-use super::super::{AccountId, Action, Actor, Command, Lifetime, Rejection, Reply, apply, node};
+use super::super::{Action, Actor, Command, Lifetime, Rejection, Reply, apply, node};
 use super::config;
 use super::overlay::Overlay;
 use super::pools::account;
@@ -59,7 +58,6 @@ impl Kept {
     fn new() -> Self {
         let mut world = World::new();
         let chain = Chain { account: account(0), trail: Trail::Acts };
-        world.must(AccountId::CLUSTER, &Actor::System, Action::RaiseLevel { to: HISTORY });
         let retention = Some(Retention { acts: DAY, checks: 9 });
         let changes = SettingsChanges { retention, ..SettingsChanges::default() };
         world.must(chain.account, &Actor::System, Action::ChangeSettings(changes));

@@ -62,7 +62,7 @@ struct Repair {
     order: Vec<Part>,
     /// A fresh address, or the first one of the owner.
     address: &'static str,
-    /// Whether the administrator sends a link to the address. That comes first then.
+    /// Whether the administrator sends a link to the address.
     by_link: bool,
 }
 
@@ -83,9 +83,10 @@ fn moves() -> impl Strategy<Value = Vec<Move>> {
 fn repair() -> impl Strategy<Value = Repair> {
     let order = Just(vec![Part::Address, Part::Password, Part::Factors, Part::Sessions]).prop_shuffle();
     let address = prop_oneof![3 => Just("fresh@safe"), 1 => Just("owner@safe")];
-    (order, address, prop::bool::weighted(0.3)).prop_map(|(mut order, address, by_link)| {
-        order.sort_by_key(|part| by_link && *part != Part::Address);
-        Repair { order, address, by_link }
+    (order, address, prop::bool::weighted(0.3)).prop_map(|(order, address, by_link)| Repair {
+        order,
+        address,
+        by_link,
     })
 }
 

@@ -6,7 +6,7 @@ use super::super::cluster::{ClusterSecrets, SetupOffer};
 use super::super::console::deletions::Deletion;
 use super::super::console::operators::Rights;
 use super::super::console::webhooks::{DeadLetter, Webhook, WebhookState};
-use super::super::factor::{Factor, FailedAttempts, RememberedDevice};
+use super::super::factor::{Factor, FailedAttempts, RememberedDevice, TrustedEmail};
 use super::super::group::Group;
 use super::super::holder::KeyHolder;
 use super::super::hosted::WayBack;
@@ -115,8 +115,8 @@ pub(crate) const SESSION_REFRESH: Table<SecretHash> = Table::new(0x54);
 pub(crate) const SESSION_PROOF: Table<SessionProof> = Table::new(0x55);
 /// By session id: the factor that was last added in the session.
 pub(crate) const ADDED_FACTOR: Table<FactorId> = Table::new(0x56);
-/// By user id: the only address at which an email code can replace a factor.
-pub(crate) const TRUSTED_EMAIL: Table<Option<Email>> = Table::new(0x57);
+/// By user id.
+pub(crate) const TRUSTED_EMAIL: Table<TrustedEmail> = Table::new(0x57);
 /// By key id.
 pub(crate) const SIGNING_KEY: Table<SigningKey> = Table::new(0x60);
 /// By trail.
