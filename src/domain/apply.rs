@@ -116,12 +116,17 @@ pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
         Action::Trail(_) => "records leave a trail by a command of their own",
         Action::Console(command) if command.is_silent() => "it leaves no record, which others in it would",
         Action::OpenId(command) if command.is_silent() => "it leaves no record, which others in it would",
-        // It follows the action that replaces the password, and only an administrator sends it.
-        Action::Link(LinkCommand::DemandPassword { .. }) => return Ok(()),
-        // Their replies must not tell who has an account, and what they count must not be undone.
-        Action::Mail(_) | Action::Link(_) => "mails and links have commands of their own",
+        // Their replies must not tell who has an account, and what they count must not be undone. An administrator's demand
+        // is the exception: it follows the action that replaces the password.
+        Action::Mail(_) | Action::Link(_)
+            if !matches!(action, Action::Link(LinkCommand::DemandPassword { .. })) =>
+        {
+            "mails and links have commands of their own"
+        }
         // All variants are listed, so that a new one is not allowed by omission.
         Action::InstallSecrets(_)
+        | Action::Mail(_)
+        | Action::Link(_)
         | Action::CreateAccount(_)
         | Action::CreateUser(_)
         | Action::UpdateUser { .. }

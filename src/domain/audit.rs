@@ -372,16 +372,7 @@ pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String
         Action::Observe(_) => ("observe", String::new()),
         Action::Trail(_) => ("trail", String::new()),
         Action::ClearUp(_) => ("account.clear-up", String::new()),
-        Action::Reseal(new) => match &new.secret {
-            SealedSecret::MintKey => ("cluster.reseal", "mint-key".to_owned()),
-            SealedSecret::NodeAuthority => ("cluster.reseal", "authority".to_owned()),
-            SealedSecret::SigningKey(id) => ("signing-key.reseal", format!("signing-key/{id}")),
-            SealedSecret::OpenIdKey(id) => ("openid-key.reseal", format!("openid-key/{id}")),
-            SealedSecret::MailPassword => ("mail-password.reseal", String::new()),
-            SealedSecret::WebhookSecret(id) | SealedSecret::OldWebhookSecret(id) => {
-                ("webhook-secret.reseal", format!("webhook/{id}"))
-            }
-        },
+        Action::Reseal(new) => resealed(&new.secret),
         Action::Node(command) => node::described(command),
         Action::OfferSetup { .. } => ("cluster.offer-setup", String::new()),
         Action::FinishRestore(whole) => ("account.restore", format!("backup/{}", whole.backup)),
@@ -413,6 +404,19 @@ pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String
         Action::AddSubjectKey { user, key } => ("user-key.create", format!("{}/{}", named(user), key.id)),
         Action::RevokeSubjectKey { user, key } => ("user-key.revoke", format!("{}/{key}", named(user))),
         Action::ShortenSubjectKey { user, key, .. } => ("user-key.shorten", format!("{}/{key}", named(user))),
+    }
+}
+
+fn resealed(secret: &SealedSecret) -> (&'static str, String) {
+    match secret {
+        SealedSecret::MintKey => ("cluster.reseal", "mint-key".to_owned()),
+        SealedSecret::NodeAuthority => ("cluster.reseal", "authority".to_owned()),
+        SealedSecret::SigningKey(id) => ("signing-key.reseal", format!("signing-key/{id}")),
+        SealedSecret::OpenIdKey(id) => ("openid-key.reseal", format!("openid-key/{id}")),
+        SealedSecret::MailPassword => ("mail-password.reseal", String::new()),
+        SealedSecret::WebhookSecret(id) | SealedSecret::OldWebhookSecret(id) => {
+            ("webhook-secret.reseal", format!("webhook/{id}"))
+        }
     }
 }
 

@@ -23,7 +23,7 @@ pub(crate) fn set(
     }
     match language {
         Some(language) => {
-            tables::USER_LANGUAGE.put(context.rows, context.account, id.uuid().as_bytes(), language)?
+            tables::USER_LANGUAGE.put(context.rows, context.account, id.uuid().as_bytes(), language)?;
         }
         None => forget(context, id),
     }

@@ -72,6 +72,7 @@ struct ApplicationRow {
 
 #[derive(Template)]
 #[template(path = "application.html", config = "src/api/console/pages/askama.toml")]
+#[expect(clippy::struct_excessive_bools, reason = "each shows a part of the page")]
 struct ApplicationPage {
     frame: Frame,
     /// The address of this page.

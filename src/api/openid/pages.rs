@@ -139,6 +139,7 @@ pub(super) struct SecondFactor<'p> {
 /// The second factors of a user.
 #[derive(Template)]
 #[template(path = "factors.html", config = "src/api/openid/pages/askama.toml")]
+#[expect(clippy::struct_excessive_bools, reason = "each shows a part of the page")]
 pub(super) struct Factors<'p> {
     pub(super) frame: Frame,
     /// Whether sign-ins ask for a code.

@@ -260,7 +260,7 @@ fn advance(context: &mut Context<'_>, mut sweep: Sweep) -> Result<bool, Rejectio
     for (bytes, row) in page {
         let key = TargetKey::from_bytes(&bytes).ok_or(Rejection::Damaged)?;
         if row.value.revision <= sweep.revision && sweep.scope.includes(&key, &row.value) {
-            is_queued |= queue(context, &sweep, key, row.value)?;
+            is_queued |= queue(context, &sweep, key, &row.value)?;
         }
         sweep.after = Some(bytes);
     }
@@ -281,7 +281,7 @@ fn queue(
     context: &mut Context<'_>,
     sweep: &Sweep,
     key: TargetKey,
-    target: Target,
+    target: &Target,
 ) -> Result<bool, Rejection> {
     let client = client::find(context.rows, context.account, &key.client)?;
     let is_wanted =
@@ -291,7 +291,7 @@ fn queue(
         matches!(sweep.scope, Scope::Session(_) | Scope::Browser(..)) && context.at < target.offline_until;
     if survives {
         let is_signed_out = target.is_signed_out || matches!(sweep.scope, Scope::Browser(..));
-        expiry::put(context, &tables::LOGOUT_TARGET, &key.bytes(), &Target { is_signed_out, ..target })?;
+        expiry::put(context, &tables::LOGOUT_TARGET, &key.bytes(), &Target { is_signed_out, ..*target })?;
     } else {
         expiry::delete(context, &tables::LOGOUT_TARGET, &key.bytes())?;
     }

@@ -41,6 +41,7 @@ const HOUR: Lifetime = Lifetime::from_secs(3_600);
 
 /// What the attacker does.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "nearly all moves are commands")]
 enum Move {
     /// A command in the newest session, or without one.
     Run(Action),

@@ -67,7 +67,7 @@ impl Tab {
     pub(super) async fn go(&mut self, mut method: &str, url: &str, form: &[(&str, &str)]) -> &mut Self {
         let mut url = url.to_owned();
         loop {
-            self.url = url.strip_prefix(OPENID_BASE).unwrap_or(&url).to_owned();
+            url.strip_prefix(OPENID_BASE).unwrap_or(&url).clone_into(&mut self.url);
             if !self.url.starts_with('/') {
                 self.page.clear();
                 return self;

@@ -177,7 +177,7 @@ async fn an_application_is_called_long_after_the_browser_session_expired() {
     clock.pass(Duration::from_hours(14));
 
     let root = account.sign_in(&client, 0, &account.email, crate::harness::PASSWORD).await.is(200);
-    client.ask(0, "DELETE", &account.at("/users/dan")).by(&root.text("access_token")).await.is(204);
+    client.ask(0, "DELETE", account.at("/users/dan")).by(&root.text("access_token")).await.is(204);
     timeout(TEST_TIMEOUT, of_dan.accept()).await.unwrap().unwrap();
     client.get(0, format!("/oidc/{}/logout?id_token_hint={hint}", account.id)).await.is(200);
     timeout(TEST_TIMEOUT, of_eve.accept()).await.unwrap().unwrap();

@@ -219,6 +219,7 @@ impl Reader {
         ]
     }
 
+    #[expect(clippy::too_many_lines, reason = "a list of samples")]
     fn other_pages(&self) -> Vec<(String, String)> {
         let (t, frame, hidden) = (self.t, || self.frame(), &self.hidden);
         let signed_in_as = || self.signed_in_as.clone();
