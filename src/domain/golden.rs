@@ -319,7 +319,7 @@ fn rows(text: &mut String) {
         VOUCHED_EMAIL(b"id") = sample::email();
         REMEMBERED(b"path") = factors::stored_device();
         ADDED_FACTOR(b"id") = factors::factor();
-        TRUSTED_EMAIL(b"id") = crate::factor::TrustedEmail { email: Some(sample::email()), next: None };
+        TRUSTED_EMAIL(b"id") = crate::factor::TrustedEmail::only(Some(sample::email()));
         MAIL(b"serial") = mails::stored_mail();
         INVITATION(b"serial") = mails::stored_invitation();
         MAIL_TEXT(b"path") = mails::stored_text();

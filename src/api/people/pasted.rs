@@ -74,7 +74,14 @@ pub(super) fn read(text: &str, parse: &dyn Fn(&str) -> Option<Email>) -> Result<
         let is_data = |cell: &String| {
             is_table || (!has_domain(cell) && (is_csv || (is_name(cell) && !text.contains(';'))))
         };
-        line.others.retain(|cell| !(is_one && is_data(cell)));
+        // In `ann@example,com`, the comma stands for a dot.
+        let is_cut = |cell: &String| {
+            line.addresses.iter().any(|address| {
+                let has_dot = address.rsplit('@').next().is_some_and(|host| host.contains('.'));
+                !has_dot && !is_name(cell) && text.contains(&format!("{address},{cell}"))
+            })
+        };
+        line.others.retain(|cell| is_cut(cell) || !(is_one && is_data(cell)));
         for address in line.addresses {
             match parse(&address) {
                 Some(email) => emails.extend(seen.insert(email.folded()).then_some(email)),
@@ -258,6 +265,7 @@ mod tests {
         for (text, named) in [
             ("ann.example, Bob <bob@x>", "ann.example"),
             ("ann@x, bob", "bob"),
+            ("ann@example,com\nbob@x", "com (line 1)"),
             ("ann@x,bob.example.com", "bob.example.com"),
             ("ann@x bob.example.com", "bob.example.com"),
             ("ann@x, bob@, Eve", "bob@, Eve"),

@@ -28,6 +28,21 @@ pub struct TrustedEmail {
     pub email: Option<Email>,
     /// The address that replaces it once its link is used. A mistyped one never is.
     pub next: Option<Email>,
+    /// An address that was trusted before. Its undo link restores the trust: an attacker may have added the factor.
+    pub former: Option<Email>,
+}
+
+impl TrustedEmail {
+    pub(crate) const fn only(email: Option<Email>) -> Self {
+        Self { email, next: None, former: None }
+    }
+
+    /// The oldest former address is kept: later ones may be an attacker's.
+    fn move_to(&mut self, email: Email) {
+        let before = self.email.replace(email);
+        self.former = self.former.take().or(before);
+        self.next = None;
+    }
 }
 
 /// Rejects a change of the user's own factors, unless this session has proved enough.
@@ -101,6 +116,8 @@ pub(crate) fn track_address(context: &mut Context<'_>, action: &Action) -> Resul
         requested(context, *user, email, true)
     } else if let Action::Link(LinkCommand::ConfirmAddress { user, link }) = action {
         confirmed(context, *user, *link)
+    } else if let Action::Link(LinkCommand::UndoAddress { user, link }) = action {
+        undone(context, *user, *link)
     } else {
         Ok(())
     }
@@ -126,26 +143,52 @@ fn requested(context: &mut Context<'_>, id: UserId, email: &Email, is_link: bool
     if is_present && !(is_link && is_trusted) {
         return Ok(());
     }
-    let before =
-        tables::TRUSTED_EMAIL.get(context.rows, account, key)?.map_or(present, |row| row.value.email);
-    let trusted = if is_trusted && (is_present || !is_link) {
-        TrustedEmail { email: Some(email.clone()), next: None }
+    let mut trusted = stored(context, id)?.unwrap_or_else(|| TrustedEmail::only(present));
+    if is_trusted && (is_present || !is_link) {
+        trusted.move_to(email.clone());
     } else {
-        TrustedEmail { email: before, next: is_trusted.then(|| email.clone()) }
-    };
+        trusted.next = is_trusted.then(|| email.clone());
+    }
     tables::TRUSTED_EMAIL.put(context.rows, account, key, &trusted)
 }
 
 /// Moves the trust to the address of a link that a trusted caller requested.
 fn confirmed(context: &mut Context<'_>, id: UserId, link: ItemId) -> Result<(), Rejection> {
-    let (account, key) = (context.account, id.uuid().as_bytes());
-    let next = tables::TRUSTED_EMAIL.get(context.rows, account, key)?.and_then(|row| row.value.next);
-    match link::find_valid(context.rows, account, id, Purpose::Address, link, context.at)? {
-        Some(issued) if is_same(context.level, next.as_ref(), Some(&issued.email)) => {
-            tables::TRUSTED_EMAIL.put(context.rows, account, key, &TrustedEmail { email: next, next: None })
-        }
-        Some(_) | None => Ok(()),
+    if let Some(mut trusted) = stored(context, id)?
+        && let Some(issued) =
+            link::find_valid(context.rows, context.account, id, Purpose::Address, link, context.at)?
+        && is_same(context.level, trusted.next.as_ref(), Some(&issued.email))
+    {
+        trusted.move_to(issued.email);
+        tables::TRUSTED_EMAIL.put(context.rows, context.account, id.uuid().as_bytes(), &trusted)?;
     }
+    Ok(())
+}
+
+fn undone(context: &mut Context<'_>, id: UserId, link: ItemId) -> Result<(), Rejection> {
+    if let Some(trusted) = stored(context, id)?
+        && let Some(issued) =
+            link::find_valid(context.rows, context.account, id, Purpose::Undo, link, context.at)?
+        && is_same(context.level, trusted.former.as_ref(), Some(&issued.email))
+    {
+        let restored = TrustedEmail::only(trusted.former);
+        tables::TRUSTED_EMAIL.put(context.rows, context.account, id.uuid().as_bytes(), &restored)?;
+    }
+    Ok(())
+}
+
+/// The row of the user, without a former address that can no longer be restored.
+fn stored(context: &Context<'_>, id: UserId) -> Result<Option<TrustedEmail>, Rejection> {
+    let Some(row) = tables::TRUSTED_EMAIL.get(context.rows, context.account, id.uuid().as_bytes())? else {
+        return Ok(None);
+    };
+    let mut trusted = row.value;
+    if let Some(former) = &trusted.former
+        && !mail::can_undo_to(context, id, former)?
+    {
+        trusted.former = None;
+    }
+    Ok(Some(trusted))
 }
 
 /// Call this before a usable factor is stored. If it is the first, the password alone can no longer change the trusted address,
@@ -160,7 +203,7 @@ pub(super) fn protect(context: &mut Context<'_>, user: UserId) -> Result<(), Rej
         context.rows,
         context.account,
         user.uuid().as_bytes(),
-        &TrustedEmail { email, next: None },
+        &TrustedEmail::only(email),
     )
 }
 

@@ -106,6 +106,14 @@ pub(super) fn ask(
 ) -> Result<Reply, Rejection> {
     must_be_configured(context.rows)?;
     user::existing(context.rows, context.account, id)?;
+    if context.level >= level::ADDRESSES {
+        // The user may have mistyped an earlier address, and a stranger has its link.
+        let mut earlier = sent::to(context.rows, context.account, id, Kind::Link(Purpose::Address))?;
+        earlier.retain(|(_, issued)| !is_same(context.level, Some(&issued.email), Some(email)));
+        sent::revoke(context, id, Kind::Link(Purpose::Address), |link| {
+            earlier.iter().any(|(other, _)| *other == link)
+        })?;
+    }
     let to = Recipient { user: Some(id), email, language };
     let link = queue::write(context, &to, Content::ConfirmAddress)?.ok_or_else(sent::too_much)?;
     author::record(context, link)?;
@@ -144,6 +152,7 @@ pub(super) fn undo(context: &mut Context<'_>, id: UserId, link: ItemId) -> Resul
     let issued = link::get_valid(context, id, Purpose::Undo, link)?;
     must_be_configured(context.rows)?;
     let before = user::existing(context.rows, context.account, id)?;
+    address_change::take_back(context, id, &issued.email)?;
     let changes = UserChanges { email: Some(issued.email.clone()), ..UserChanges::default() };
     if user::change(context, &before, &changes)? {
         openid::email::written(context, id, Some(&issued.email))?;

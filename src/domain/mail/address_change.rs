@@ -13,8 +13,8 @@ use super::{ItemId, author, is_configured};
 use crate::address::is_same;
 use crate::authority::Caller;
 use crate::openid::email as claims;
-use crate::user::{self, User, UserChanges};
-use crate::{Context, Email, Principal, Rejection, UserId, level, self_service};
+use crate::user::{self, Login, User, UserChanges};
+use crate::{Context, Email, Principal, Rejection, UserId, UserName, level, self_service};
 
 /// Who changed the address.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -77,6 +77,31 @@ pub(super) fn by_link(
         other @ (By::UsersLink | By::Administrator) => other,
     };
     changed(context, &before, Some(email), by)
+}
+
+/// Frees the address of an undo link if another user has claimed it without proof, as address or as name. Otherwise an attacker
+/// could block the undo. A user who has no other login gets a generated name.
+pub(super) fn take_back(context: &mut Context<'_>, owner: UserId, email: &Email) -> Result<(), Rejection> {
+    let found = user::find_as_written(context.rows, context.account, email.as_str())?;
+    let Some(id) = found.filter(|id| *id != owner && context.level >= level::ADDRESSES) else {
+        return Ok(());
+    };
+    let holder = user::existing(context.rows, context.account, id)?;
+    let is_address = is_same(context.level, holder.email.as_ref(), Some(email));
+    if holder.is_root || (is_address && !claims::is_claimed(context.rows, context.account, &holder)?) {
+        return Ok(());
+    }
+    if holder.name.as_ref().is_none_or(|name| name.folded() == email.folded()) {
+        // The time keeps an attacker from taking this name first.
+        let name = Some(UserName::parse(&format!("user-{id}-{}", context.at.0))?);
+        user::change(context, &holder, &UserChanges { name, ..UserChanges::default() })?;
+    }
+    if is_address { user::remove_login(context, id, Login::Email).map(drop) } else { Ok(()) }
+}
+
+/// Whether a valid undo link restores this address.
+pub(crate) fn can_undo_to(context: &Context<'_>, user: UserId, email: &Email) -> Result<bool, Rejection> {
+    Ok(link_to(&undo_links(context, user)?, Some(email)).is_some())
 }
 
 /// Ends the links of a user who has a new password.
