@@ -19,6 +19,7 @@ if [ ! -x "$old/target/debug/conclave" ]; then
   (cd "$old" && cargo build --locked --bin conclave --target-dir target)
 fi
 OLD=$PWD/$old/target/debug/conclave scripts/upgrade.sh
+scripts/clients.sh walk
 scripts/guide.sh README.md
 # What the README says to those who have no checkout.
 cargo install --locked --git "file://$PWD" --root target/installed conclave

@@ -20,7 +20,10 @@ pub(super) async fn found_or_join(config: &Config, clock: &dyn Clock) -> Result<
         return Ok(false);
     }
     let lost = lost_data(config)?;
-    check_not_beside_settings(config)?;
+    // A mark says more, but the directory of the configuration file may be read-only.
+    if lost.is_none() {
+        check_not_beside_settings(config)?;
+    }
     let Some(discovery) = &config.discovery else {
         if let Some(lost) = lost {
             return Err(NodeError::LostData(lost));

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Where a comparison may stand that looks like one of a secret: file, what the line holds, why.
-const COMPARED: [(&str, &str, &str); 12] = [
+const COMPARED: [(&str, &str, &str); 13] = [
     ("auth/cache.rs", "entry.token", "keyed hashes of whole tokens, which nobody can steer"),
     ("domain/audit/", "", "the chain is shown to its readers"),
     ("cli/audit/verify.rs", "", "the chain is shown to its readers"),
@@ -14,6 +14,7 @@ const COMPARED: [(&str, &str, &str); 12] = [
         "digests of random secrets, in the log's order and not in a reply's time",
     ),
     ("domain/restore/merge.rs", "value.hash == ", "digests, both of them from rows"),
+    ("domain/user/events.rs", "before.password != after.password", "hashes, both of them from rows"),
     ("domain/properties", "", "tests of the rules"),
     ("dev/", "", "a machine's own files"),
     ("cli/keys.rs", "data_keys + done.secrets == 0", "numbers"),

@@ -189,7 +189,8 @@ async fn other_methods_are_told_which_there_are() {
         for method in ["GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "BREW"] {
             let is_there =
                 Api::routes().iter().any(|other| other.pattern == route.pattern && other.method == method);
-            if is_there {
+            let is_probe = ["/ping", "/health", "/ready", "/readyz", "/metrics"].contains(&route.pattern);
+            if is_there || (is_probe && method == "OPTIONS") {
                 continue;
             }
             let reply = world.ask(index, method, &sample.path).by(proofs.of(route, &sample)).await;

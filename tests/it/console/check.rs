@@ -26,7 +26,7 @@ async fn a_check_says_by_which_role() {
     let page = ada.get("/check?who=anikka&permission=orders:read").await;
     page.answers(422, "who=annika&#38;permission=orders%3Aread");
     ada.get("/check?who=ben&permission=iam:user:read").await.says("permission=iam%3Ausers%3Aread");
-    ada.get("/check?permission=a%20b").await.answers(422, "A permission has letters");
+    ada.get("/check?permission=a%20b").await.answers(422, "A permission has ASCII letters");
 }
 
 #[tokio::test]

@@ -26,11 +26,16 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     assert_eq!(listed["items"], sent["items"]);
     let names = &[("invitation", sent["items"][1]["id"].as_str().unwrap()), ("user", "ann")];
     asker.ask(&at("DELETE ../invitations/{invitation}"), names, None, 204).await;
-    post.use_link(asker, "ann@example.com", "POST ../invitations/accept", 201).await;
+    let accepted = post.use_link(asker, "ann@example.com", "POST ../invitations/accept", 201).await;
     asker.example_of(&at("POST ../invitations"), &[], 409).await;
 
     asker.ask(&at("POST ../users/{user}/password-link"), names, None, 201).await;
+    // Only a user's own change can be undone.
+    let login = json!({"login": "ann@example.com", "password": accepted["password"]});
+    let own = asker.ask(&at("POST ../sign-in"), &[], Some(login), 200).await;
+    own["access_token"].as_str().unwrap().clone_into(&mut asker.token);
     asker.example_of(&at("PUT ../users/{user}/email"), names, 202).await;
+    asker.token.clone_from(&token);
     post.use_link(asker, "grace@example.com", "POST ../email/confirm", 204).await;
     let user = asker.ask(&at("GET ../users/{user}"), names, None, 200).await;
     assert_eq!((&user["email"], &user["email_verified"]), (&json!("grace@example.com"), &json!(true)));
