@@ -127,8 +127,8 @@ async fn a_passkey_is_a_second_step_and_a_fresh_proof() {
     let device = enrol(&world, &account, &ann.token).await;
     let by_password = account.sign_in(&world, 1, "ann", PASSWORD).await.is(200).text("access_token");
     let ask = |path: &str| world.post(2, account.at(path)).by(&by_password);
-    // As long as the password opens sessions by itself, nobody is asked for the passkey, unless an application wants more.
-    ask("/users/me/factors/passkeys/options").await.is(200);
+    // The password opens sessions by itself, unless an application wants more. But it changes no factors.
+    ask("/users/me/factors/passkeys/options").await.says(401, "insufficient_user_authentication");
     let body = json!({"login": "ann", "password": PASSWORD, "acr": "aal2"});
     world.post(0, account.at("/sign-in")).json(&body).await.says(401, "second_factor_required");
     let demand = json!({"second_factor": {"required": true, "grace_days": 0}, "confirm": true});

@@ -56,6 +56,10 @@ const KINDS: &str = "\
 | `confirm_address` | a user enters an e-mail address |
 | `invitation` | somebody is invited |
 | `registration` | somebody registers on the pages |
+| `approval_requested` | a registration needs approval; to the administrators |
+| `approval_pending` | a user who awaits approval asks for a link or a code |
+| `approval_granted` | an administrator has approved a registration |
+| `approval_denied` | an administrator has deleted a user who awaited approval |
 | `address_changed` | a user has another e-mail address; to the old one |
 | `address_replaced` | the same, if an administrator has changed it |
 | `unconfirmed_address_changed` | the same, if the user entered the old address and never confirmed it |
