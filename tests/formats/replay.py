@@ -104,9 +104,12 @@ def fields(reply: Reply, redirect: dict[str, str]) -> set[str]:
 
 @contextmanager
 def new_node(program: pathlib.Path) -> Iterator[Player]:
-    with tempfile.TemporaryDirectory(prefix="conclave-replay-") as folder, Mailbox() as mailbox:
-        with Node(program, Clock(), pathlib.Path(folder), "node", f"{HOST}:{free_port()}", SETTINGS) as node:
-            yield Player(node, mailbox)
+    with (
+        tempfile.TemporaryDirectory(prefix="conclave-replay-") as folder,
+        Mailbox() as mailbox,
+        Node(program, Clock(), pathlib.Path(folder), "node", f"{HOST}:{free_port()}", SETTINGS) as node,
+    ):
+        yield Player(node, mailbox)
 
 
 def differences(was: Response, now: Response) -> list[str]:
