@@ -206,28 +206,3 @@ async fn a_callers_trace_goes_through_both_nodes_and_a_dead_collector_hurts_nobo
         sign_up(&format!("more-{number}"), Some(&parent)).await;
     }
 }
-
-#[tokio::test]
-async fn a_busy_node_logs_nothing_for_each_request_or_entry() {
-    let processes = Processes::start("snapshot_every = 100\n").await;
-    let client = processes.client();
-    let account = Account::open(&client).await;
-    let leader = processes.leader(&[0, 1, 2]).await;
-    let first_file = processes.data(leader).join("log/r-00_000_000_000_000_000_000.wal");
-    assert!(first_file.exists());
-    // The role exists after the first request, but each one is an entry. The long ones fill a file of the log, and the
-    // first file is removed after a snapshot and a compaction.
-    let long: Vec<String> = (0..480).map(|number| format!("{number:0120}")).collect();
-    let mut requests = 0;
-    while first_file.exists() {
-        let permissions = if requests < 300 { &long[..] } else { &[] };
-        let role = json!({"name": "clerk", "permissions": permissions});
-        account.send(&client, leader, "POST", "/roles", role).await.is(if requests == 0 { 201 } else { 409 });
-        requests += 1;
-        assert!(requests < 5_000, "the log is not compacted");
-    }
-    for node in 0..3 {
-        let log = processes.log(node);
-        assert!(log.lines().count() < requests / 10, "{requests} requests:\n{log}");
-    }
-}

@@ -5,6 +5,7 @@ mod changing;
 mod copies;
 mod discovery;
 mod joining;
+mod logs;
 mod lost_data;
 mod moving;
 mod off;

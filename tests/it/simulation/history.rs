@@ -22,7 +22,7 @@ use conclave::auth::token;
 use conclave::domain::account::NewAccount;
 use conclave::domain::audit::{self, AuditRecord, Chain, MAX_OBSERVATIONS, Released, Trail};
 use conclave::domain::key::{self, NewSigningKey};
-use conclave::domain::level::HISTORY;
+use conclave::domain::level::LEVEL;
 use conclave::domain::role::NewRole;
 use conclave::domain::service;
 use conclave::domain::session::{Grant, NewRefresh, NewSession, Proof};
@@ -130,8 +130,8 @@ impl History {
         let history = Self { account, root, role: role.clone(), told };
         let failed = |failure: Failure| format!("at the beginning: {failure}");
         // Where a node was away at first, it is the one before.
-        if app.level().map_err(failed)? < HISTORY {
-            let raise = by_system(AccountId::CLUSTER, Action::RaiseLevel { to: HISTORY });
+        if app.level().map_err(failed)? < LEVEL {
+            let raise = by_system(AccountId::CLUSTER, Action::RaiseLevel { to: LEVEL });
             app.execute(&raise, &request()).await.map_err(failed)?;
         }
         history.execute(&app, history.opening(system, &mut mint)).await.map_err(failed)?;
@@ -304,7 +304,12 @@ impl Told {
         let mut written = BTreeSet::new();
         for together in records.chunk_by(|one, next| one.revision == next.revision) {
             let (at, count) = (together[0].revision, together.len());
-            let whole = if together[0].action == SEEN { MAX_OBSERVATIONS } else { 1 };
+            let whole = match together[0].action.as_str() {
+                SEEN => MAX_OBSERVATIONS,
+                // The record of the root user follows.
+                "account.create" => 2,
+                _ => 1,
+            };
             if !written.insert(at) || (at > oldest && count != whole) {
                 return Err(format!("{count} records are of the change at {at}, and not {whole}"));
             }
