@@ -22,7 +22,7 @@ async fn an_own_new_address_on_the_profile_page_needs_its_link_or_code() {
     let user = shown().await;
     assert_eq!((&user["first_name"], &user["email"]), (&json!("Ann"), &json!(old)));
 
-    let page = ann.post("/me/edit", &[("name", "bob"), ("email", &taken)]).await;
+    let page = ann.post("/me/edit", &[("name", "bob"), ("email", &new)]).await;
     page.answers(422, "Another user has this name").answers(422, "The other fields were not saved");
     let page = ann.post("/me/edit", &[("first_name", "Anna"), ("name", "ann"), ("email", &new)]).await;
     page.answers(422, "no email was sent").answers(422, "value=\"Anna\"");
