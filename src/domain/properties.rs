@@ -30,6 +30,8 @@ mod world;
 use proptest::prelude::*;
 use proptest::test_runner::Config;
 
+use crate::group::{GroupCommand, NewGroup};
+use crate::{Action, Actor, Label};
 use overlay::Overlay;
 use world::World;
 
@@ -79,11 +81,16 @@ proptest! {
 fn histories_reach_every_action() {
     use proptest::strategy::ValueTree;
     let mut runner = proptest::test_runner::TestRunner::deterministic();
+    let mut groups = proptest::test_runner::TestRunner::deterministic();
     let mut done = std::collections::BTreeMap::<String, usize>::new();
     let mut refused = std::collections::BTreeMap::<String, usize>::new();
     for _ in 0..300 {
         let steps = history().new_tree(&mut runner).unwrap().current();
         let mut world = World::new();
+        // Short histories rarely create a group and then use it.
+        let id = pools::any_group().new_tree(&mut groups).unwrap().current();
+        let group = NewGroup { id, name: Label::parse("present").unwrap(), description: None };
+        world.must(pools::account(0), &Actor::System, Action::Group(GroupCommand::Create(group)));
         for step in &steps {
             let taken = world.take(step);
             // Variants of commands for groups, second factors, mails and links are counted separately, for
@@ -108,7 +115,7 @@ fn histories_reach_every_action() {
     // Too many wrong passwords and then the correct one within one lockout are too rare in random histories:
     // `scripts/lockout.txt` tests them.
     done.remove("-> SignInLocked");
-    let all = 33 + 6 + 10 + 5 + 12 + 7 + 4 + 9;
+    let all = 34 + 6 + 10 + 5 + 15 + 7 + 4 + 9;
     assert!(done.len() == all, "of {all}, only {done:#?}");
     let codes = [
         "account_id_taken",
