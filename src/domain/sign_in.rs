@@ -1,4 +1,4 @@
-//! The policy of an account for sign-in and registration, in addition to its [settings](super::settings).
+//! The policy of an account for sign-in and registration, in addition to its [`settings`].
 
 use std::collections::BTreeSet;
 
