@@ -123,9 +123,6 @@ impl Node {
     }
 
     /// As [`Node::start`], with another clock than the system's.
-    ///
-    /// # Errors
-    /// As [`Node::start`].
     pub async fn start_by(
         config: &Config,
         metrics: Arc<Metrics>,
@@ -203,19 +200,16 @@ impl Node {
     }
 
     /// The cluster this node belongs to.
-    #[must_use]
     pub fn cluster(&self) -> &Cluster {
         &self.sources.cluster
     }
 
     /// The application layer, which all APIs of the node share.
-    #[must_use]
     pub fn app(&self) -> &Arc<App> {
         &self.sources.app
     }
 
     /// The address where HTTP is served.
-    #[must_use]
     pub fn http_address(&self) -> std::net::SocketAddr {
         self.server.local_addr()
     }

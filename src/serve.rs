@@ -9,7 +9,6 @@ use crate::node::Node;
 use crate::telemetry::Metrics;
 
 /// Runs the command of the process's arguments.
-#[must_use]
 pub fn run() -> ExitCode {
     cli::run(|config, stop| Box::pin(serve(config, stop)))
 }

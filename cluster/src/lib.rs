@@ -52,6 +52,8 @@
 //! # }
 //! ```
 
+#![warn(clippy::missing_errors_doc, clippy::must_use_candidate)]
+
 // Unit tests and integration tests share files, which refer to this crate by its name.
 #[cfg(test)]
 extern crate self as conclave_cluster;

@@ -53,7 +53,6 @@ impl Call {
     }
 
     /// The path of the request in normalized form: the pattern with its parameters encoded.
-    #[must_use]
     pub fn path(&self) -> String {
         let pattern = self.route.split_once(' ').map_or(self.route, |(_, pattern)| pattern);
         self.parameters.iter().fold(pattern.to_owned(), |path, (name, value)| {
@@ -64,13 +63,11 @@ impl Call {
     }
 
     /// A parameter of the path, decoded; empty if the pattern does not have it.
-    #[must_use]
     pub fn parameter(&self, name: &str) -> &str {
         self.parameters.iter().find(|(has, _)| *has == name).map_or("", |(_, text)| text.as_str())
     }
 
     /// The headers.
-    #[must_use]
     pub const fn headers(&self) -> &HeaderMap {
         &self.headers
     }
@@ -86,9 +83,6 @@ impl Call {
 
     /// The body of a `PUT` that changes only the members that it has. Typed clients send `null` for members that they
     /// leave alone, so `null` removes a value only in a merge patch, and in the members that `nullable` names.
-    ///
-    /// # Errors
-    /// As [`Call::json`].
     pub fn json_changes<T: DeserializeOwned>(&self, nullable: &[&str]) -> Result<T, Problem> {
         json::check_content_type(&self.headers)?;
         if json::is_merge_patch(&self.headers) {
@@ -98,9 +92,6 @@ impl Call {
     }
 
     /// The body, or the default where it is empty.
-    ///
-    /// # Errors
-    /// As [`Call::json`].
     pub fn json_or_default<T: DeserializeOwned + Default>(&self) -> Result<T, Problem> {
         if self.body.is_empty() { Ok(T::default()) } else { self.json() }
     }
@@ -136,9 +127,6 @@ impl Call {
     }
 
     /// The query, and the values of `resource`, which may be repeated (RFC 8707).
-    ///
-    /// # Errors
-    /// As [`Call::query`].
     pub fn query_with_resources<T: DeserializeOwned>(&self) -> Result<(T, Vec<String>), Problem> {
         let (resources, rest) = query::split_off(self.query.as_deref().unwrap_or_default(), query::REPEATED);
         Ok((query::parse(Some(&rest))?, resources))
@@ -168,13 +156,11 @@ impl Call {
     }
 
     /// The text of the query, unparsed.
-    #[must_use]
     pub fn query_text(&self) -> &str {
         self.query.as_deref().unwrap_or_default()
     }
 
     /// Whether the query has this parameter with an empty value.
-    #[must_use]
     pub fn leaves_empty(&self, name: &str) -> bool {
         query::leaves_empty(self.query.as_deref(), name)
     }
@@ -256,7 +242,6 @@ impl Call {
     }
 
     /// The same without an idempotency key, for APIs whose standards do not define one.
-    #[must_use]
     pub fn request_once(&self) -> Request {
         Request::once(self.context.deadline, self.origin()).counted(self.context.source, self.left.clone())
     }
@@ -319,7 +304,6 @@ pub(super) fn no_token() -> Problem {
 }
 
 /// The error for an id that does not exist or that the caller may not see. The two must look the same.
-#[must_use]
 pub fn bad_id() -> Problem {
     Problem::new(StatusCode::NOT_FOUND, "not_found", "There is no such thing in this account.")
 }

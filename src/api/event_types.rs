@@ -2,7 +2,7 @@
 
 use super::console::audit::words;
 use crate::domain::Label;
-use crate::domain::console::webhooks::TEST;
+use crate::domain::webhook::TEST;
 use crate::http::problem::Problem;
 
 /// Events that every webhook gets, and actions of the cluster that the console has no text for.

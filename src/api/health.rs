@@ -17,7 +17,6 @@ use crate::replica::Consistency;
 use crate::telemetry::Metrics;
 
 /// The probes.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     in_class(LimitClass::Exempt, routes_of(&[operations()]))
 }

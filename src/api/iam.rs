@@ -35,7 +35,6 @@ use crate::secret::Secret;
 const PASSWORDS: PasswordPolicy = PasswordPolicy::ENGINE;
 
 /// All routes below `/iam`.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     routes_of(&[operations()])
 }

@@ -48,7 +48,6 @@ pub enum LimitClass {
 
 impl LimitClass {
     /// Its name in metrics.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Exempt => "none",
@@ -73,7 +72,6 @@ pub struct RequestLimits {
 
 impl RequestLimits {
     /// The limits with the rates that the operator has set.
-    #[must_use]
     pub fn new(rates: &RateLimits) -> Self {
         let [native, keystone, rodmena] =
             [rates.native, rates.api, rates.default].map(|rate| rate.and_then(Limiter::new));

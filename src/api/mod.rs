@@ -97,7 +97,6 @@ impl Api {
     }
 
     /// Every route of every API, and the pages of the cluster. The routes of [`openid`] are not included: standards define them.
-    #[must_use]
     pub fn routes() -> Vec<Route> {
         [
             native::routes(),

@@ -29,7 +29,6 @@ pub fn domain(name: &str) -> Result<Label, Problem> {
 }
 
 /// Enough of an address to recognize a known one: `a...@example.com`.
-#[must_use]
 pub fn masked(email: &Email) -> String {
     let (name, host) = email.as_str().split_once('@').unwrap_or_default();
     format!("{}...@{host}", name.chars().take(1).collect::<String>())

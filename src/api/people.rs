@@ -3,8 +3,8 @@
 mod pasted;
 
 use crate::app::mail::recipient;
-use crate::domain::console::deletions;
-use crate::domain::{AccountId, Email, Read, Rejection, user};
+use crate::domain::user::{self, deletion};
+use crate::domain::{AccountId, Email, Read, Rejection};
 use crate::http::problem::Problem;
 
 /// Refuses addresses of existing users and lists them. The log's own rejection does not say which of many addresses is taken.
@@ -13,7 +13,7 @@ pub(super) fn must_be_new(rows: &dyn Read, account: AccountId, emails: &[Email])
     for email in emails {
         if let Some(user) = user::find_by_login(rows, account, email.as_str())? {
             taken.push(email.as_str());
-            leaving.extend(deletions::find(rows, account, user)?.map(|_| email.as_str()));
+            leaving.extend(deletion::find(rows, account, user)?.map(|_| email.as_str()));
         }
     }
     if taken.is_empty() {

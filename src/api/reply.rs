@@ -66,7 +66,6 @@ pub fn created(revision: u64, tag: u64, location: &str, body: &impl Serialize) -
 }
 
 /// A reply without a body (204).
-#[must_use]
 pub fn empty(revision: u64) -> Response {
     let mut response = Response::new("".into());
     *response.status_mut() = StatusCode::NO_CONTENT;
@@ -79,13 +78,11 @@ fn stamped(revision: u64, mut response: Response) -> Response {
 }
 
 /// A moment as RFC 3339 with milliseconds and `Z`.
-#[must_use]
 pub fn time(at: Timestamp) -> String {
     crate::clock::rfc3339(LogTime(at.0))
 }
 
 /// Encodes a key of this API as a cursor.
-#[must_use]
 pub fn cursor(key: impl std::fmt::Display) -> String {
     URL_SAFE_NO_PAD.encode(key.to_string())
 }
@@ -127,9 +124,6 @@ pub struct Page<T> {
 
 impl PageQuery {
     /// How many items.
-    ///
-    /// # Errors
-    /// As [`limit`].
     pub fn limit(&self) -> Result<usize, Problem> {
         limit(self.limit.as_deref(), 200)
     }

@@ -62,7 +62,6 @@ impl Route {
 }
 
 /// Counts all these routes against one general limit.
-#[must_use]
 pub fn in_class(class: LimitClass, routes: Vec<Route>) -> Vec<Route> {
     routes.into_iter().map(|route| route.class(class)).collect()
 }
@@ -199,7 +198,7 @@ impl Routes {
     pub(crate) fn find(&self, method: &Method, path: &str) -> Result<(Route, Parameters), Problem> {
         let no_route =
             || Problem::new(StatusCode::NOT_FOUND, "route_not_found", "There is nothing at this path.");
-        let path = &said_outright(path);
+        let path = &join_qualified_name(path);
         let found = self.paths.at(path).map_err(|_| no_route())?;
         let Some(route) = found.value.get(method.as_str()) else {
             let allowed = found.value.keys().copied().collect::<Vec<_>>().join(", ");
@@ -226,7 +225,7 @@ impl Routes {
 /// `…/users/by-name/{name}` and `…/by-id/{id}` name one user, on every route that has a user. This joins the two
 /// segments into one parameter, `by-name/{name}`, which [`crate::domain::named`] parses. The same applies to service
 /// accounts.
-fn said_outright(path: &str) -> Cow<'_, str> {
+fn join_qualified_name(path: &str) -> Cow<'_, str> {
     const OUTRIGHT: [(&str, &str); 4] = [
         ("/users/by-name/", "/users/by-name%2F"),
         ("/users/by-id/", "/users/by-id%2F"),
@@ -249,8 +248,8 @@ fn name_in(pattern: &'static str, name: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{docs, health, iam, native, rodmena};
     use super::*;
+    use crate::api::{docs, health, iam, native, rodmena};
     use crate::domain::UserName;
 
     #[test]

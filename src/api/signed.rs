@@ -120,11 +120,11 @@ impl Authorized for Signed {
     /// requested.
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let token = call.bearer()?;
-        let now = api.rows_that_judge(call).await?;
+        let now = api.view_for_authorization(call).await?;
         let caller = api.app.judge(&now, TokenProfile::Native, token)?.map_err(of_token)?;
         call.comes_from(caller.account(), caller.actor());
         must_be_of_path(&caller, call)?;
-        let rows = rows_that_answer(call, &now)?;
+        let rows = view_for_response(call, &now)?;
         Ok(Self { caller, now, rows })
     }
 }
@@ -213,11 +213,11 @@ fn must_be_of_path(caller: &Caller, call: &Call) -> Result<(), Problem> {
 
 impl Api {
     /// The view that decides about permissions: as fresh as requested, and the newest if the request asks for the past.
-    /// An invalid header is ignored here: [`rows_that_answer`] reports it, but only to authorized callers.
+    /// An invalid header is ignored here: [`view_for_response`] reports it, but only to authorized callers.
     ///
     /// # Errors
     /// 503 when the view cannot be that fresh in time.
-    pub(super) async fn rows_that_judge(&self, call: &Call) -> Result<View, Problem> {
+    pub(super) async fn view_for_authorization(&self, call: &Call) -> Result<View, Problem> {
         let consistency = match call.consistency().unwrap_or(Consistency::Linearizable) {
             Consistency::AsOf(_) => Consistency::Linearizable,
             asked @ (Consistency::Linearizable | Consistency::Bounded(_) | Consistency::AtLeast(_)) => asked,
@@ -257,7 +257,7 @@ fn of_token(bad: BadToken) -> Problem {
 ///
 /// # Errors
 /// When the rows of that revision are not available.
-pub(super) fn rows_that_answer(call: &Call, now: &View) -> Result<View, Problem> {
+pub(super) fn view_for_response(call: &Call, now: &View) -> Result<View, Problem> {
     match call.consistency()? {
         Consistency::AsOf(revision) => Ok(now.as_of(revision).map_err(Failure::from)?),
         Consistency::Linearizable | Consistency::Bounded(_) | Consistency::AtLeast(_) => Ok(now.clone()),

@@ -5,7 +5,6 @@ use std::time::{Duration, UNIX_EPOCH};
 pub use conclave_cluster::{Clock, LogTime, SystemClock};
 
 /// `2026-11-23T14:33:00.123Z`: UTC, always with milliseconds, so that texts sort as times do.
-#[must_use]
 pub fn rfc3339(time: LogTime) -> String {
     // RFC 3339 has no times after the year 9999; a later time is written as the last valid one.
     let at = UNIX_EPOCH + Duration::from_millis(time.0.min(LAST_MS));
@@ -13,14 +12,12 @@ pub fn rfc3339(time: LogTime) -> String {
 }
 
 /// Reads an RFC 3339 time in any zone, with or without fractions. Digits below a millisecond are dropped.
-#[must_use]
 pub fn parse_rfc3339(text: &str) -> Option<LogTime> {
     let (local, zone) = split_zone(text)?;
     moment(local, zone?)
 }
 
 /// Converts a local time to UTC. `east_minutes` is the offset of its zone east of Greenwich.
-#[must_use]
 pub fn moment(local: &str, east_minutes: i16) -> Option<LogTime> {
     let local = local.to_ascii_uppercase();
     let at = humantime::parse_rfc3339_weak(&local).ok()?.duration_since(UNIX_EPOCH).ok()?;
@@ -32,7 +29,6 @@ pub fn moment(local: &str, east_minutes: i16) -> Option<LogTime> {
 
 /// Splits the zone (`Z`, `+hh:mm` or `+hhmm`) off and returns it in minutes east of Greenwich, if there is one. Only a
 /// sign after the date counts, because a date contains `-` too.
-#[must_use]
 pub fn split_zone(text: &str) -> Option<(&str, Option<i16>)> {
     if let Some(local) = text.strip_suffix(['Z', 'z']) {
         return Some((local, Some(0)));

@@ -46,13 +46,11 @@ impl Rate {
     pub const MAX_PER: Duration = Duration::from_hours(24);
 
     /// How many times are allowed in [`Rate::per`].
-    #[must_use]
     pub const fn count(self) -> NonZeroU32 {
         self.count
     }
 
     /// The time span of the count; never zero.
-    #[must_use]
     pub const fn per(self) -> Duration {
         self.per
     }
@@ -128,7 +126,6 @@ pub struct Exceeded {
 }
 
 /// The address that identifies a source. For IPv6 it is the /64 network, because one host can use all of its addresses.
-#[must_use]
 pub fn source_of(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V4(v4) => IpAddr::V4(v4),

@@ -49,7 +49,6 @@ impl LogLevel {
 
 impl Telemetry {
     /// A handle that changes the log filter.
-    #[must_use]
     pub fn log_level(&self) -> LogLevel {
         self.level.clone()
     }
@@ -139,7 +138,6 @@ impl Metrics {
     pub const CONTENT_TYPE: &'static str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
     /// No metrics yet.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -150,7 +148,6 @@ impl Metrics {
     }
 
     /// The current values as text.
-    #[must_use]
     pub fn render(&self) -> String {
         let mut text = String::new();
         // Writing into a string does not fail.

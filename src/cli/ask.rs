@@ -52,9 +52,6 @@ pub async fn ask(node: SocketAddr, method: &str, path: &str, json: Option<&str>)
 }
 
 /// As [`ask`], with an access token.
-///
-/// # Errors
-/// As [`ask`].
 pub async fn ask_as(
     node: SocketAddr,
     method: &str,
@@ -67,9 +64,6 @@ pub async fn ask_as(
 }
 
 /// As [`ask`], with a form as the body.
-///
-/// # Errors
-/// As [`ask`].
 pub async fn ask_by_form(node: SocketAddr, path: &str, form: &str) -> io::Result<Answer> {
     let node = reachable(node);
     let mut request = request(node, "POST", path, None, Some(form))?;
@@ -99,9 +93,6 @@ pub(super) async fn ask_with_token(
 }
 
 /// As [`ask_with_token`], without a token.
-///
-/// # Errors
-/// As [`ask_with_token`].
 pub(super) async fn ask_plainly(config: &Config, method: &str, path: &str) -> Result<Answer, Failure> {
     ask_node(config, method, path, None, None).await
 }

@@ -241,7 +241,6 @@ pub fn check_export(bytes: &[u8]) {
 }
 
 /// Runs the command of the process's arguments.
-#[must_use]
 pub fn run(serve: Serve) -> ExitCode {
     // For invalid arguments, this prints an error and exits with code 2.
     let cli = Cli::parse();
@@ -257,7 +256,7 @@ pub fn run(serve: Serve) -> ExitCode {
     } else if let Command::Join(args) = &cli.command {
         join(args, &runtime, serve)
     } else {
-        runtime.block_on(carry_out(cli.command))
+        runtime.block_on(execute(cli.command))
     };
     // Tasks that still run have had their time to finish.
     runtime.shutdown_timeout(Duration::from_secs(1));
@@ -321,7 +320,7 @@ fn join(args: &JoinArgs, runtime: &Runtime, serve: Serve) -> Result<(), Failure>
 }
 
 /// Runs a command that does not run a node itself.
-async fn carry_out(command: Command) -> Result<(), Failure> {
+async fn execute(command: Command) -> Result<(), Failure> {
     let settings = load_of_running;
     match command {
         Command::Start(_) | Command::Join(_) => Err("this command runs a node".into()),

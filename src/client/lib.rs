@@ -46,6 +46,8 @@
 //! # }
 //! ```
 
+#![warn(clippy::missing_errors_doc, clippy::must_use_candidate)]
+
 mod breaker;
 mod builder;
 mod call;

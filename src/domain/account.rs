@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::console::operators::{self, Rights};
-use super::key::{self, NewSigningKey};
-use super::openid::logout;
-use super::role::{self, NewRole};
-use super::rows::{next_account, tables};
-use super::settings::{self, Registration, SettingsChanges};
-use super::user::{self, NewUser, UserStatus};
-use super::{
+use crate::key::{self, NewSigningKey};
+use crate::openid::logout;
+use crate::operator::{self, Rights};
+use crate::role::{self, NewRole};
+use crate::rows::{next_account, tables};
+use crate::settings::{self, Registration, SettingsChanges};
+use crate::user::{self, NewUser, UserStatus};
+use crate::{
     AccountId, Context, Email, Lifetime, PasswordHash, Read, Rejection, Reply, RoleName, Stored, Timestamp,
     UserId, address, level, mail, membership, self_service, sign_in,
 };
@@ -84,7 +84,6 @@ impl Account {
     pub const REOPENS_FOR: Lifetime = Lifetime::from_secs(30 * 86_400);
 
     /// Whether the account can be used.
-    #[must_use]
     pub const fn is_open(&self) -> bool {
         match self.state {
             AccountState::Open | AccountState::Reopened { .. } => true,
@@ -93,7 +92,6 @@ impl Account {
     }
 
     /// Whether a session that was opened at this time can still be valid.
-    #[must_use]
     pub fn was_open_since(&self, opened_at: Timestamp) -> bool {
         match self.state {
             AccountState::Open => true,
@@ -103,7 +101,6 @@ impl Account {
     }
 
     /// The root user, if it has one.
-    #[must_use]
     pub const fn root(&self) -> Option<UserId> {
         match self.owner {
             Owner::Root(user) => Some(user),
@@ -113,25 +110,18 @@ impl Account {
 }
 
 /// The account with this id, including closed ones.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId) -> Result<Option<Stored<Account>>, Rejection> {
     tables::ACCOUNT.get(rows, account, &[])
 }
 
 /// The first account after `after`, ordered by id; including closed ones, and [`AccountId::CLUSTER`] once it has an
 /// audit trail.
-#[must_use]
 pub fn next(rows: &dyn Read, after: Option<AccountId>) -> Option<AccountId> {
     next_account(rows, after)
 }
 
 /// At most `limit` accounts that follow `after`, ordered by id, including closed ones. For operators only: an
 /// account must not learn about other accounts.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn list(
     rows: &dyn Read,
     mut after: Option<AccountId>,
@@ -149,9 +139,6 @@ pub fn list(
 }
 
 /// The account whose root user has that e-mail address.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find_by_root_email(rows: &dyn Read, email: &Email) -> Result<Option<AccountId>, Rejection> {
     // An exact match is unique.
     if let Some(row) = tables::ROOT_EMAIL.get(rows, email.folded().as_bytes())? {
@@ -162,9 +149,6 @@ pub fn find_by_root_email(rows: &dyn Read, email: &Email) -> Result<Option<Accou
 }
 
 /// The accounts whose root user has this address in another spelling, from before addresses were normalized.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn with_other_root_spelling(rows: &dyn Read, email: &Email) -> Result<Vec<AccountId>, Rejection> {
     let mut accounts = Vec::new();
     // The first key is the address as it is written. An account has one root user, who has one address.
@@ -223,7 +207,7 @@ pub(super) fn create_first_admin(context: &mut Context<'_>, new: &NewUser) -> Re
     }
     user::create(context, new, false)?;
     if context.level >= level::CONSOLE {
-        operators::set(context, new.id, Rights::Operate)?;
+        operator::set(context, new.id, Rights::Operate)?;
     }
     account.owner = Owner::Cluster { has_had_admin: true };
     tables::ACCOUNT.put(context.rows, context.account, &[], &account)?;
@@ -312,8 +296,8 @@ pub(super) fn reopen(context: &mut Context<'_>, new: &Reopening) -> Result<Reply
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::MemoryRows;
     use super::*;
+    use crate::testing::MemoryRows;
 
     #[test]
     fn operators_see_all_accounts_in_pages() {

@@ -14,14 +14,12 @@ use crate::{Email, level};
 
 /// Whether two addresses are the same one: case does not count, as in the index of logins. Below [`level::ADDRESSES`] it does,
 /// because older nodes compare exactly.
-#[must_use]
 pub fn is_same(level: u32, one: Option<&Email>, other: Option<&Email>) -> bool {
     one == other || (level >= level::ADDRESSES && one.map(Email::folded) == other.map(Email::folded))
 }
 
 /// Whether a character is invisible or changes the direction of the text: categories and properties `Cf` and
 /// `Default_Ignorable_Code_Point` of Unicode 16.
-#[must_use]
 pub const fn is_invisible(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{34f}' | '\u{600}'..='\u{605}' | '\u{61c}' | '\u{6dd}' | '\u{70f}' | '\u{890}'..='\u{891}'
@@ -64,7 +62,6 @@ pub(super) fn shared_spelling(address: &str) -> Option<String> {
 }
 
 /// An email address or a domain as people write it, with the host in Unicode. Any other text stays as it is.
-#[must_use]
 pub fn readable(address: &str) -> String {
     let (name, host) = address.split_at(address.rfind('@').map_or(0, |at| at + 1));
     let (unicode, converted) = idna::domain_to_unicode(host);

@@ -5,13 +5,13 @@
 //! the command is applied, other log entries may have ended the session or removed a role. Only here are check and
 //! effect one step, so this check decides.
 
-use super::authority::{Caller, administrators};
-use super::console::operators;
-use super::mail::link::LinkCommand;
-use super::{
-    AccountId, Action, Command, Origin, Rejection, Reply, Resource, Rows, Timestamp, account, audit,
-    authority, cluster, factor, holder, key, level, lockout, membership, node, reseal, restore, role,
-    service, session, settings, sign_in, subject, subject_key, user,
+use crate::authority::{self, Caller, administrators};
+use crate::mail::link::LinkCommand;
+use crate::operator;
+use crate::{
+    AccountId, Action, Command, Origin, Rejection, Reply, Resource, Rows, Timestamp, account, audit, cluster,
+    factor, holder, key, level, lockout, membership, node, reseal, restore, role, service, session, settings,
+    sign_in, subject, subject_key, user,
 };
 
 /// The longest transaction, in actions.
@@ -55,7 +55,7 @@ pub fn apply(
         })?;
     }
     guarded(command)?;
-    let at_stake = administrators::at_stake(rows, command)?;
+    let administrators_before = administrators::administrators_before(rows, command)?;
     let (account, origin) = (command.account, &command.origin);
     let mut context = Context { rows, level, account, at, revision, caller: &caller, origin };
     let (page, action) = command.action.without_page();
@@ -73,7 +73,7 @@ pub fn apply(
         perform(&mut context, action)?
     };
     page.map_or(Ok(()), |page| page.after(&mut context, action))?;
-    administrators::check(context.rows, &caller, at_stake)?;
+    administrators::check(context.rows, &caller, administrators_before)?;
     session::prune(context.rows, command.account, at, session::PRUNED_PER_COMMAND)?;
     Ok(reply)
 }
@@ -185,14 +185,14 @@ fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejectio
     factor::check_proof(context, action)?;
     factor::track_address(context, action)?;
     let before = audit::facts(context, action)?;
-    let taken_over = operators::taken_over(context, action)?;
+    let taken_over = operator::taken_over(context, action)?;
     let (reply, touched) = user::events::watch(context, action, dispatch)?;
     if reply != Reply::Changed(false) && !is_silent(action) {
         audit::append_change(context, action, &reply, &before)?;
     }
     touched.record(context, action, &reply)?;
     if let Some(user) = taken_over.filter(|_| reply != Reply::Changed(false)) {
-        operators::disarm(context, user)?;
+        operator::revoke_rights(context, user)?;
     }
     Ok(reply)
 }

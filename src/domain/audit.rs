@@ -36,15 +36,15 @@ pub use released::{Released, TrailCommand, released};
 pub(super) use detail::facts;
 use detail::{Facts, facts_after, method};
 
-use super::factor::FactorCommand;
-use super::lockout::RefusedSignIn;
-use super::openid::OpenIdCommand;
-use super::openid::redirect::RedirectUri;
-use super::reseal::SealedSecret;
-use super::rows::tables;
-use super::settings::Retention;
-use super::user::UserStatus;
-use super::{
+use crate::factor::FactorCommand;
+use crate::lockout::RefusedSignIn;
+use crate::openid::OpenIdCommand;
+use crate::openid::redirect::RedirectUri;
+use crate::reseal::SealedSecret;
+use crate::rows::tables;
+use crate::settings::Retention;
+use crate::user::UserStatus;
+use crate::{
     AccountId, Action, Actor, ApiKeyId, Context, Origin, Principal, Read, Rejection, Reply, Resource,
     SubjectId, Timestamp, UserName, level, node, settings, subject_key,
 };
@@ -133,17 +133,11 @@ impl Trail {
 }
 
 /// The two ends of a trail; zeros for an empty trail.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn head(rows: &dyn Read, account: AccountId, trail: Trail) -> Result<AuditHead, Rejection> {
     Ok(tables::AUDIT_HEAD.get(rows, account, &trail.key())?.map(|row| row.value).unwrap_or_default())
 }
 
 /// At most `limit` records of a trail that follow `after`, oldest first. Only records that are rows.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -156,9 +150,6 @@ pub fn list(
 }
 
 /// One record of a trail, if it is a row.
-///
-/// # Errors
-/// As [`list`].
 pub fn get(
     rows: &dyn Read,
     account: AccountId,
@@ -297,7 +288,6 @@ fn forget(context: &mut Context<'_>, trail: Trail, head: &mut AuditHead) -> Resu
 
 /// Whether the retention of a record has ended. `newer` is the number of newer records, `at` the time when it was
 /// recorded.
-#[must_use]
 pub fn is_over(retention: Retention, trail: Trail, newer: u64, at: Timestamp, now: Timestamp) -> bool {
     match trail {
         Trail::Acts => at.plus(retention.acts) < now,

@@ -11,10 +11,10 @@
 pub(super) mod administrators;
 pub mod permission;
 
-use super::rows::Read;
-use super::settings::{Registration, SettingsChanges};
-use super::user::UserStatus;
-use super::{
+use crate::rows::Read;
+use crate::settings::{Registration, SettingsChanges};
+use crate::user::UserStatus;
+use crate::{
     AccountId, Action, Actor, Noun, Permission, Principal, Rejection, RoleName, SecretHash, SessionId,
     Timestamp, UserId, account, holder, membership, role, self_service, session, sign_in,
 };

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::rows::tables;
-use super::{AccountId, Context, Lifetime, Read, Rejection, Reply, Sealed, SecretHash, Stored, Timestamp};
+use crate::rows::tables;
+use crate::{AccountId, Context, Lifetime, Read, Rejection, Reply, Sealed, SecretHash, Stored, Timestamp};
 
 /// Secrets that all nodes share. The first leader installs them. They never change; they are only sealed again,
 /// see [`super::reseal`].
@@ -23,9 +23,6 @@ pub struct SetupOffer {
 }
 
 /// The current setup offer, if there is one. It may have expired.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn setup_offer(rows: &dyn Read) -> Result<Option<Stored<SetupOffer>>, Rejection> {
     tables::SETUP_OFFER.get(rows, &[])
 }
@@ -45,9 +42,6 @@ pub(super) fn offer_setup(
 }
 
 /// The cluster's secrets, if they are installed.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn secrets(rows: &dyn Read) -> Result<Option<Stored<ClusterSecrets>>, Rejection> {
     tables::CLUSTER_SECRETS.get(rows, &[])
 }

@@ -3,10 +3,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::console::webhooks;
-use super::openid::client::{self, ClientId};
-use super::rows::tables;
-use super::{
+use crate::openid::client::{self, ClientId};
+use crate::rows::tables;
+use crate::webhook;
+use crate::{
     AccountId, GroupId, Principal, Read, Rejection, RoleName, ServiceId, UserId, WebhookId, account, cluster,
     group, level, membership, role, service, settings, user,
 };
@@ -66,9 +66,6 @@ impl Resource {
     }
 
     /// The revision of the resource; 0 if it does not exist.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if the row does not decode.
     pub fn revision(&self, rows: &dyn Read, account: AccountId) -> Result<u64, Rejection> {
         Ok(match self {
             Self::Account => account::find(rows, account)?.map(|row| row.revision),
@@ -86,7 +83,7 @@ impl Resource {
             Self::Group(id) => group::find(rows, account, *id)?.map(|row| row.revision),
             Self::Client(id) => client::find(rows, account, id)?.map(|row| row.revision),
             Self::OpenIdSettings => tables::OPENID_SETTINGS.revision(rows, account, &[]),
-            Self::Webhook(id) => webhooks::find(rows, account, *id)?.map(|row| row.revision),
+            Self::Webhook(id) => webhook::find(rows, account, *id)?.map(|row| row.revision),
         }
         .unwrap_or_default())
     }
@@ -143,9 +140,9 @@ const MORE_ROWS_THAN_THERE_ARE: u64 = 4_096;
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::MemoryRows;
-    use super::super::{Action, Actor, Command, Lifetime, Origin, Reply, SecretHash, Timestamp};
     use super::*;
+    use crate::testing::MemoryRows;
+    use crate::{Action, Actor, Command, Lifetime, Origin, Reply, SecretHash, Timestamp};
 
     /// Clients see these names in error messages.
     #[test]

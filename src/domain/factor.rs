@@ -26,11 +26,11 @@ mod step_up;
 
 use serde::{Deserialize, Serialize};
 
-use super::authority::Me;
-use super::rows::tables;
-use super::sign_in::demanded_from;
-use super::user::{self, User};
-use super::{
+use crate::authority::Me;
+use crate::rows::tables;
+use crate::sign_in::demanded_from;
+use crate::user::{self, User};
+use crate::{
     AccountId, Context, DeviceId, FactorId, Label, Lifetime, Noun, Principal, Read, Rejection, Reply,
     SecretHash, Timestamp, UserId, level, openid,
 };
@@ -136,13 +136,11 @@ pub const PROVE_WITHIN: Lifetime = Lifetime::from_secs(600);
 
 impl Factor {
     /// Whether it is a confirmed authenticator app.
-    #[must_use]
     pub fn is_active_totp(&self) -> bool {
         matches!(&self.kind, FactorKind::Totp(totp) if totp.confirm_until.is_none())
     }
 
     /// The number of unused recovery codes; `None` for other factors.
-    #[must_use]
     pub fn codes_left(&self) -> Option<usize> {
         match &self.kind {
             FactorKind::RecoveryCodes(codes) => Some(codes.left()),
@@ -157,7 +155,6 @@ impl Factor {
     }
 
     /// Whether it is a passkey that can replace the password.
-    #[must_use]
     pub fn is_passkey(&self) -> bool {
         matches!(&self.kind, FactorKind::Passkey(passkey) if !passkey.is_security_key)
     }
@@ -283,9 +280,6 @@ impl FactorCommand {
 }
 
 /// One factor of a user, including unconfirmed apps.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -296,9 +290,6 @@ pub fn find(
 }
 
 /// All factors of a user, the oldest first and recovery codes last.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Factor>, Rejection> {
     let found = tables::FACTOR.scan(rows, account, user.uuid().as_bytes(), None, usize::MAX)?;
     let mut factors: Vec<_> = found.into_iter().map(|(_, row)| row.value).collect();
@@ -307,9 +298,6 @@ pub fn list(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Fac
 }
 
 /// The factors that the user can use now. Recovery codes only replace another factor, so they do not count alone.
-///
-/// # Errors
-/// As [`find`].
 pub fn usable(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Factor>, Rejection> {
     let mut usable = Vec::new();
     for factor in list(rows, account, user)? {
@@ -325,9 +313,6 @@ pub fn usable(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<F
 
 /// Whether the factor can be used now: a confirmed app, a passkey for the current host of the cluster, or recovery codes of which
 /// at least one is unused.
-///
-/// # Errors
-/// As [`find`].
 pub fn is_active(rows: &dyn Read, factor: &Factor) -> Result<bool, Rejection> {
     Ok(match &factor.kind {
         FactorKind::Totp(totp) => totp.confirm_until.is_none(),
@@ -341,9 +326,6 @@ pub fn is_active(rows: &dyn Read, factor: &Factor) -> Result<bool, Rejection> {
 
 /// Whether the user needs a second factor to sign in: the user has an authenticator app or a security key, or the account
 /// requires one by now.
-///
-/// # Errors
-/// As [`find`].
 pub fn is_required(
     rows: &dyn Read,
     account: AccountId,
@@ -354,9 +336,6 @@ pub fn is_required(
 }
 
 /// Whether a second factor is required only because of this factor.
-///
-/// # Errors
-/// As [`find`].
 pub fn is_required_because_of(
     rows: &dyn Read,
     account: AccountId,
@@ -386,9 +365,6 @@ fn is_required_with(
 }
 
 /// Whether the user has a second factor and needs it to sign in.
-///
-/// # Errors
-/// As [`find`].
 pub fn is_on(rows: &dyn Read, account: AccountId, user: UserId, now: Timestamp) -> Result<bool, Rejection> {
     if !has_any(rows, account, user)? {
         return Ok(false);
@@ -397,9 +373,6 @@ pub fn is_on(rows: &dyn Read, account: AccountId, user: UserId, now: Timestamp) 
 }
 
 /// Whether the user has a usable second factor: an authenticator app, a passkey or a security key.
-///
-/// # Errors
-/// As [`find`].
 pub fn has_any(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
     Ok(!usable(rows, account, user)?.is_empty())
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::authority::{Me, permission};
-use super::membership::Membership;
-use super::rows::tables;
-use super::{
+use crate::authority::{Me, permission};
+use crate::membership::Membership;
+use crate::rows::tables;
+use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
     address, level,
 };
@@ -146,17 +146,11 @@ fn bad_name() -> Rejection {
 }
 
 /// The group with this id.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Option<Stored<Group>>, Rejection> {
     tables::GROUP.get(rows, account, group.uuid().as_bytes())
 }
 
 /// The group with this name, without regard to case.
-///
-/// # Errors
-/// As [`find`].
 pub fn find_named(
     rows: &dyn Read,
     account: AccountId,
@@ -169,9 +163,6 @@ pub fn find_named(
 }
 
 /// At most `limit` groups that follow `after`, ordered by id.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -184,9 +175,6 @@ pub fn list(
 }
 
 /// At most `limit` members that follow `after`.
-///
-/// # Errors
-/// As [`find`].
 pub fn members_of(
     rows: &dyn Read,
     account: AccountId,
@@ -202,9 +190,6 @@ pub fn members_of(
 }
 
 /// The groups that a principal belongs to, ordered by id.
-///
-/// # Errors
-/// As [`find`].
 pub fn groups_of(
     rows: &dyn Read,
     account: AccountId,

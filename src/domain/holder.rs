@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::account::{self, Owner};
-use super::rows::tables;
-use super::{AccountId, Context, Noun, Principal, Read, Rejection, Reply, SecretHash, settings, subject_key};
+use crate::account::{self, Owner};
+use crate::rows::tables;
+use crate::{AccountId, Context, Noun, Principal, Read, Rejection, Reply, SecretHash, settings, subject_key};
 
 /// The secrets of an account that is owned by its key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,17 +30,11 @@ pub struct Recovery {
 }
 
 /// The account that is owned by this key.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn account_of(rows: &dyn Read, key: &SecretHash) -> Result<Option<AccountId>, Rejection> {
     Ok(tables::HOLDER_KEY.get(rows, key.as_bytes())?.map(|row| row.value))
 }
 
 /// The account that has this recovery secret.
-///
-/// # Errors
-/// As [`account_of`].
 pub fn account_of_recovery(rows: &dyn Read, secret: &SecretHash) -> Result<Option<AccountId>, Rejection> {
     Ok(tables::HOLDER_RECOVERY.get(rows, secret.as_bytes())?.map(|row| row.value))
 }
@@ -60,9 +54,6 @@ pub struct Holdings {
 }
 
 /// Counts the data of an account. This reads all of it, so call it only for rare operations.
-///
-/// # Errors
-/// As [`account_of`].
 pub fn holdings(rows: &dyn Read, account: AccountId) -> Result<Holdings, Rejection> {
     let members = tables::MEMBERSHIP.scan(rows, account, &[], None, usize::MAX)?;
     let members: BTreeSet<_> =

@@ -29,7 +29,6 @@ pub struct WayBack {
 
 impl WayBack {
     /// The query parameters that name the application to a hosted page.
-    #[must_use]
     pub fn parameters(&self) -> Vec<(&'static str, String)> {
         let site = self.site.as_ref().map(|site| ("site", site.to_string()));
         [("client_id", self.client.to_string())].into_iter().chain(site).collect()
@@ -38,7 +37,6 @@ impl WayBack {
 
 impl HostedPage {
     /// Whether the action keeps anything of this page.
-    #[must_use]
     pub fn matters_to(&self, action: &Action) -> bool {
         let is_link = matches!(action, Action::Link(_));
         let has_reader = action.each().iter().any(|action| reader_of(action).is_some());
@@ -84,17 +82,11 @@ fn reader_of(action: &Action) -> Option<UserId> {
 }
 
 /// The application where the link in an email was requested.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn of_link(rows: &dyn Read, account: AccountId, link: ItemId) -> Result<Option<WayBack>, Rejection> {
     Ok(tables::LINK_WAY_BACK.get(rows, account, &link.to_bytes())?.map(|row| row.value))
 }
 
 /// The application where a user registered who had to wait for approval.
-///
-/// # Errors
-/// As [`of_link`].
 pub fn of_user(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<WayBack>, Rejection> {
     Ok(tables::USER_WAY_BACK.get(rows, account, user.uuid().as_bytes())?.map(|row| row.value))
 }

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::Rejection;
+use crate::Rejection;
 
 /// Declares an id type that holds a UUID. There are no conversions between id types.
 macro_rules! id {
@@ -17,13 +17,11 @@ macro_rules! id {
 
         impl $name {
             /// Takes a UUID that was generated for this kind of resource.
-            #[must_use]
             pub const fn new(id: Uuid) -> Self {
                 Self(id)
             }
 
             /// The UUID itself.
-            #[must_use]
             pub const fn uuid(&self) -> &Uuid {
                 &self.0
             }
@@ -119,13 +117,11 @@ impl AccountId {
     }
 
     /// The digits as bytes: the prefix of all row keys of the account.
-    #[must_use]
     pub const fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 
     /// The digits.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.0).unwrap_or_default()
     }

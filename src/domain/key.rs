@@ -3,8 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::rows::tables;
-use super::{AccountId, Context, Lifetime, Noun, Read, Rejection, Reply, Sealed, Timestamp, level};
+use crate::rows::tables;
+use crate::{AccountId, Context, Lifetime, Noun, Read, Rejection, Reply, Sealed, Timestamp, level};
 
 /// A key pair. The private key is sealed, and only `auth` opens it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,7 +47,6 @@ pub struct NewSigningKey {
 
 impl SigningKey {
     /// Whether the key verifies signatures at `now`.
-    #[must_use]
     pub fn verifies(&self, now: Timestamp) -> bool {
         match self.state {
             KeyState::Signing => true,
@@ -57,17 +56,11 @@ impl SigningKey {
 }
 
 /// The key with this `kid`, in any state.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, id: &str) -> Result<Option<SigningKey>, Rejection> {
     Ok(tables::SIGNING_KEY.get(rows, account, id.as_bytes())?.map(|row| row.value))
 }
 
 /// Every key of the account.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<SigningKey>, Rejection> {
     let keys = tables::SIGNING_KEY.scan(rows, account, &[], None, usize::MAX)?;
     Ok(keys.into_iter().map(|(_, row)| row.value).collect())
@@ -75,7 +68,6 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<SigningKey>, Reje
 
 /// The revisions of all keys. They are equal as long as no key of the account changes, and reading them is
 /// cheaper than reading the keys.
-#[must_use]
 pub fn revisions(rows: &dyn Read, account: AccountId) -> Vec<(Vec<u8>, u64)> {
     tables::SIGNING_KEY.revisions(rows, account)
 }
@@ -132,10 +124,10 @@ pub(super) fn rotate(
 
 #[cfg(test)]
 mod tests {
-    use super::super::authority::Caller;
-    use super::super::testing::MemoryRows;
-    use super::super::{Origin, Rows};
     use super::*;
+    use crate::authority::Caller;
+    use crate::testing::MemoryRows;
+    use crate::{Origin, Rows};
 
     /// A cache of opened keys compares these revisions. If a change were missed, the cache would keep using
     /// deleted keys.

@@ -4,9 +4,6 @@ use crate::rows::tables;
 use crate::{AccountId, Context, Label, Read, Rejection, Reply, UserId, level, user};
 
 /// The stored language of a user, as a BCP 47 tag.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<Label>, Rejection> {
     Ok(tables::USER_LANGUAGE.get(rows, account, user.uuid().as_bytes())?.map(|row| row.value))
 }

@@ -21,11 +21,11 @@
 //! - Do not add fields to a kind of command: an older release would misread the bytes after them.
 //! - Raise [`LEVEL`] by one in each release that adds anything.
 
-use super::node::NodeCommand;
-use super::reseal::SealedSecret;
-use super::rows::tables;
-use super::sign_in::SignInSetting;
-use super::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
+use crate::node::NodeCommand;
+use crate::reseal::SealedSecret;
+use crate::rows::tables;
+use crate::sign_in::SignInSetting;
+use crate::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
 
 /// The highest level that this release supports.
 pub const LEVEL: u32 = 6;
@@ -70,9 +70,6 @@ pub const HOSTED_FLOWS: u32 = 6;
 pub const USER_EVENTS: u32 = 6;
 
 /// The feature level of the cluster.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {
     Ok(tables::LEVEL.get(rows, &[])?.map_or(FIRST, |row| row.value))
 }
@@ -95,7 +92,6 @@ pub(super) fn raise(context: &mut Context<'_>, to: u32) -> Result<Reply, Rejecti
 
 impl Command {
     /// The level that this command requires: the highest level of all its parts.
-    #[must_use]
     pub fn level(&self) -> u32 {
         let expected = self.expect.iter().map(|expectation| expectation.resource.level()).max();
         self.action.level().max(self.by.level()).max(expected.unwrap_or(FIRST))
@@ -104,7 +100,6 @@ impl Command {
 
 impl Action {
     /// The actions of a transaction, or the action itself if it is not a transaction.
-    #[must_use]
     pub fn each(&self) -> &[Self] {
         let action = self.without_page().1;
         if let Self::Transaction(actions) = action { actions } else { std::slice::from_ref(action) }
@@ -116,7 +111,6 @@ impl Action {
     }
 
     /// The level that introduced this action.
-    #[must_use]
     pub fn level(&self) -> u32 {
         match self {
             Self::InstallSecrets(_)
@@ -245,12 +239,12 @@ impl Resource {
 
 #[cfg(test)]
 mod tests {
-    use super::super::expectation::Expectation;
-    use super::super::node::NodeNumber;
-    use super::super::reseal::Resealed;
-    use super::super::testing::MemoryRows;
-    use super::super::{Origin, Sealed, Timestamp};
     use super::*;
+    use crate::expectation::Expectation;
+    use crate::node::NodeNumber;
+    use crate::reseal::Resealed;
+    use crate::testing::MemoryRows;
+    use crate::{Origin, Sealed, Timestamp};
 
     fn command(action: Action) -> Command {
         Command {
@@ -284,7 +278,7 @@ mod tests {
     #[test]
     fn only_the_cluster_itself_raises_it_and_not_among_other_things() {
         let (mut rows, at) = (MemoryRows::of_the_first_release(), Timestamp(1));
-        for by in [Actor::Anonymous, Actor::KeyHolder(super::super::SecretHash::new([1; 32]))] {
+        for by in [Actor::Anonymous, Actor::KeyHolder(crate::SecretHash::new([1; 32]))] {
             assert!(rows.apply(at, &Command { by, ..raise(2) }).is_err());
         }
         let elsewhere = Command { account: AccountId::parse("123456789012").unwrap(), ..raise(2) };
@@ -300,7 +294,7 @@ mod tests {
     fn what_the_cluster_is_too_old_for_is_refused_in_the_words_of_an_old_program() {
         let (mut rows, at) = (MemoryRows::of_the_first_release(), Timestamp(1));
         let older = rows.clone();
-        for by in [Actor::System, Actor::KeyHolder(super::super::SecretHash::new([1; 32]))] {
+        for by in [Actor::System, Actor::KeyHolder(crate::SecretHash::new([1; 32]))] {
             for action in [newer(), Action::Transaction(vec![newer()])] {
                 let refused = rows.apply(at, &Command { by: by.clone(), ..command(action) });
                 assert_eq!(refused, Err(Rejection::UnknownCommand));

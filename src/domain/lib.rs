@@ -13,18 +13,15 @@ pub mod audit;
 pub mod authority;
 pub mod cluster;
 pub mod console;
-#[cfg(test)]
-mod decisions;
 mod expectation;
 pub mod factor;
-#[cfg(test)]
-mod golden;
 pub mod group;
 pub mod holder;
 pub mod hosted;
 mod id;
 pub mod key;
 pub mod language;
+pub mod leader_work;
 pub mod level;
 pub mod lockout;
 pub mod mail;
@@ -33,17 +30,14 @@ pub mod named;
 mod nesting;
 pub mod node;
 pub mod openid;
+pub mod operator;
 pub mod policy;
 pub mod principal;
-#[cfg(test)]
-mod properties;
 mod rejection;
 pub mod reseal;
 pub mod restore;
 pub mod role;
 pub mod rows;
-#[cfg(test)]
-mod script;
 pub mod search;
 mod secret;
 pub mod self_service;
@@ -55,10 +49,13 @@ pub mod subject;
 pub mod subject_key;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
+#[cfg(test)]
+mod tests;
 mod text;
 mod time;
 pub mod upkeep;
 pub mod user;
+pub mod webhook;
 pub mod workflow;
 
 use serde::{Deserialize, Serialize};

@@ -21,10 +21,10 @@ use core::net::Ipv6Addr;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::mail::outbox::{self, Notice};
-use super::mail::{self, ItemId};
-use super::rows::tables;
-use super::{
+use crate::mail::outbox::{self, Notice};
+use crate::mail::{self, ItemId};
+use crate::rows::tables;
+use crate::{
     AccountId, Context, Label, Lifetime, Origin, Read, Rejection, Reply, Timestamp, UserId, factor, level,
     settings,
 };
@@ -115,7 +115,6 @@ pub enum Why {
 
 impl RefusedSignIn {
     /// An attempt with this login name. Only a hash of the name is stored.
-    #[must_use]
     pub fn new(user: Option<UserId>, login: &str, why: Why) -> Self {
         Self { user, login: beginning_of_hash(login), why }
     }
@@ -136,7 +135,6 @@ impl Why {
     }
 
     /// The text in the audit trail.
-    #[must_use]
     pub const fn text(self) -> &'static str {
         match self {
             Self::WrongPassword => "wrong password",
@@ -155,9 +153,6 @@ pub const JUDGED_WHILE_LOCKED: u32 = 3;
 const MAX_KNOWN: usize = 8;
 
 /// The recorded sign-in attempts of this user.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Attempts, Rejection> {
     let found = tables::ATTEMPTS.get(rows, account, user.uuid().as_bytes())?;
     Ok(found.map(|row| row.value).unwrap_or_default())
@@ -165,7 +160,6 @@ pub fn find(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Attempt
 
 impl Attempts {
     /// The end of the latest lockout at `now`, for strangers or any known source.
-    #[must_use]
     pub fn locked_until(&self, now: Timestamp) -> Option<Timestamp> {
         let counts = self.known.iter().map(|known| &known.count).chain([&self.strangers]);
         counts.filter_map(|count| count.locked_until).filter(|until| now < *until).max()

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::console::operators;
-use super::rows::{joined, tables};
-use super::{
+use crate::operator;
+use crate::rows::{joined, tables};
+use crate::{
     AccountId, Context, Noun, Permission, Principal, Read, Rejection, Reply, RoleName, Timestamp, group,
     role, subject,
 };
@@ -22,9 +22,6 @@ pub struct Membership {
 pub const MAX_ROLES: usize = 2_000;
 
 /// The names of the principal's roles, ordered by name.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn roles_of(
     rows: &dyn Read,
     account: AccountId,
@@ -44,9 +41,6 @@ pub(super) fn revisions_of(
 }
 
 /// The names of the principal's roles, in the order in which they were assigned.
-///
-/// # Errors
-/// As [`roles_of`].
 pub fn roles_as_given(
     rows: &dyn Read,
     account: AccountId,
@@ -59,9 +53,6 @@ pub fn roles_as_given(
 }
 
 /// The first `limit` roles of the principal, ordered by name.
-///
-/// # Errors
-/// As [`roles_of`].
 pub fn first_roles_of(
     rows: &dyn Read,
     account: AccountId,
@@ -134,7 +125,6 @@ fn later_ones_give(
 }
 
 /// Whether the principal has the role.
-#[must_use]
 pub fn is_member(rows: &dyn Read, account: AccountId, principal: &Principal, role: &RoleName) -> bool {
     tables::MEMBERSHIP.has(rows, account, &key(principal, role))
 }
@@ -145,9 +135,6 @@ pub(super) fn has_any(rows: &dyn Read, account: AccountId, principal: &Principal
 }
 
 /// At most `limit` principals with the role that follow `after`.
-///
-/// # Errors
-/// As [`roles_of`].
 pub fn members_of(
     rows: &dyn Read,
     account: AccountId,
@@ -163,9 +150,6 @@ pub fn members_of(
 }
 
 /// All permissions of the principal's roles, as they are written in the roles.
-///
-/// # Errors
-/// As [`roles_of`].
 pub fn permissions_of(
     rows: &dyn Read,
     account: AccountId,
@@ -252,7 +236,7 @@ pub(super) fn add(
 pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
     group::remove_from_all(context, principal)?;
     if let Principal::User(user) = principal {
-        operators::forget(context, *user);
+        operator::forget(context, *user);
     }
     for role in roles_of(context.rows, context.account, principal)? {
         remove(context, principal, &role)?;
@@ -297,9 +281,9 @@ fn key(principal: &Principal, role: &RoleName) -> Vec<u8> {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::testing::MemoryRows;
-    use super::super::{Timestamp, UserId};
     use super::*;
+    use crate::testing::MemoryRows;
+    use crate::{Timestamp, UserId};
 
     #[test]
     fn permissions_are_those_of_all_roles_and_of_no_other() {

@@ -12,8 +12,8 @@
 
 use uuid::Uuid;
 
-use super::audit::search::By;
-use super::{
+use crate::audit::search::By;
+use crate::{
     AccountId, Principal, Read, Rejection, ServiceId, SubjectId, UserId, UserName, service, subject, user,
 };
 
@@ -64,7 +64,6 @@ pub enum NotNamed {
 
 /// Whether a text always refers to the principal that was found: it is the id, or `me`. A name may later belong to another
 /// principal.
-#[must_use]
 pub fn is_for_good(text: &str, found: &Principal) -> bool {
     match Reading::of(text) {
         Reading::Me => true,
@@ -74,9 +73,6 @@ pub fn is_for_good(text: &str, found: &Principal) -> bool {
 }
 
 /// The user that `text` refers to, if `caller` sent it. For an id, the user need not exist.
-///
-/// # Errors
-/// [`NotNamed`].
 pub fn user(
     rows: &dyn Read,
     account: AccountId,
@@ -92,9 +88,6 @@ pub fn user(
 }
 
 /// The same for a service account.
-///
-/// # Errors
-/// [`NotNamed`].
 pub fn service(
     rows: &dyn Read,
     account: AccountId,
@@ -113,9 +106,6 @@ pub fn service(
 /// The actor in a query for audit records: an id, which may belong to a deleted principal; a name; or a word that records
 /// use for an actor that is no principal. The prefixes `user/`, `service-account/` and `subject/` limit the kind, as in the
 /// records.
-///
-/// # Errors
-/// [`NotNamed::Ambiguous`], [`NotNamed::Rejected`].
 pub fn actor(
     rows: &dyn Read,
     account: AccountId,
@@ -216,12 +206,11 @@ fn one<Id: Copy + PartialEq>(
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::MemoryRows;
-    use super::super::user::{NewUser, UserChanges};
-    use super::super::{
-        Action, Actor, Command, Email, Origin, PasswordHash, Timestamp, account, key, level, rows::tables,
-    };
     use super::*;
+    use crate::rows::tables;
+    use crate::testing::MemoryRows;
+    use crate::user::{NewUser, UserChanges};
+    use crate::{Action, Actor, Command, Email, Origin, PasswordHash, Timestamp, account, key, level};
 
     const ACCOUNT: AccountId = AccountId::DEFAULT;
 
@@ -245,7 +234,7 @@ mod tests {
             rows.apply(Timestamp(1), &command).unwrap();
         };
         let algorithm = key::KeyAlgorithm::EdDsa;
-        let private = super::super::Sealed::new(Vec::new());
+        let private = crate::Sealed::new(Vec::new());
         let key = key::NewSigningKey { id: "k".to_owned(), algorithm, public: Vec::new(), private };
         give(Action::OpenDefaultAccount(account::DefaultAccount {
             key,

@@ -11,7 +11,7 @@ use std::cell::Cell;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
-use super::Action;
+use crate::Action;
 
 /// Far more than any stored command has: no command with nested transactions was ever applied.
 const MAX_LEVELS: u8 = 16;

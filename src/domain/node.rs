@@ -11,8 +11,8 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::rows::tables;
-use super::{
+use crate::rows::tables;
+use crate::{
     AccountId, Context, Lifetime, Noun, Read, Rejection, Reply, Rows, Sealed, SecretHash, Stored, Timestamp,
 };
 
@@ -179,7 +179,6 @@ impl Node {
     pub const MAX_CERTIFICATES: usize = 16;
 
     /// Whether the node was removed.
-    #[must_use]
     pub const fn is_removed(&self) -> bool {
         matches!(self.state, NodeState::Removed { .. })
     }
@@ -193,51 +192,33 @@ impl JoinToken {
 }
 
 /// The node with this number, including removed nodes.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(rows: &dyn Read, node: NodeNumber) -> Result<Option<Stored<Node>>, Rejection> {
     tables::NODE.get(rows, &node.0.to_be_bytes())
 }
 
 /// All nodes that were ever admitted or registered, ordered by number.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(rows: &dyn Read) -> Result<Vec<(NodeNumber, Node)>, Rejection> {
     let found = tables::NODE.scan(rows, &[])?.into_iter();
     Ok(found.filter_map(|(key, row)| Some((number(&key)?, row.value))).collect())
 }
 
 /// The revision of the last change to any node.
-///
-/// # Errors
-/// As [`find`].
 pub fn changed_at(rows: &dyn Read) -> Result<u64, Rejection> {
     Ok(tables::NODE.scan(rows, &[])?.iter().map(|(_, row)| row.revision).max().unwrap_or_default())
 }
 
 /// The node with this key, including removed nodes.
-///
-/// # Errors
-/// As [`find`].
 pub fn find_by_key(rows: &dyn Read, key: &KeyPrint) -> Result<Option<(NodeNumber, Node)>, Rejection> {
     Ok(list(rows)?.into_iter().find(|(_, node)| node.key.as_ref() == Some(key)))
 }
 
 /// All stored tokens, with their ids.
-///
-/// # Errors
-/// As [`find`].
 pub fn tokens(rows: &dyn Read) -> Result<Vec<(JoinTokenId, JoinToken)>, Rejection> {
     let found = tables::JOIN_TOKEN.scan(rows, &[])?.into_iter();
     Ok(found.filter_map(|(key, row)| Some((token_id(&key)?, row.value))).collect())
 }
 
 /// The authority, if it is stored in the rows.
-///
-/// # Errors
-/// As [`find`].
 pub fn authority(rows: &dyn Read) -> Result<Option<Stored<NodeAuthority>>, Rejection> {
     tables::NODE_AUTHORITY.get(rows, &[])
 }

@@ -5,8 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::sign_in::SignInPolicy;
-use super::{Lifetime, Rejection, Timestamp};
+use crate::sign_in::SignInPolicy;
+use crate::{Lifetime, Rejection, Timestamp};
 
 /// The rules for new passwords. They are checked when a password is set, not at sign-in, so a stricter policy locks
 /// no user out.
@@ -114,7 +114,6 @@ impl PasswordPolicy {
 
     /// The policy of the hosted pages on which users choose passwords: [`PasswordPolicy::MODERN`], but with at least
     /// 15 characters, unless every user always needs a second factor too.
-    #[must_use]
     pub fn of_pages(sign_in: &SignInPolicy) -> Self {
         let demand = sign_in.demand.as_ref();
         let is_enough = demand.is_none_or(|demand| !demand.roles.is_empty() || demand.grace > Lifetime(0));
@@ -145,13 +144,11 @@ impl PasswordPolicy {
 
     /// How many of the last passwords, including the current one, a new password must differ from. This is
     /// [`PasswordPolicy::history`], but at least 1 if passwords expire: the user must really change the password.
-    #[must_use]
     pub fn remembered(&self) -> u8 {
         self.history.max(u8::from(self.max_age.is_some()))
     }
 
     /// Whether a password that was set at `set_at` is too old at `at` to sign in with.
-    #[must_use]
     pub fn has_expired(&self, set_at: Timestamp, at: Timestamp) -> bool {
         self.max_age.is_some_and(|age| at >= set_at.plus(age))
     }
@@ -159,9 +156,9 @@ impl PasswordPolicy {
 
 #[cfg(test)]
 mod tests {
-    use super::super::RoleName;
-    use super::super::sign_in::Demand;
     use super::*;
+    use crate::RoleName;
+    use crate::sign_in::Demand;
 
     const DAY: u64 = 86_400_000;
 

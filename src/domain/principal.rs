@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{AccountId, Noun, Read, Rejection, ServiceId, SubjectId, UserId, service, subject, user};
+use crate::{AccountId, Noun, Read, Rejection, ServiceId, SubjectId, UserId, service, subject, user};
 
 /// An identity that can hold roles in an account. New variants go at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -60,7 +60,6 @@ impl Principal {
     }
 
     /// The id alone, as in the `sub` claim of a token.
-    #[must_use]
     pub fn id(&self) -> String {
         match self {
             Self::User(id) => id.to_string(),
@@ -70,9 +69,6 @@ impl Principal {
     }
 
     /// Whether the principal exists. A disabled principal exists, a deleted user does not.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if the row does not decode.
     pub fn exists(&self, rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
         Ok(match self {
             Self::User(id) => user::find(rows, account, *id)?

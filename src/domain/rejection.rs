@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Timestamp;
-use super::node::TokenFault;
+use crate::Timestamp;
+use crate::node::TokenFault;
 
 /// The reason why a command was refused, with a stable code for clients.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
@@ -140,7 +140,6 @@ impl std::fmt::Display for Noun {
 
 impl Rejection {
     /// The rejection of a value that breaks a rule.
-    #[must_use]
     pub fn invalid(field: &str, rule: &str) -> Self {
         Self::Invalid { field: field.to_owned(), rule: rule.to_owned() }
     }
@@ -153,7 +152,6 @@ impl Rejection {
     }
 
     /// The stable code for clients.
-    #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Invalid { .. } => "invalid_value",

@@ -8,9 +8,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::console::webhooks;
-use super::rows::tables;
-use super::{
+use crate::rows::tables;
+use crate::webhook;
+use crate::{
     AccountId, Context, Read, Rejection, Reply, Sealed, WebhookId, cluster, key, mail, node, openid,
 };
 
@@ -42,9 +42,6 @@ pub struct Resealed {
 }
 
 /// Every sealed secret of the account, or of the cluster for [`AccountId::CLUSTER`].
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Sealed)>, Rejection> {
     if account == AccountId::CLUSTER {
         let mint_key = cluster::secrets(rows)?.map(|row| (SealedSecret::MintKey, row.value.mint_key));
@@ -58,7 +55,7 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Se
     let for_applications = openid::key::list(rows, account)?.into_iter();
     let for_applications = for_applications.map(|key| (SealedSecret::OpenIdKey(key.id), key.private));
     let mut found: Vec<_> = keys.chain(for_applications).collect();
-    for webhook in webhooks::list(rows, account)?.into_iter().map(|row| row.value) {
+    for webhook in webhook::list(rows, account)?.into_iter().map(|row| row.value) {
         found.push((SealedSecret::WebhookSecret(webhook.id), webhook.secret));
         let old = webhook.old_secrets.into_iter().map(|old| old.secret);
         found.extend(old.map(|sealed| (SealedSecret::OldWebhookSecret(webhook.id), sealed)));
@@ -123,7 +120,7 @@ pub(super) fn reseal(context: &mut Context<'_>, new: &Resealed) -> Result<Reply,
             tables::OPENID_KEY.put(context.rows, context.account, id.as_bytes(), &key)?;
         }
         SealedSecret::WebhookSecret(id) | SealedSecret::OldWebhookSecret(id) => {
-            let Some(mut webhook) = webhooks::find(context.rows, context.account, *id)?.map(|row| row.value)
+            let Some(mut webhook) = webhook::find(context.rows, context.account, *id)?.map(|row| row.value)
             else {
                 return Ok(Reply::Changed(false));
             };
@@ -152,10 +149,10 @@ fn replace(stored: &mut Sealed, new: &Resealed) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::node::{NodeAuthority, NodeCommand};
-    use super::super::testing::MemoryRows;
-    use super::super::{Action, Actor, Command, Origin, Timestamp};
     use super::*;
+    use crate::node::{NodeAuthority, NodeCommand};
+    use crate::testing::MemoryRows;
+    use crate::{Action, Actor, Command, Origin, Timestamp};
 
     #[test]
     fn the_authority_is_sealed_again_once_and_in_its_place_only() {

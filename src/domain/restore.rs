@@ -51,20 +51,19 @@ use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
-use super::audit::{self, Observation, Trail};
-use super::authority::Caller;
-use super::console::deletions;
-use super::console::webhooks::{self, Webhook};
-use super::console::work::{self, Work};
-use super::factor::FactorKind;
-use super::holder::KeyHolder;
-use super::key::SigningKey;
-use super::level::{self, LEVEL};
-use super::node;
-use super::rows::{Page, from_bytes, is_row, next_account, prefix_of, tables};
-use super::{
+use crate::audit::{self, Observation, Trail};
+use crate::authority::Caller;
+use crate::factor::FactorKind;
+use crate::holder::KeyHolder;
+use crate::key::SigningKey;
+use crate::leader_work::{self, Work};
+use crate::level::{self, LEVEL};
+use crate::rows::{Page, from_bytes, is_row, next_account, prefix_of, tables};
+use crate::user::deletion;
+use crate::webhook::{self, Webhook};
+use crate::{
     AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Reply, RestoreId, Rows, Sealed,
-    Timestamp, mail, membership, openid, subject_key,
+    Timestamp, mail, membership, node, openid, subject_key,
 };
 use merge::{Backup, Merge, move_indexes};
 pub use present::{MovedTrail, move_back};
@@ -139,9 +138,6 @@ pub const MAX_ROWS: u64 = 1_000_000;
 pub const KEPT_UNFINISHED: Lifetime = Lifetime::from_secs(3_600);
 
 /// Deletes the rows that must not exist in a new cluster, and records the restore in the audit trail.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn renew(
     rows: &mut dyn Rows,
     at: Timestamp,
@@ -176,9 +172,9 @@ pub fn renew(
             drop_recovery_codes(rows, account)?;
         }
         dropped.recovery_secrets += u64::from(drop_recovery(rows, account)?);
-        webhooks::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;
-        deletions::renew(rows, account)?;
-        work::set(rows, account, Work::Logouts, false)?;
+        webhook::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;
+        deletion::renew(rows, account)?;
+        leader_work::set(rows, account, Work::Logouts, false)?;
     }
     for (account, _) in tables::RESTORE.scan(rows, &[])? {
         forget(rows, &account)?;
@@ -215,7 +211,6 @@ pub fn renew(
 }
 
 /// Whether a cluster of this release can store the row.
-#[must_use]
 pub fn is_known(key: &[u8], value: &[u8]) -> bool {
     match key.split_first() {
         Some((b'a', rest)) => rest.get(AccountId::DIGITS..).is_some_and(|below| is_row(below, value, LEVEL)),
@@ -227,21 +222,18 @@ pub fn is_known(key: &[u8], value: &[u8]) -> bool {
 
 /// Whether a row belongs to an audit trail, judged by the part of its key after the account. If the cluster already has the
 /// account, it keeps its own trails.
-#[must_use]
 pub fn is_of_trail(below_account: &[u8]) -> bool {
     let tags = [tables::AUDIT.tag(), tables::AUDIT_HEAD.tag(), tables::AUDIT_RELEASED.tag()];
     below_account.first().is_some_and(|tag| tags.contains(tag))
 }
 
 /// Whether the account does not exist in the cluster and is not being restored.
-#[must_use]
 pub fn is_unknown(rows: &dyn Read, account: AccountId) -> bool {
     let is_idle = || tables::RESTORE.get(rows, account.as_bytes()).is_ok_and(|row| row.is_none());
     account != AccountId::CLUSTER && !tables::ACCOUNT.has(rows, account, &[]) && is_idle()
 }
 
 /// The sealed secret in a row, and its name; `None` if rows of this table have no sealed secret.
-#[must_use]
 pub fn sealed_in(row: &RestoredRow) -> Option<(String, Sealed)> {
     let (tag, id) = row.key.split_first()?;
     let private = if *tag == tables::SIGNING_KEY.tag() {
@@ -334,9 +326,9 @@ pub(super) fn finish(context: &mut Context<'_>, whole: &WholeRestore) -> Result<
     }
     if context.level >= level::CONSOLE {
         if !is_known {
-            webhooks::renew(context.rows, context.account, context.at, true)?;
+            webhook::renew(context.rows, context.account, context.at, true)?;
         }
-        deletions::renew(context.rows, context.account)?;
+        deletion::renew(context.rows, context.account)?;
     }
     // No session of a browser or an application is kept.
     openid::logout::notify(context, openid::logout::Scope::Account)?;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::rows::{joined, tables};
-use super::{
+use crate::rows::{joined, tables};
+use crate::{
     AccountId, Context, Label, Noun, Permission, Read, Rejection, Reply, RoleName, Stored, Timestamp, level,
     mail, membership, settings,
 };
@@ -40,17 +40,11 @@ pub struct RoleChanges {
 pub const MAX_PERMISSIONS: usize = 1_000;
 
 /// The role with this name.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Option<Stored<Role>>, Rejection> {
     tables::ROLE.get(rows, account, role.as_str().as_bytes())
 }
 
 /// At most `limit` roles that follow `after`, ordered by name.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -63,9 +57,6 @@ pub fn list(
 }
 
 /// The roles that grant `permission`, directly or by a `*`, ordered by name.
-///
-/// # Errors
-/// As [`find`].
 pub fn which_hold(
     rows: &dyn Read,
     account: AccountId,

@@ -16,9 +16,9 @@ pub use conclave_rows::{RawRow, Read, Rows};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::level::FIRST;
-use super::node::{JoinToken, Node, NodeAuthority};
-use super::{AccountId, Rejection};
+use crate::level::FIRST;
+use crate::node::{JoinToken, Node, NodeAuthority};
+use crate::{AccountId, Rejection};
 
 /// A decoded row.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,7 +56,6 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     }
 
     /// The complete key of a row.
-    #[must_use]
     pub fn key(&self, account: AccountId, rest: &[u8]) -> Vec<u8> {
         let mut key = Vec::with_capacity(2 + AccountId::DIGITS + rest.len());
         key.push(b'a');
@@ -67,9 +66,6 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     }
 
     /// The row under `rest`.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if it does not decode.
     pub fn get(
         &self,
         rows: &dyn Read,
@@ -80,13 +76,11 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     }
 
     /// Whether there is a row under `rest`.
-    #[must_use]
     pub fn has(&self, rows: &dyn Read, account: AccountId, rest: &[u8]) -> bool {
         self.revision(rows, account, rest).is_some()
     }
 
     /// The revision of the row under `rest`. Does not decode the row.
-    #[must_use]
     pub fn revision(&self, rows: &dyn Read, account: AccountId, rest: &[u8]) -> Option<u64> {
         rows.get(&self.key(account, rest)).map(|row| row.revision)
     }
@@ -118,9 +112,6 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
 
     /// At most `limit` rows whose rest starts with `prefix` and is greater than `after`, in key order,
     /// each with its rest.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn scan(
         &self,
         rows: &dyn Read,
@@ -168,7 +159,6 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     }
 
     /// The rest and revision of each row, without decoding. They are equal as long as no row has changed.
-    #[must_use]
     pub fn revisions(&self, rows: &dyn Read, account: AccountId) -> Vec<(Vec<u8>, u64)> {
         let prefix = self.key(account, &[]);
         let mut found = Vec::new();
@@ -204,7 +194,6 @@ impl Kind {
 
 /// Whether a cluster of this feature level can store the row, judged by its value and the part of its key after the account:
 /// the table must exist, and the value must decode.
-#[must_use]
 pub fn is_row(below_account: &[u8], value: &[u8], level: u32) -> bool {
     let Some(tag) = below_account.first() else { return false };
     let kind = tables::OF_ACCOUNTS.iter().find(|kind| kind.tag == *tag && kind.since <= level);
@@ -212,7 +201,6 @@ pub fn is_row(below_account: &[u8], value: &[u8], level: u32) -> bool {
 }
 
 /// The prefix of all row keys of an account.
-#[must_use]
 pub fn prefix_of(account: AccountId) -> Vec<u8> {
     [&b"a"[..], account.as_bytes()].concat()
 }
@@ -234,15 +222,11 @@ impl<V: Serialize + DeserializeOwned> GlobalTable<V> {
     }
 
     /// The row under `rest`.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if it does not decode.
     pub fn get(&self, rows: &dyn Read, rest: &[u8]) -> Result<Option<Stored<V>>, Rejection> {
         rows.get(&self.key(rest)).map(decode).transpose()
     }
 
     /// The revision of the row under `rest`. Does not decode the row.
-    #[must_use]
     pub fn revision(&self, rows: &dyn Read, rest: &[u8]) -> Option<u64> {
         rows.get(&self.key(rest)).map(|row| row.revision)
     }
@@ -262,17 +246,11 @@ impl<V: Serialize + DeserializeOwned> GlobalTable<V> {
     }
 
     /// All rows whose rest starts with `prefix`, in key order, each with its rest.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn scan(&self, rows: &dyn Read, prefix: &[u8]) -> Result<Page<V>, Rejection> {
         self.first(rows, prefix, usize::MAX, |_| true)
     }
 
     /// The first rows whose rest starts with `prefix`, at most `limit`. Stops at the first row whose rest fails `is_meant`.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn first(
         &self,
         rows: &dyn Read,
@@ -298,7 +276,6 @@ impl<V: Serialize + DeserializeOwned> GlobalTable<V> {
 }
 
 /// The account in a row key, for the digest of each account; `None` for rows of the whole cluster.
-#[must_use]
 pub fn account_of(key: &[u8]) -> Option<&[u8]> {
     match key.split_first() {
         Some((b'a', rest)) => rest.get(..AccountId::DIGITS),
@@ -363,11 +340,11 @@ pub(super) mod tables;
 
 #[cfg(test)]
 mod tests {
-    use super::super::openid::client::Client;
-    use super::super::openid::resource::ResourceOwner;
-    use super::super::openid::secret::ClientSecret;
-    use super::super::openid::settings::OpenIdSettings;
     use super::*;
+    use crate::openid::client::Client;
+    use crate::openid::resource::ResourceOwner;
+    use crate::openid::secret::ClientSecret;
+    use crate::openid::settings::OpenIdSettings;
 
     /// Rows that were stored before these types got more fields.
     #[test]

@@ -21,7 +21,6 @@ pub struct Search {
 impl Search {
     /// Splits a text into words, also if it is copied from an email: `Lee, Ann <ann@example.com>`. An empty text matches
     /// everything.
-    #[must_use]
     pub fn new(text: &str) -> Self {
         let mut folded = String::new();
         fold(text, &mut folded);
@@ -36,19 +35,16 @@ impl Search {
     }
 
     /// The folded words. In an ASCII text, they occur as they do in its lower case.
-    #[must_use]
     pub fn words(&self) -> &[String] {
         &self.words
     }
 
     /// Whether the text contains all words.
-    #[must_use]
     pub fn matches(&self, text: &str) -> bool {
         self.matches_any_of([text])
     }
 
     /// Whether each word is in one of the user's names or in the email address, whose host is stored in its ASCII form.
-    #[must_use]
     pub fn matches_user(&self, user: &User) -> bool {
         let email = user.email.as_ref().map(Email::as_str);
         let unicode = email.and_then(|email| email.split_once('@')).filter(|(_, host)| host.contains("--"));

@@ -10,13 +10,11 @@ pub struct PasswordHash(String);
 
 impl PasswordHash {
     /// Takes a PHC string from the password hasher.
-    #[must_use]
     pub const fn new(phc: String) -> Self {
         Self(phc)
     }
 
     /// The PHC string, for the password hasher only.
-    #[must_use]
     pub fn phc(&self) -> &str {
         &self.0
     }
@@ -35,13 +33,11 @@ pub struct SecretHash([u8; 32]);
 
 impl SecretHash {
     /// Takes the SHA-256 of a secret.
-    #[must_use]
     pub const fn new(sha256: [u8; 32]) -> Self {
         Self(sha256)
     }
 
     /// The hash, as an index key.
-    #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
@@ -59,13 +55,11 @@ pub struct Sealed(Vec<u8>);
 
 impl Sealed {
     /// Takes the output of the sealer.
-    #[must_use]
     pub const fn new(bytes: Vec<u8>) -> Self {
         Self(bytes)
     }
 
     /// The encrypted bytes.
-    #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }

@@ -26,9 +26,6 @@ impl Default for SelfService {
 }
 
 /// The settings of the account.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<SelfService, Rejection> {
     Ok(tables::SELF_SERVICE.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
 }

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::rows::tables;
-use super::{
+use crate::rows::tables;
+use crate::{
     AccountId, ApiKeyId, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, RoleName,
     SecretHash, ServiceId, Stored, Timestamp, UserName, membership, session, user,
 };
@@ -89,16 +89,12 @@ pub const MAX_LIVE_KEYS: usize = 25;
 
 impl ApiKey {
     /// Whether the key can open a session at `now`.
-    #[must_use]
     pub fn is_good(&self, now: Timestamp) -> bool {
         self.revoked_at.is_none() && now < self.expires_at
     }
 }
 
 /// The service account with this id.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -108,17 +104,11 @@ pub fn find(
 }
 
 /// The service account with this name.
-///
-/// # Errors
-/// As [`find`].
 pub fn find_by_name(rows: &dyn Read, account: AccountId, name: &str) -> Result<Option<ServiceId>, Rejection> {
     Ok(tables::SERVICE_NAME.get(rows, account, name.to_lowercase().as_bytes())?.map(|row| row.value))
 }
 
 /// The API key with this hash, valid or not, and its service account.
-///
-/// # Errors
-/// As [`find`].
 pub fn find_key(
     rows: &dyn Read,
     account: AccountId,
@@ -131,9 +121,6 @@ pub fn find_key(
 }
 
 /// At most `limit` service accounts that follow `after`, ordered by id.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -146,9 +133,6 @@ pub fn list(
 }
 
 /// All API keys of a service account, including revoked and expired ones.
-///
-/// # Errors
-/// As [`find`].
 pub fn list_keys(
     rows: &dyn Read,
     account: AccountId,
@@ -295,7 +279,6 @@ fn save(context: &mut Context<'_>, service: &ServiceAccount) -> Result<(), Rejec
 }
 
 /// The service account that owns this key. Searches the row keys of all API keys in the account.
-#[must_use]
 pub fn owner_of(rows: &dyn Read, account: AccountId, key: ApiKeyId) -> Option<ServiceId> {
     let keys = tables::API_KEY.revisions(rows, account);
     let owner = keys.iter().find_map(|(path, _)| path.strip_suffix(key.uuid().as_bytes()))?;
@@ -310,10 +293,10 @@ fn key_path(service: ServiceId, key: ApiKeyId) -> Vec<u8> {
 mod tests {
     use uuid::Uuid;
 
-    use super::super::Origin;
-    use super::super::authority::Caller;
-    use super::super::testing::MemoryRows;
     use super::*;
+    use crate::Origin;
+    use crate::authority::Caller;
+    use crate::testing::MemoryRows;
 
     const ACCOUNT: AccountId = AccountId::DEFAULT;
 

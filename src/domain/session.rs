@@ -15,11 +15,11 @@ pub use refresh::{
 };
 pub(super) use refresh::{is_first_again, rotate, succeed};
 
-use super::factor::{Passkey, TotpSecret};
-use super::mail::ItemId;
-use super::principal::Standing;
-use super::rows::tables;
-use super::{
+use crate::factor::{Passkey, TotpSecret};
+use crate::mail::ItemId;
+use crate::principal::Standing;
+use crate::rows::tables;
+use crate::{
     AccountId, ApiKeyId, Context, DeviceId, FactorId, Label, Lifetime, Noun, Permission, Principal, Read,
     Rejection, Reply, SecretHash, SessionId, Stored, Timestamp, UserId, account, level, openid, service,
     user,
@@ -104,20 +104,17 @@ impl Grant {
     pub const PROVES_PASSWORD: &str = "iam:password:prove";
 
     /// A grant of the native profile, with all permissions of the principal.
-    #[must_use]
     pub const fn native(access: Lifetime) -> Self {
         let profile = TokenProfile::Native;
         Self { profile, access, scope: Vec::new(), client: None, audience: Vec::new() }
     }
 
     /// Whether the session has all scopes that its principal has at the moment.
-    #[must_use]
     pub fn is_for_all_scopes(&self) -> bool {
         self.scope.iter().any(|scope| scope.as_str() == Self::ALL_SCOPES)
     }
 
     /// Whether the session may replace the password of its user without the current one.
-    #[must_use]
     pub fn skips_current_password(&self) -> bool {
         self.profile == TokenProfile::Native
             && !self.scope.iter().any(|scope| scope.as_str() == Self::PROVES_PASSWORD)
@@ -302,9 +299,6 @@ pub struct Live {
 }
 
 /// The session with this id, live or not. Expired sessions are kept for some time.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -331,9 +325,6 @@ pub fn live(rows: &dyn Read, account: AccountId, id: SessionId, now: Timestamp) 
 }
 
 /// The live sessions of a principal at `now`.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,

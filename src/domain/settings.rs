@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::lockout::Lockout;
-use super::policy::PasswordPolicy;
-use super::rows::tables;
-use super::{AccountId, Context, Lifetime, Read, Rejection, Reply, RoleName, Stored, Timestamp};
+use crate::lockout::Lockout;
+use crate::policy::PasswordPolicy;
+use crate::rows::tables;
+use crate::{AccountId, Context, Lifetime, Read, Rejection, Reply, RoleName, Stored, Timestamp};
 
 /// The settings of an account. An account that never changed them has the defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,7 +30,6 @@ pub enum PasswordRule {
 
 impl PasswordRule {
     /// The policy that applies to a password, if `of_surface` is the policy of the API that received it.
-    #[must_use]
     pub const fn policy(self, of_surface: PasswordPolicy) -> PasswordPolicy {
         match self {
             Self::OfSurface => of_surface,
@@ -40,7 +39,6 @@ impl PasswordRule {
 
     /// Whether a password that was set at `set_at` is too old at `at` to sign in with. Under the policies of
     /// the APIs, passwords never expire.
-    #[must_use]
     pub fn has_expired(self, set_at: Timestamp, at: Timestamp) -> bool {
         match self {
             Self::OfSurface => false,
@@ -62,7 +60,6 @@ pub enum Registration {
 
 impl Registration {
     /// The roles of users who register; none if registration is closed.
-    #[must_use]
     pub fn roles(&self) -> &[RoleName] {
         match self {
             Self::Open { roles } => roles,
@@ -104,17 +101,11 @@ pub struct SettingsChanges {
 }
 
 /// The account's settings; `None` if they were never changed.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId) -> Result<Option<Stored<Settings>>, Rejection> {
     tables::SETTINGS.get(rows, account, &[])
 }
 
 /// The account's settings, or the defaults.
-///
-/// # Errors
-/// As [`find`].
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<Settings, Rejection> {
     Ok(find(rows, account)?.map(|row| row.value).unwrap_or_default())
 }

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::authority::{Me, permission};
-use super::rows::tables;
-use super::settings::{self, Registration};
-use super::user::User;
-use super::{
+use crate::authority::{Me, permission};
+use crate::rows::tables;
+use crate::settings::{self, Registration};
+use crate::user::User;
+use crate::{
     AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, RoleName, Timestamp, level,
     membership, self_service,
 };
@@ -126,7 +126,6 @@ const DAY_S: u64 = 86_400;
 
 impl SignInPolicy {
     /// Whether people with this address may register.
-    #[must_use]
     pub fn takes_domain_of(&self, address: &str) -> bool {
         let domain = address.rsplit('@').next().unwrap_or_default();
         let takes = |known: &str| known == ANY_DOMAIN || known.eq_ignore_ascii_case(domain);
@@ -134,24 +133,17 @@ impl SignInPolicy {
     }
 
     /// How long a remembered device can replace a second factor.
-    #[must_use]
     pub fn remembers_for(&self) -> Lifetime {
         Lifetime::from_secs(u64::from(self.remember_days) * DAY_S)
     }
 }
 
 /// The sign-in policy of the account.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<SignInPolicy, Rejection> {
     Ok(tables::SIGN_IN.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
 }
 
 /// Whether users may add a second factor of this kind.
-///
-/// # Errors
-/// As [`of`].
 pub fn allows(rows: &dyn Read, account: AccountId, kind: Kind) -> Result<bool, Rejection> {
     Ok(of(rows, account)?.kinds.contains(&kind))
 }
@@ -170,9 +162,6 @@ pub(super) fn check_allowed(rows: &dyn Read, account: AccountId, kind: Kind) -> 
 }
 
 /// The time from which the user needs a second factor to sign in; `None` if the account does not require one of this user.
-///
-/// # Errors
-/// As [`of`].
 pub fn demanded_from(
     rows: &dyn Read,
     account: AccountId,

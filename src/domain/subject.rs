@@ -6,8 +6,8 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::rows::tables;
-use super::{
+use crate::rows::tables;
+use crate::{
     AccountId, Context, Noun, Principal, Read, Rejection, Reply, RoleName, SubjectId, Timestamp, UserName,
     membership, role, settings, subject_key,
 };
@@ -22,7 +22,6 @@ pub struct Subject {
 }
 
 /// The id of the subject with this name.
-#[must_use]
 pub fn id_of(name: &UserName) -> SubjectId {
     let hash: [u8; 32] = Sha256::digest([b"subject\0", name.as_str().as_bytes()].concat()).into();
     let mut bytes = [0; 16];
@@ -34,17 +33,11 @@ pub fn id_of(name: &UserName) -> SubjectId {
 }
 
 /// The subject with that id.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, id: SubjectId) -> Result<Option<Subject>, Rejection> {
     Ok(tables::SUBJECT.get(rows, account, id.uuid().as_bytes())?.map(|row| row.value))
 }
 
 /// Whether the account is strict and the subject has no valid key at `now`. Such a subject has no permissions.
-///
-/// # Errors
-/// As [`find`].
 pub fn is_barred(
     rows: &dyn Read,
     account: AccountId,

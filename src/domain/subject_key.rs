@@ -3,8 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::rows::tables;
-use super::{
+use crate::rows::tables;
+use crate::{
     AccountId, ApiKeyId, Context, Label, Lifetime, Noun, Read, Rejection, Reply, SecretHash, SubjectId,
     Timestamp, UserName, subject,
 };
@@ -49,7 +49,6 @@ pub const MAX_LIFETIME: Lifetime = Lifetime::from_secs(365 * 86_400);
 
 impl SubjectKey {
     /// Why the key is not valid at `now`; `None` if it is valid.
-    #[must_use]
     pub fn fault(&self, now: Timestamp) -> Option<KeyFault> {
         if self.revoked_at.is_some() {
             Some(KeyFault::Revoked)
@@ -62,9 +61,6 @@ impl SubjectKey {
 }
 
 /// The key with this hash, valid or not, and its subject.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -79,9 +75,6 @@ pub fn find(
 }
 
 /// One key of a subject.
-///
-/// # Errors
-/// As [`find`].
 pub fn get(
     rows: &dyn Read,
     account: AccountId,
@@ -92,26 +85,17 @@ pub fn get(
 }
 
 /// All keys of a subject, including revoked and expired ones.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(rows: &dyn Read, account: AccountId, subject: SubjectId) -> Result<Vec<SubjectKey>, Rejection> {
     let keys = tables::SUBJECT_KEY.scan(rows, account, subject.uuid().as_bytes(), None, usize::MAX)?;
     Ok(keys.into_iter().map(|(_, row)| row.value).collect())
 }
 
 /// The number of keys of all subjects in the account.
-///
-/// # Errors
-/// As [`find`].
 pub fn count(rows: &dyn Read, account: AccountId) -> Result<usize, Rejection> {
     Ok(tables::SUBJECT_KEY.scan(rows, account, &[], None, usize::MAX)?.len())
 }
 
 /// Whether the subject has a valid key at `now`. A strict account requires this.
-///
-/// # Errors
-/// As [`find`].
 pub fn has_live(
     rows: &dyn Read,
     account: AccountId,
@@ -232,10 +216,10 @@ fn path(subject: SubjectId, key: ApiKeyId) -> Vec<u8> {
 mod tests {
     use uuid::Uuid;
 
-    use super::super::Origin;
-    use super::super::authority::Caller;
-    use super::super::testing::MemoryRows;
     use super::*;
+    use crate::Origin;
+    use crate::authority::Caller;
+    use crate::testing::MemoryRows;
 
     #[test]
     fn the_last_use_is_kept_and_an_earlier_one_that_comes_later_is_not() {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use super::audit::{Observation, Trail};
-use super::level::LEVEL;
-use super::rows::tables;
-use super::{Actor, Command, Origin, RawRow, Read, Rejection, Reply, Rows, Timestamp, apply};
+use crate::audit::{Observation, Trail};
+use crate::level::LEVEL;
+use crate::rows::tables;
+use crate::{Actor, Command, Origin, RawRow, Read, Rejection, Reply, Rows, Timestamp, apply};
 
 /// Rows in a map. By default, the rows of a new cluster at the feature level of this release.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,7 +77,6 @@ impl Rows for MemoryRows {
 
 impl MemoryRows {
     /// No rows, as in a new cluster of the first release, which had no feature levels.
-    #[must_use]
     pub fn of_the_first_release() -> Self {
         Self { rows: BTreeMap::new(), revision: 0 }
     }
@@ -89,7 +88,7 @@ impl MemoryRows {
     pub fn apply(&mut self, at: Timestamp, command: &Command) -> Result<Reply, Rejection> {
         self.revision += 1;
         #[cfg(test)]
-        super::decisions::recorder::note(self.revision, at, command);
+        crate::tests::decisions::recorder::note(self.revision, at, command);
         let mut next = self.clone();
         let reply = apply(&mut next, at, self.revision, command)?;
         *self = next;
@@ -99,7 +98,6 @@ impl MemoryRows {
 
 impl Observation {
     /// An observation with minimal data.
-    #[must_use]
     pub fn seen(trail: Trail) -> Self {
         Self {
             trail,

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Rejection, address};
+use crate::{Rejection, address};
 
 /// Declares a text type with a private field. `$parse` names its constructor, which also accepts stored values.
 macro_rules! text {
@@ -28,13 +28,11 @@ macro_rules! text {
             }
 
             /// The text as the caller wrote it.
-            #[must_use]
             pub fn as_str(&self) -> &str {
                 &self.0
             }
 
             /// The text in lower case, to compare names without regard to case.
-            #[must_use]
             pub fn folded(&self) -> String {
                 self.0.to_lowercase()
             }
@@ -113,9 +111,6 @@ impl Email {
 
 impl UserName {
     /// Refuses a name that could be read as an id or a keyword. Only for new names: existing users keep theirs.
-    ///
-    /// # Errors
-    /// [`Rejection::Invalid`], with the reason.
     pub fn check_new(&self) -> Result<(), Rejection> {
         let folded = self.folded();
         let rule = if uuid::Uuid::try_parse(&folded).is_ok() {
@@ -135,9 +130,6 @@ const RESERVED: [&str; 9] =
 
 impl RoleName {
     /// Refuses names that cannot be part of a URL path.
-    ///
-    /// # Errors
-    /// [`Rejection::Invalid`], with the reason.
     pub fn check_new(&self) -> Result<(), Rejection> {
         if [".", ".."].contains(&self.as_str()) {
             return Err(Rejection::invalid("role", "a role is not called `.` or `..`: no path can name it"));
@@ -148,7 +140,6 @@ impl RoleName {
 
 impl Permission {
     /// Whether `self` grants the permission `wanted`.
-    #[must_use]
     pub fn covers(&self, wanted: &str) -> bool {
         match self.0.strip_suffix('*') {
             Some(head) => wanted.starts_with(head),

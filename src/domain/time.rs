@@ -19,7 +19,6 @@ impl Timestamp {
     }
 
     /// Whole seconds since 1970, as tokens carry them (RFC 7519 section 2, `NumericDate`).
-    #[must_use]
     pub const fn seconds(self) -> u64 {
         self.0 / 1_000
     }
@@ -27,13 +26,11 @@ impl Timestamp {
 
 impl Lifetime {
     /// A duration of whole seconds.
-    #[must_use]
     pub const fn from_secs(seconds: u64) -> Self {
         Self(seconds.saturating_mul(1_000))
     }
 
     /// Whole seconds.
-    #[must_use]
     pub const fn seconds(self) -> u64 {
         self.0 / 1_000
     }

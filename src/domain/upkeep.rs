@@ -17,12 +17,12 @@ mod tests;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::openid::expiry;
-use super::openid::secret::ClientSecret;
-use super::rows::{Table, tables};
-use super::service::ApiKey;
-use super::subject_key::SubjectKey;
-use super::{
+use crate::openid::expiry;
+use crate::openid::secret::ClientSecret;
+use crate::rows::{Table, tables};
+use crate::service::ApiKey;
+use crate::subject_key::SubjectKey;
+use crate::{
     AccountId, Context, Lifetime, Read, Rejection, Reply, Rows, Timestamp, session, settings, subject,
 };
 
@@ -60,9 +60,6 @@ impl Ends for ClientSecret {
 }
 
 /// Some of the rows that can be deleted in an account; `None` if a command would change nothing.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Option<Leftovers>, Rejection> {
     let before = kept_since(rows, account, now)?;
     let found = Leftovers {

@@ -1,5 +1,6 @@
 //! Users: the root user of an account, and all people who sign in to it.
 
+pub mod deletion;
 pub(crate) mod events;
 pub mod list;
 mod names;
@@ -9,10 +10,9 @@ mod tests;
 use names::{claim, release};
 use serde::{Deserialize, Serialize};
 
-use super::console::deletions;
-use super::mail::outbox::Notice;
-use super::rows::tables;
-use super::{
+use crate::mail::outbox::Notice;
+use crate::rows::tables;
+use crate::{
     AccountId, Context, Email, Label, Noun, PasswordHash, Principal, Read, Rejection, Reply, RoleName, Rows,
     Stored, Timestamp, UserId, UserName, account, address, factor, level, lockout, mail, membership, openid,
     self_service, session,
@@ -88,13 +88,11 @@ pub enum Login {
 
 impl User {
     /// Whether the user may sign in and act.
-    #[must_use]
     pub fn is_active(&self) -> bool {
         self.status == UserStatus::Active
     }
 
     /// The name of the user, or the e-mail address if there is no name.
-    #[must_use]
     pub fn login(&self) -> String {
         let name = self.name.as_ref().map(ToString::to_string);
         name.or_else(|| self.email.as_ref().map(ToString::to_string)).unwrap_or_default()
@@ -102,18 +100,12 @@ impl User {
 }
 
 /// The user with this id, including deleted users.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<Stored<User>>, Rejection> {
     tables::USER.get(rows, account, user.uuid().as_bytes())
 }
 
 /// The user who signs in with this e-mail address or name. Deleted users have neither. An exact match comes first.
 /// Other spellings of the same address count only if they all lead to one user.
-///
-/// # Errors
-/// As [`find`].
 pub fn find_by_login(rows: &dyn Read, account: AccountId, login: &str) -> Result<Option<UserId>, Rejection> {
     find_by_spellings(rows, account, login, &other_spellings(login))
 }
@@ -135,7 +127,6 @@ pub(super) fn find_by_spellings(
 }
 
 /// The other spellings under which an address may be stored, from before addresses were normalized.
-#[must_use]
 pub fn other_spellings(login: &str) -> Vec<String> {
     // The first key is the login as it is written.
     address::keys_of(login).into_iter().skip(1).collect()
@@ -151,17 +142,11 @@ pub(super) fn find_as_written(
 }
 
 /// All users whom a login may mean: several if one address was stored in several spellings.
-///
-/// # Errors
-/// As [`find`].
 pub fn with_login(rows: &dyn Read, account: AccountId, login: &str) -> Result<Vec<UserId>, Rejection> {
     of_keys(rows, account, address::keys_of(login))
 }
 
 /// All users who have this login in another spelling, from before addresses were normalized.
-///
-/// # Errors
-/// As [`find`].
 pub fn with_other_spelling(
     rows: &dyn Read,
     account: AccountId,
@@ -193,9 +178,6 @@ fn of_key(rows: &dyn Read, account: AccountId, key: &str) -> Result<Vec<UserId>,
 }
 
 /// The stored password. Only a change of the password changes its revision.
-///
-/// # Errors
-/// As [`find`].
 pub fn find_password(
     rows: &dyn Read,
     account: AccountId,
@@ -205,9 +187,6 @@ pub fn find_password(
 }
 
 /// At most `limit` users that follow `after`, ordered by id, without deleted users.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -361,7 +340,7 @@ pub(super) fn set_status(
         mail::approval::grant(context, &user)?;
     }
     // Enabling a user cancels its scheduled deletion.
-    let is_kept = status == UserStatus::Active && deletions::forget(context, id)?;
+    let is_kept = status == UserStatus::Active && deletion::forget(context, id)?;
     if user.status == status {
         return Ok(Reply::Changed(is_kept));
     }
@@ -419,7 +398,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     let mut user = existing(context.rows, context.account, id)?;
     mail::approval::deny(context, &user)?;
     release(context, &mut user);
-    deletions::forget(context, id)?;
+    deletion::forget(context, id)?;
     if user.is_root {
         account::close(context)?;
     }

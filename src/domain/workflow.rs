@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{
+use crate::{
     AccountId, Permission, Principal, Read, Rejection, Timestamp, authority, membership, role, subject,
 };
 
@@ -43,15 +43,11 @@ impl Steps {
     }
 
     /// The first step.
-    #[must_use]
     pub fn first(&self) -> Option<&Permission> {
         self.0.first()
     }
 
     /// Checks the number of steps. Callers can use it before they parse the steps.
-    ///
-    /// # Errors
-    /// As [`Steps::new`].
     pub fn may_be(count: usize) -> Result<(), Rejection> {
         if (1..=Self::MAX).contains(&count) {
             Ok(())
@@ -61,7 +57,6 @@ impl Steps {
     }
 
     /// The steps as a short text without spaces, for people. A text that is too long is cut.
-    #[must_use]
     pub fn shown(&self) -> String {
         let mut text = String::new();
         for step in &self.0 {
@@ -79,9 +74,6 @@ impl Steps {
 
     /// The first step that the principal may not do at `now`, if there is one. A disabled or deleted principal is
     /// stopped at the first step.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn stop(
         &self,
         rows: &dyn Read,
@@ -106,9 +98,6 @@ impl Steps {
 
     /// The principals who can do every step at `now`, at most [`MAX_RUNNERS`]. The root user, who may do everything
     /// without a role, is not listed.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn runners(&self, rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Runners, Rejection> {
         let candidates = self.candidates(rows, account)?;
         let mut runners = Runners { is_cut: candidates.len() > MAX_CANDIDATES, ..Runners::default() };
@@ -160,12 +149,12 @@ fn holders(
 
 #[cfg(test)]
 mod tests {
-    use super::super::membership::Membership;
-    use super::super::rows::{joined, tables};
-    use super::super::subject::Subject;
-    use super::super::testing::MemoryRows;
-    use super::super::{RoleName, UserName};
     use super::*;
+    use crate::membership::Membership;
+    use crate::rows::{joined, tables};
+    use crate::subject::Subject;
+    use crate::testing::MemoryRows;
+    use crate::{RoleName, UserName};
 
     const NOW: Timestamp = Timestamp(1);
 

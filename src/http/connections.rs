@@ -63,7 +63,7 @@ impl Connections {
 
     /// Returns a place for a connection from `peer`, which is released when dropped. It is a spare place if all others
     /// are taken, and `None` if the spare places are taken too.
-    pub(super) fn take(&self, peer: IpAddr) -> Option<Place> {
+    pub(super) fn take(&self, peer: IpAddr) -> Option<ConnectionSlot> {
         let address = source_of(peer);
         let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
         let is_spare = !open.usual.add(address, self.0.usual);
@@ -71,7 +71,7 @@ impl Connections {
             return None;
         }
         drop(open);
-        Some(Place { connections: self.clone(), address, is_spare })
+        Some(ConnectionSlot { connections: self.clone(), address, is_spare })
     }
 }
 
@@ -99,14 +99,14 @@ impl Count {
 }
 
 /// Counts one connection until it is dropped.
-pub(super) struct Place {
+pub(super) struct ConnectionSlot {
     connections: Connections,
     address: IpAddr,
     /// Whether the connection is for one answer only.
     pub(super) is_spare: bool,
 }
 
-impl Drop for Place {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
         let mut open = self.connections.0.open.lock().unwrap_or_else(PoisonError::into_inner);
         let count = if self.is_spare { &mut open.spare } else { &mut open.usual };
@@ -149,7 +149,7 @@ mod tests {
     fn spare_places_have_bounds_too() {
         let connections = Connections::new(0, 0);
         let from = |last: u8| connections.take([10, 0, 0, last].into());
-        let held: Vec<Place> = (0..80).filter_map(|number| from(number % 4)).collect();
+        let held: Vec<ConnectionSlot> = (0..80).filter_map(|number| from(number % 4)).collect();
         assert_eq!(held.len(), SPARE_PLACES);
         assert!(held.iter().all(|place| place.is_spare) && from(9).is_none());
         drop(held);

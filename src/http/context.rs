@@ -36,13 +36,11 @@ pub const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
 /// The context of the request. Without our server, as in a test of a filter, there is none, and the request is
 /// rejected.
-#[must_use]
 pub fn context() -> impl Filter<Extract = (Context,), Error = warp::Rejection> + Copy {
     warp::ext::get::<Context>()
 }
 
 /// The caller's id if it is 1 to 64 of `A-Z a-z 0-9 . _ -`, else 128 unique bits in hexadecimal.
-#[must_use]
 pub fn request_id(headers: &HeaderMap) -> Arc<str> {
     let sane = |id: &&str| {
         (1..=64).contains(&id.len())

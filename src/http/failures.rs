@@ -149,7 +149,6 @@ fn no_factor(page: Option<&str>) -> String {
 
 /// A failure of a request that cannot ask for a second factor. If the user needs one, the problem has the `code` that the
 /// clients know, and names the page to open.
-#[must_use]
 pub fn without_factors(failure: Failure, code: &'static str, page: &str) -> Problem {
     let Failure::FactorNeeded(challenge) = &failure else { return failure.into() };
     let page = page_of(challenge, page);

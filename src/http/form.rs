@@ -10,7 +10,6 @@ use super::query::pairs;
 use super::tree::Tree;
 
 /// Whether the body is declared as a form. [`json::check_content_type`] refuses a header that is given twice.
-#[must_use]
 pub fn is_form(headers: &HeaderMap) -> bool {
     let mut given = headers.get_all(CONTENT_TYPE).iter();
     let (Some(value), None) = (given.next(), given.next()) else { return false };

@@ -71,9 +71,6 @@ where
 
 /// As [`parse`], for a body that may also come as a form. Members with empty text are ignored, as in a form. If a
 /// required member is empty, the body is read unchanged, so that empty credentials are reported as wrong.
-///
-/// # Errors
-/// As [`parse`].
 pub fn parse_like_form<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     let mut tree = checked(body)?;
     if let Tree::Map(members) = &mut tree {
@@ -83,9 +80,6 @@ pub fn parse_like_form<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
 }
 
 /// As [`parse`], but a member that is `null` counts as missing, unless `nullable` names it.
-///
-/// # Errors
-/// As [`parse`].
 pub fn parse_without_nulls<T: DeserializeOwned>(body: &[u8], nullable: &[&str]) -> Result<T, Problem> {
     // An unknown member is an error even if it is `null`.
     parse::<T>(body)?;
@@ -97,7 +91,6 @@ pub fn parse_without_nulls<T: DeserializeOwned>(body: &[u8], nullable: &[&str]) 
 }
 
 /// Whether the body is declared as a merge patch (RFC 7396).
-#[must_use]
 pub fn is_merge_patch(headers: &HeaderMap) -> bool {
     headers.get(CONTENT_TYPE).and_then(essence).is_some_and(|essence| essence == MERGE_PATCH)
 }
@@ -144,7 +137,6 @@ fn essence(value: &HeaderValue) -> Option<String> {
 
 /// The body as a `T`. The filter never rejects: the handler gets the problem and replies with it, because after a
 /// rejection warp would try the next route.
-#[must_use]
 pub fn body<T: DeserializeOwned + Send + 'static>()
 -> impl Filter<Extract = (Result<T, Problem>,), Error = Rejection> + Clone {
     warp::header::headers_cloned().and(warp::body::bytes()).map(|headers: HeaderMap, body: Bytes| {

@@ -25,7 +25,6 @@ pub(super) fn tell(headers: &mut HeaderMap, left: Allowance, now: LogTime) {
 }
 
 /// 429 (RFC 6585 section 4) with `Retry-After` and the same number as the member `retry_after`.
-#[must_use]
 pub fn exceeded(exceeded: Exceeded) -> Problem {
     let seconds = whole_seconds(exceeded.retry_after);
     let detail = format!("Too many requests; the next may come in {seconds} s. Nothing was done.");

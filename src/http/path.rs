@@ -12,7 +12,6 @@ use super::query::decode;
 /// A proxy that normalises such a path would see another resource than we do, so we route none of them. An encoded
 /// slash is part of a name (`users/a%2Fb@example.com`) and never separates segments. The parts around it are checked
 /// like segments, for proxies that decode it.
-#[must_use]
 pub fn is_canonical(path: &str) -> bool {
     let Some(rest) = path.strip_prefix('/') else { return false };
     let inner = rest.strip_suffix('/').unwrap_or(rest);

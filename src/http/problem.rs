@@ -95,14 +95,12 @@ impl Problem {
     }
 
     /// 413: the body is over the limit.
-    #[must_use]
     pub fn too_large(limit_bytes: usize) -> Self {
         let detail = format!("The body is longer than {limit_bytes} bytes.");
         Self::new(StatusCode::PAYLOAD_TOO_LARGE, "body_too_large", detail)
     }
 
     /// 415: the body is not declared as JSON.
-    #[must_use]
     pub fn unsupported_media_type() -> Self {
         let detail = "The body must be JSON, with Content-Type: application/json.";
         Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "unsupported_media_type", detail)
@@ -114,7 +112,6 @@ impl Problem {
     }
 
     /// 500 with only the request id. The cause belongs in the log.
-    #[must_use]
     pub fn internal() -> Self {
         let detail = "Something went wrong on this node. The log has the details under the request id.";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
@@ -142,31 +139,26 @@ impl Problem {
     }
 
     /// The HTTP status.
-    #[must_use]
     pub fn status(&self) -> StatusCode {
         self.0.status
     }
 
     /// The stable code.
-    #[must_use]
     pub fn code(&self) -> &'static str {
         self.0.code
     }
 
     /// The detail, a sentence for people.
-    #[must_use]
     pub fn detail(&self) -> &str {
         &self.0.detail
     }
 
     /// The seconds after which the caller should try again, if known.
-    #[must_use]
     pub fn seconds_to_wait(&self) -> Option<u64> {
         self.0.retry_after_s
     }
 
     /// The members beyond the standard ones.
-    #[must_use]
     pub fn extra(&self) -> &BTreeMap<&'static str, Value> {
         &self.0.extra
     }
@@ -226,7 +218,6 @@ impl Reply for Problem {
 impl Reject for Problem {}
 
 /// RFC 9457: `application/problem+json` with `code` and `request_id`. The format of the native API.
-#[must_use]
 pub fn native(problem: &Problem, asked: &Asked<'_>) -> Response {
     #[derive(Serialize)]
     struct Body<'a> {
@@ -256,7 +247,6 @@ pub fn native(problem: &Problem, asked: &Asked<'_>) -> Response {
 
 /// `{"detail": …}`, the format that clients of `/iam/v1` expect, with `code` and `request_id`, and with
 /// `outcome_unknown` if the action may have been carried out.
-#[must_use]
 pub fn detail(problem: &Problem, asked: &Asked<'_>) -> Response {
     #[derive(Serialize)]
     struct Body<'a> {

@@ -48,7 +48,6 @@ pub const REPEATED: &str = "resource";
 pub const AUDIENCE: &str = "audience";
 
 /// Splits the values of a name from a query or form. Returns the values and the rest.
-#[must_use]
 pub fn split_off(text: &str, name: &str) -> (Vec<String>, String) {
     let (mut values, mut rest) = (Vec::new(), Vec::new());
     for pair in text.split('&') {
@@ -63,7 +62,6 @@ pub fn split_off(text: &str, name: &str) -> (Vec<String>, String) {
 }
 
 /// Whether the query has this name without a value, which [`parse`] treats as a missing parameter.
-#[must_use]
 pub fn leaves_empty(query: Option<&str>, name: &str) -> bool {
     query.unwrap_or_default().split('&').any(|pair| {
         let (given, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -106,7 +104,6 @@ pub fn query<T: DeserializeOwned + Send + 'static>()
 
 /// Decodes percent-encoding once. `None` if an escape is broken or the result is not UTF-8. `form` reads `+` as a
 /// space, as in queries but not in paths.
-#[must_use]
 pub fn decode(text: &str, form: bool) -> Option<String> {
     // Tokens and codes are long, and have no escapes.
     if !text.contains('%') && !text.contains('+') {
@@ -125,7 +122,6 @@ pub fn decode(text: &str, form: bool) -> Option<String> {
 }
 
 /// All decoded pairs of a form that have a value. Pairs that cannot be decoded are left out.
-#[must_use]
 pub fn all_pairs(text: &str) -> Vec<(String, String)> {
     let pairs = text.split('&').filter_map(|pair| pair.split_once('='));
     let decoded = pairs.filter_map(|(name, value)| Some((decode(name, true)?, decode(value, true)?)));
@@ -133,7 +129,6 @@ pub fn all_pairs(text: &str) -> Vec<(String, String)> {
 }
 
 /// Encodes parameters for a query or form.
-#[must_use]
 pub fn encode(parameters: &[(&str, &str)]) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~');
     let mut text =

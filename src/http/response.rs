@@ -9,7 +9,6 @@ use warp::reply::Response;
 const HEADERS: usize = 12;
 
 /// A reply with this body.
-#[must_use]
 pub fn response(status: StatusCode, content_type: &'static str, body: Bytes) -> Response {
     let mut response = Response::new(body.into());
     *response.status_mut() = status;

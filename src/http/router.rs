@@ -121,7 +121,6 @@ impl Surface {
     }
 
     /// The prefix, which also names the surface in metrics unless a handler sets an `Endpoint`.
-    #[must_use]
     pub fn prefix(&self) -> &'static str {
         self.prefix
     }
@@ -176,7 +175,6 @@ pub struct Router {
 
 impl Router {
     /// No surface: every path is 404.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }

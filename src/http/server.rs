@@ -18,7 +18,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
-use super::connections::{self, Connections, Place};
+use super::connections::{self, ConnectionSlot, Connections};
 use super::cors::Cors;
 use super::host::AllowedHosts;
 use super::metrics::HttpMetrics;
@@ -69,7 +69,6 @@ pub type Date = Arc<dyn Fn() -> LogTime + Send + Sync>;
 
 impl Settings {
     /// The default settings for an address.
-    #[must_use]
     pub fn new(listen: SocketAddr) -> Self {
         Self {
             listen,
@@ -168,7 +167,6 @@ impl Server {
     }
 
     /// The address that the server listens on.
-    #[must_use]
     pub fn local_addr(&self) -> SocketAddr {
         self.local
     }
@@ -312,7 +310,7 @@ struct Connection {
     protocol: auto::Builder<TokioExecutor>,
     watcher: Watcher,
     timeouts: Timeouts,
-    _place: Place,
+    _place: ConnectionSlot,
 }
 
 impl Connection {

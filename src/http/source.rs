@@ -34,13 +34,11 @@ const MAX_HOPS: usize = 32;
 
 impl Proxies {
     /// Trusts the proxies in these networks.
-    #[must_use]
     pub fn new(networks: Vec<Network>) -> Self {
         Self { networks, ..Self::default() }
     }
 
     /// The address of the caller, for a request that came from `peer`.
-    #[must_use]
     pub fn source(&self, peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut nearest = peer.to_canonical();
         if headers.contains_key(REAL_IP) && !headers.contains_key(FORWARDED_FOR) {

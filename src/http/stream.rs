@@ -31,7 +31,6 @@ impl Upload {
     }
 
     /// The parts of the body as they arrive. The last part is an error if the body is incomplete.
-    #[must_use]
     pub fn into_parts(&self) -> mpsc::Receiver<io::Result<Bytes>> {
         let (to, parts) = mpsc::channel(WAITING_PARTS);
         let body = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -68,7 +67,6 @@ async fn pass_on(mut body: Incoming, pause: Duration, to: mpsc::Sender<io::Resul
 }
 
 /// A reply whose body is sent in parts. An error closes the connection, so that the client does not take a part for the whole.
-#[must_use]
 pub fn reply(content_type: &'static str, parts: mpsc::Receiver<io::Result<Bytes>>) -> Response {
     let busy = Holder::default();
     let mut response = warp::reply::stream(Parts { parts, busy: busy.clone() }).into_response();

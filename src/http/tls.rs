@@ -42,12 +42,12 @@ pub enum TlsError {
 pub struct Tls {
     certificates: PathBuf,
     key: PathBuf,
-    shown: ArcSwap<Shown>,
+    shown: ArcSwap<ServedCertificate>,
     seen: Mutex<Seen>,
 }
 
 /// The certificate for new connections.
-struct Shown {
+struct ServedCertificate {
     acceptor: TlsAcceptor,
     /// The text of the file of certificates.
     pem: String,
@@ -82,7 +82,6 @@ impl Tls {
     }
 
     /// The certificate chain for new connections, as PEM.
-    #[must_use]
     pub fn certificates(&self) -> String {
         self.shown.load().pem.clone()
     }
@@ -166,7 +165,7 @@ impl Files {
     }
 
     /// Creates the acceptor if the files match. The paths are for error messages.
-    fn check(self, certificates: &Path, key: &Path) -> Result<Shown, TlsError> {
+    fn check(self, certificates: &Path, key: &Path) -> Result<ServedCertificate, TlsError> {
         let bad = |path: &Path, problem: String| TlsError::File { path: path.to_owned(), problem };
         let sections = (1..).zip(CertificateDer::pem_slice_iter(self.certificates.as_bytes()));
         let chain = sections
@@ -195,7 +194,10 @@ impl Files {
             .and_then(|config| config.with_no_client_auth().with_single_cert(chain, key))
             .map_err(|error| TlsError::Unusable(unusable(&error)))?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        Ok(Shown { acceptor: TlsAcceptor::from(Arc::new(config)), pem: self.certificates.to_string() })
+        Ok(ServedCertificate {
+            acceptor: TlsAcceptor::from(Arc::new(config)),
+            pem: self.certificates.to_string(),
+        })
     }
 }
 

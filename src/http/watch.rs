@@ -261,8 +261,8 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
     use warp::http::Response;
 
-    use super::super::server::{Settings, protocol};
     use super::*;
+    use crate::server::{Settings, protocol};
 
     const TIMEOUTS: Timeouts = Timeouts { head: Duration::from_secs(5), idle: Duration::from_secs(30) };
 

@@ -15,7 +15,7 @@ const COMPARED: [(&str, &str, &str); 13] = [
     ),
     ("domain/restore/merge.rs", "value.hash == ", "digests, both of them from rows"),
     ("domain/user/events.rs", "before.password != after.password", "hashes, both of them from rows"),
-    ("domain/properties", "", "tests of the rules"),
+    ("domain/tests/properties", "", "tests of the rules"),
     ("dev/", "", "a machine's own files"),
     ("cli/keys.rs", "data_keys + done.secrets == 0", "numbers"),
     ("fuzzing", "", "targets of fuzzing"),

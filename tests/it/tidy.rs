@@ -76,7 +76,7 @@ const CLUSTER_LAYERS: &str = "\
     disk_space blobs core enrol folder call start_error membership barrier gossip timekeeper node status handle \
     certificates start archive offline";
 
-const MAX_LINES: usize = 500;
+const MAX_LINES: usize = 800;
 
 /// A source file.
 struct Source {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use conclave::app::Request;
 use conclave::auth::kek::Kek;
 use conclave::domain::console::ConsoleCommand;
-use conclave::domain::console::webhooks::{DeadLetter, Progress, WebhookCommand};
+use conclave::domain::webhook::{DeadLetter, Progress, WebhookCommand};
 use conclave::domain::{AccountId, Action, Actor, Command, Label, Origin, Timestamp};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use askama::Template;
 use warp::http::StatusCode;
 
-use super::forms::{ask_first, by_api, carry_out};
+use super::forms::{ask_first, by_api, execute};
 use super::frame::{Frame, Section, Undo, done, show};
 use super::listed::{Asked, Listed, MAX_ROWS};
 use super::members::quoted;
@@ -205,7 +205,7 @@ async fn delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let rows = rows_for(api, signed, &signed.request(call)?);
     let client = existing(&signed.caller.authorize::<ReadClients>(&signed.view, &rows)?, call)?.value;
     let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.id });
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     let said = format!("The application {} was deleted.", quoted(client.name.as_str()));
     done(signed, &format!("/console/{}/applications", signed.account), &said, None)
 }

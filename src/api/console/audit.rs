@@ -17,7 +17,7 @@ use crate::api::call::Call;
 use crate::api::native::audit::Filters;
 use crate::api::native::events;
 use crate::api::{Answer, Api, Route, reply, route};
-use crate::app::console::feed::{Listener, Position};
+use crate::app::feed::{Listener, Position};
 use crate::app::permit::ReadAudit;
 use crate::app::record::TrailName;
 use crate::app::{Failure, Permit};

@@ -16,12 +16,11 @@ use super::time::Moment;
 use crate::api::access::{Access, Authorized};
 use crate::api::call::Call;
 use crate::api::openid::not_configured;
-use crate::api::reply;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Api, Route, reply, route};
 use crate::app::Failure;
 use crate::app::console::cluster::{Member, Overview};
 use crate::app::console::cluster_health::{Health, of_tolerance};
-use crate::domain::console::operators::{self, Rights};
+use crate::domain::operator::{self, Rights};
 use crate::domain::{AccountId, Rejection};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -90,7 +89,7 @@ impl Authorized for Operator {
         let account = AccountId::DEFAULT;
         let place = api.app.openid_place(&view, account)?.ok_or_else(not_configured)?;
         let signed = SignedIn::by_rows(api, call, view, account, place)?;
-        let rights = operators::rights(&signed.view, account, &signed.caller.principal())?;
+        let rights = operator::rights(&signed.view, account, &signed.caller.principal())?;
         let rights = rights.ok_or_else(|| Rejection::Forbidden("an operator".to_owned()))?;
         Ok(Self { signed, rights, has_leader })
     }

@@ -14,8 +14,8 @@ use crate::api::call::Call;
 use crate::api::{Answer, Api, Route, route};
 use crate::app::openid::assurance::Assurance;
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::operators::{self, OperatorCommand, Rights};
 use crate::domain::named::{self, NotNamed};
+use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{Action, Label, Principal, UserId, user};
 use crate::http::form;
 use crate::http::problem::Problem;
@@ -80,7 +80,7 @@ fn show_list(
 ) -> Answer {
     let signed = &operator.signed;
     let mut rows = Vec::new();
-    for (id, rights) in operators::list(&signed.view)? {
+    for (id, rights) in operator::list(&signed.view)? {
         let found = user::find(&signed.view, signed.account, id)?;
         let name = found.map(|row| row.value.login()).unwrap_or_default();
         let is_self = signed.caller.principal() == Principal::User(id);
@@ -128,7 +128,7 @@ async fn remove(api: &Api, call: &Call, operator: &Operator) -> Answer {
     let Form { user, .. } = form::parse(call.form_text()?.as_bytes())?;
     let missing = || Problem::not_found("There is no such user.");
     let user: UserId = user.and_then(|user| user.parse().ok()).ok_or_else(missing)?;
-    let was = operators::rights(&signed.view, signed.account, &Principal::User(user))?;
+    let was = operator::rights(&signed.view, signed.account, &Principal::User(user))?;
     change(api, call, operator, OperatorCommand::Remove { user }).await?;
     // Users who remove themselves cannot undo that.
     let is_self = signed.caller.principal() == Principal::User(user);

@@ -17,7 +17,7 @@ use crate::api::native::whole_user::WholeUser;
 use crate::api::{Answer, Api, Route, reply, route};
 use crate::app::admit::reads::LongRead;
 use crate::app::console::export::{Found, RecordsOf};
-use crate::app::console::feed::SLOWEST;
+use crate::app::feed::SLOWEST;
 use crate::app::permit::{ReadAudit, ReadClients, ReadGroups, ReadSessions, ReadUsers};
 use crate::app::record::{Lost, LostLine, RecordView};
 use crate::app::{App, Caller, Failure};

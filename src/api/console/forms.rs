@@ -101,7 +101,7 @@ pub(super) fn again(signed: &SignedIn, call: &Call, page: &impl Template) -> Ans
 }
 
 /// Runs the command of a form that has no fields to correct.
-pub(super) async fn carry_out(
+pub(super) async fn execute(
     api: &Api,
     call: &Call,
     signed: &SignedIn,

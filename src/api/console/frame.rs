@@ -17,9 +17,8 @@ use crate::api::{Answer, Api, reply};
 use crate::app::Caller;
 use crate::app::openid::IssuerUrls;
 use crate::domain::authority::{self, permission};
-use crate::domain::console::operators;
 use crate::domain::openid::settings;
-use crate::domain::{AccountId, Rejection};
+use crate::domain::{AccountId, Rejection, operator};
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
 use crate::http::query::{all_pairs, encode};
 
@@ -146,7 +145,7 @@ impl Frame {
         if sections.len() == 1 {
             sections.clear();
         }
-        if operators::rights(&signed.view, account, &signed.caller.principal())?.is_some() {
+        if operator::rights(&signed.view, account, &signed.caller.principal())?.is_some() {
             sections.push((CLUSTER.to_owned(), "Cluster", section == Section::Cluster));
         }
         let mut elsewhere = Vec::new();
@@ -194,7 +193,7 @@ pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
             return Ok(format!("/console/{account}"));
         }
     }
-    match operators::rights(view, account, &caller.principal())? {
+    match operator::rights(view, account, &caller.principal())? {
         Some(_) => Ok(CLUSTER.to_owned()),
         None => Ok(format!("/me/{account}")),
     }

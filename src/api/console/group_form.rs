@@ -4,7 +4,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::forms::{Change, Errors, again, ask_first, by_api, carry_out, fields_of, undo_of};
+use super::forms::{Change, Errors, again, ask_first, by_api, execute, fields_of, undo_of};
 use super::frame::{Frame, Section, done, show};
 use super::groups::{existing, page_of};
 use super::members::quoted;
@@ -177,7 +177,7 @@ async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let description = description.map_or_else(|| Label::parse(""), Ok)?;
     let changes = GroupChanges { name: Some(name), description: Some(description) };
     let expect = vec![Expectation { resource: Resource::Group(group), revision: change.revision }];
-    carry_out(api, call, signed, expect, Action::Group(GroupCommand::Update { group, changes })).await?;
+    execute(api, call, signed, expect, Action::Group(GroupCommand::Update { group, changes })).await?;
     done(signed, &page_of(signed, group), "The group is as it was before.", None)
 }
 
@@ -196,7 +196,7 @@ async fn delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let rows = rows_for(api, signed, &signed.request(call)?);
     let permit = signed.caller.authorize::<ReadGroups>(&signed.view, &rows)?;
     let Stored { value: Group { id: group, name, .. }, .. } = existing(&permit, call)?;
-    carry_out(api, call, signed, Vec::new(), Action::Group(GroupCommand::Delete { group })).await?;
+    execute(api, call, signed, Vec::new(), Action::Group(GroupCommand::Delete { group })).await?;
     let said = format!("The group {} was deleted.", quoted(name.as_str()));
     done(signed, &format!("/console/{}/groups", signed.account), &said, None)
 }

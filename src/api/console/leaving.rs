@@ -14,8 +14,8 @@ use crate::api::call::{Call, bad_id};
 use crate::api::openid::{redirect, with_query};
 use crate::api::{Answer, Api, Route, route};
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::deletions::{self, DeletionCommand};
 use crate::domain::user::UserStatus;
+use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::{Action, Principal, UserId};
 use crate::http::form;
 use crate::http::problem::Problem;
@@ -102,7 +102,7 @@ async fn leave(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let (user, request) = (own(signed)?, signed.request(call)?);
     let done = signed.execute(api, &request, Vec::new(), schedule(user)).await;
     let done = done.map_err(|failure| signed.refused(call, failure))?;
-    let deletion = deletions::find(&done.view, signed.account, user)?;
+    let deletion = deletion::find(&done.view, signed.account, user)?;
     let page = Left {
         style: assets::STYLE.path(),
         due: deletion.map(|deletion| Moment::new(deletion.due, done.at)),
@@ -113,7 +113,7 @@ async fn leave(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
 
 async fn offer(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let then = call.query::<Purpose>()?.address(signed);
-    let deletion = deletions::find(&signed.view, signed.account, own(signed)?)?;
+    let deletion = deletion::find(&signed.view, signed.account, own(signed)?)?;
     let page = Stay {
         style: assets::STYLE.path(),
         due: deletion.map(|deletion| Moment::new(deletion.due, signed.now(api))),

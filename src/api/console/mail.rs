@@ -19,10 +19,9 @@ use crate::api::names::masked;
 use crate::api::{Answer, Api, Route, route};
 use crate::app::permit::ReadUsers;
 use crate::domain::authority::permission;
-use crate::domain::console::operators;
 use crate::domain::mail::outbox::{self, Mail, MailCommand, MailState};
 use crate::domain::mail::{self, ItemId};
-use crate::domain::{AccountId, Action, Timestamp};
+use crate::domain::{AccountId, Action, Timestamp, operator};
 use crate::http::form;
 use crate::http::query::encode;
 use texts::TextRow;
@@ -155,7 +154,7 @@ fn show_mail(api: &Api, call: &Call, signed: &SignedIn, error: Option<String>) -
     let page = MailPage {
         frame: Frame::new(api, call, signed, Section::Mail, "Mail")?,
         is_sending: mail::is_configured(rows)?,
-        is_operator: operators::rights(rows, account, &signed.caller.principal())?.is_some(),
+        is_operator: operator::rights(rows, account, &signed.caller.principal())?.is_some(),
         rows: found.iter().map(|mail| MailRow::new(mail, account, now)).collect(),
         only_missing: missing,
         next,

@@ -51,7 +51,6 @@ use crate::http::problem::{Asked, Problem};
 pub(super) use frame::say_password_changed;
 
 /// All routes of the console.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     let all = [
         assets::routes(),
@@ -90,7 +89,6 @@ pub fn routes() -> Vec<Route> {
 }
 
 /// Renders a problem as a page.
-#[must_use]
 pub fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
     frame::of_problem(problem, asked)
 }

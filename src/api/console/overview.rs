@@ -14,15 +14,15 @@ use super::time::Moment;
 use super::undo::must_hold;
 use crate::api::call::Call;
 use crate::api::{Answer, Api, Route, route};
-use crate::app::console::statistics::Period;
 use crate::app::permit::ReadAudit;
+use crate::app::statistics::Period;
 use crate::app::user_list::State;
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::authority::permission;
-use crate::domain::console::webhooks::{self, WebhookStatus};
 use crate::domain::mail::outbox::{self, MailState};
 use crate::domain::mail::{invitation, is_configured};
+use crate::domain::webhook::{self, WebhookStatus};
 use crate::domain::{AccountId, Actor, Lifetime, Principal, Rejection, Timestamp, factor, sign_in, user};
 use crate::http::problem::Problem;
 
@@ -185,8 +185,8 @@ fn about_webhooks(signed: &SignedIn) -> Result<Option<Need>, Problem> {
         return Ok(None);
     }
     let mut failing = 0;
-    for row in webhooks::list(view, account)? {
-        let state = webhooks::state(view, account, row.value.id)?;
+    for row in webhook::list(view, account)? {
+        let state = webhook::state(view, account, row.value.id)?;
         let fails = state
             .is_some_and(|state| state.status == WebhookStatus::Disabled || state.failing_since.is_some());
         failing += usize::from(fails);

@@ -6,7 +6,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::forms::{Change, Errors, again, carry_out, fields_of, undo_of};
+use super::forms::{Change, Errors, again, execute, fields_of, undo_of};
 use super::frame::{Frame, Section, done, show};
 use super::members::quoted;
 use super::roles::{Told, effect_of, existing, page_of};
@@ -356,7 +356,7 @@ async fn restore(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answe
     let changes = Wanted::of(&before.value)?.changes(&existing(&now, name)?.value);
     let role = before.value.name;
     let expect = vec![Expectation { resource: Resource::Role(role.clone()), revision: change.revision }];
-    carry_out(api, call, signed, expect, Action::UpdateRole { role: role.clone(), changes }).await?;
+    execute(api, call, signed, expect, Action::UpdateRole { role: role.clone(), changes }).await?;
     done(signed, &page_of(signed, &role), &format!("The role {role} is as it was before."), None)
 }
 

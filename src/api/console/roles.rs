@@ -4,7 +4,7 @@ use askama::Template;
 use warp::http::StatusCode;
 
 use super::cluster_words::grouped;
-use super::forms::{Change, by_api, carry_out, fields_of};
+use super::forms::{Change, by_api, execute, fields_of};
 use super::frame::{Frame, Section, Undo, done, show};
 use super::listed::{Asked, Listed, MAX_ROWS};
 use super::members::{Behind, Members, Names, PAGE, Somebody, Typed, Who, find, find_role, quoted};
@@ -311,7 +311,7 @@ async fn delete(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer
     let role = RoleName::parse(name)?;
     // Another user may have changed the permissions since the page showed the effect of the deletion.
     let expect = vec![Expectation { resource: Resource::Role(role.clone()), revision }];
-    carry_out(api, call, signed, expect, Action::DeleteRole { role: role.clone() }).await?;
+    execute(api, call, signed, expect, Action::DeleteRole { role: role.clone() }).await?;
     let roles = format!("/console/{}/roles", signed.account);
     done(signed, &roles, &format!("The role {role} was deleted, and nobody has it any more."), None)
 }

@@ -4,7 +4,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::forms::{Errors, again, ask_first, by_api, carry_out, fields_of};
+use super::forms::{Errors, again, ask_first, by_api, execute, fields_of};
 use super::frame::{Frame, Section, done, show};
 use super::members::{find_role, page_of, quoted, some_roles};
 use super::services::existing;
@@ -179,7 +179,7 @@ async fn ask_to_revoke(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
 async fn revoke(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let (service, key) = key_in(call, signed)?;
     let action = Action::RevokeApiKey { service: service.id, key: key.id };
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     done(signed, &page_of(&service, signed.account), "The key is revoked, on all nodes.", None)
 }
 
@@ -197,7 +197,7 @@ async fn ask_to_delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
 async fn delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let rows = rows_for(api, signed, &signed.request(call)?);
     let service = existing(&signed.caller.authorize::<ReadServices>(&signed.view, &rows)?, call)?;
-    carry_out(api, call, signed, Vec::new(), Action::DeleteServiceAccount { service: service.id }).await?;
+    execute(api, call, signed, Vec::new(), Action::DeleteServiceAccount { service: service.id }).await?;
     let said = format!("The service account {} was deleted.", quoted(service.name.as_str()));
     done(signed, &format!("/console/{}/service-accounts", signed.account), &said, None)
 }

@@ -11,7 +11,7 @@ use conclave_cluster::state::View;
 use warp::http::StatusCode;
 
 use super::cluster_words::grouped;
-use super::forms::{Change, carry_out, fields_of, rule, undo_of};
+use super::forms::{Change, execute, fields_of, rule, undo_of};
 use super::frame::{Frame, Section, Undo, done, show};
 use super::members::{quoted, some_roles};
 use super::signed_in::SignedIn;
@@ -306,7 +306,7 @@ async fn restore(api: &Api, call: &Call, signed: &SignedIn, part: &str) -> Answe
     let before = Known::of(&change.before(signed)?, signed.account)?;
     let action = Fields::of(part, &before).action(&before, signed).map_err(Refused::problem)?;
     let expect = vec![Expectation { resource: Resource::Settings, revision: change.revision }];
-    carry_out(api, call, signed, expect, action).await?;
+    execute(api, call, signed, expect, action).await?;
     let said = format!("The settings under {} are as they were before.", quoted(part.title()));
     done(signed, &format!("/console/{}/settings", signed.account), &said, None)
 }

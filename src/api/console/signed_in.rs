@@ -77,9 +77,6 @@ impl Authorized for SignedIn {
 
 impl SignedIn {
     /// The signed-in user, by these rows.
-    ///
-    /// # Errors
-    /// As [`SignedIn::authorize`].
     pub(super) fn by_rows(
         api: &Api,
         call: &Call,
@@ -183,9 +180,6 @@ impl SignedIn {
 
     /// Runs a command with the user's own permissions, as the request that [`SignedIn::request`] returns. For further commands of
     /// the same form, use `request.step(1)` and so on.
-    ///
-    /// # Errors
-    /// As [`crate::app::App::execute`].
     pub(super) async fn execute(
         &self,
         api: &Api,

@@ -3,7 +3,7 @@
 use askama::Template;
 use conclave_cluster::state::View;
 
-use super::forms::carry_out;
+use super::forms::execute;
 use super::frame::{self, Frame, Undo};
 use super::roles::Told;
 use super::signed_in::SignedIn;
@@ -55,7 +55,7 @@ impl Reversible {
         let Self { action, said, opposite, undo, resource } = self;
         let expect = resource.clone().zip(seen(call)?);
         let expect = expect.map(|(resource, revision)| Expectation { resource, revision });
-        let changed = carry_out(api, call, signed, expect.into_iter().collect(), action).await?;
+        let changed = execute(api, call, signed, expect.into_iter().collect(), action).await?;
         if changed.reply == Reply::Changed(false) {
             return frame::done(signed, to, "Nothing was changed: it was so already.", None);
         }

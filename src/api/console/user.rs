@@ -28,9 +28,8 @@ use crate::api::{Answer, Api, Route, route};
 use crate::app::permit::{ReadAudit, ReadUsers, Reading};
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
-use crate::domain::console::operators;
 use crate::domain::user::{self, User, UserStatus};
-use crate::domain::{Action, Principal, Rejection, Stored, Timestamp, UserId};
+use crate::domain::{Action, Principal, Rejection, Stored, Timestamp, UserId, operator};
 use crate::http::problem::Problem;
 use activity::Act;
 use memberships::{Groups, Roles};
@@ -236,7 +235,7 @@ async fn show_user(api: &Api, call: &Call, signed: &SignedIn, mut wrong: Option<
     let page = UserPage {
         frame: Frame::new(api, call, signed, Section::Users, called(&about.user))?,
         path: page_of(signed, user),
-        is_operator: operators::yields_to(&signed.view, signed.account, user, &signed.caller.principal())?,
+        is_operator: operator::yields_to(&signed.view, signed.account, user, &signed.caller.principal())?,
         leaving,
         why,
         buttons,

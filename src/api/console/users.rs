@@ -19,10 +19,9 @@ use crate::app::Permit;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Listing, MANY, Order, Part, is_long, locked_until};
 use crate::domain::authority::permission;
-use crate::domain::console::deletions;
 use crate::domain::factor::{self, Factor};
-use crate::domain::user::User;
 use crate::domain::user::list::Place;
+use crate::domain::user::{User, deletion};
 use crate::domain::{AccountId, Principal, Read, Stored, Timestamp, UserId, lockout, membership};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
@@ -254,7 +253,7 @@ impl Row {
     ) -> Result<Self, Problem> {
         let roles = membership::roles_of(rows, account, &Principal::User(user.id))?;
         let factors = factor::usable(rows, account, user.id)?;
-        let state = if deletions::find(rows, account, user.id)?.is_some() {
+        let state = if deletion::find(rows, account, user.id)?.is_some() {
             Some(("off", "Deleted".to_owned()))
         } else if user.is_active() {
             locked_until(rows, account, user.id, now)?.map(|until| ("bad", locked(until, now)))

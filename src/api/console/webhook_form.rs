@@ -15,7 +15,7 @@ use crate::app::Failure;
 use crate::app::permit::ReadWebhooks;
 use crate::domain::authority::permission;
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::webhooks::{Webhook, WebhookChanges, WebhookCommand, WebhookUrl};
+use crate::domain::webhook::{Webhook, WebhookChanges, WebhookCommand, WebhookUrl};
 use crate::domain::{Action, Expectation, Label, Rejection, Reply, Resource, Stored, WebhookId};
 use crate::http::form;
 use crate::http::problem::Problem;

@@ -4,7 +4,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::forms::{ask_first, by_api, carry_out, fields_of, undo_of};
+use super::forms::{ask_first, by_api, execute, fields_of, undo_of};
 use super::frame::{Frame, Section, done, show};
 use super::members::quoted;
 use super::signed_in::SignedIn;
@@ -14,11 +14,11 @@ use super::webhook_form::words_of;
 use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Api, Route, route};
 use crate::app::Permit;
-use crate::app::console::webhooks::Behind;
 use crate::app::permit::ReadWebhooks;
+use crate::app::webhooks::Behind;
 use crate::domain::authority::permission;
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::webhooks::{
+use crate::domain::webhook::{
     self, DeadLetter, Webhook, WebhookCommand, WebhookState, WebhookStatus, dead_letters,
 };
 use crate::domain::{AccountId, Action, Reply, Stored, Timestamp, WebhookId};
@@ -149,11 +149,11 @@ pub(super) fn page_of(account: AccountId, webhook: WebhookId) -> String {
 pub(super) fn existing(permit: &Permit<ReadWebhooks>, call: &Call) -> Result<Stored<Webhook>, Problem> {
     let id = call.parameter("webhook").parse().map_err(|_| bad_id())?;
     let missing = || Problem::not_found("There is no such webhook any more, or there never was.");
-    webhooks::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)
+    webhook::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)
 }
 
 fn state_of(permit: &Permit<ReadWebhooks>, webhook: WebhookId) -> Result<WebhookState, Problem> {
-    webhooks::state(permit.rows(), permit.account(), webhook)?.ok_or_else(bad_id)
+    webhook::state(permit.rows(), permit.account(), webhook)?.ok_or_else(bad_id)
 }
 
 async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
@@ -169,7 +169,7 @@ async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
             last: state.last_success.map(|at| Moment::new(at, now)),
         })
     };
-    let found = webhooks::list(permit.rows(), permit.account())?.into_iter().map(row);
+    let found = webhook::list(permit.rows(), permit.account())?.into_iter().map(row);
     let page = Webhooks {
         frame: Frame::new(api, call, signed, Section::Webhooks, "Webhooks")?,
         list: found.collect::<Result<_, _>>()?,
@@ -271,12 +271,12 @@ async fn set_active(api: &Api, call: &Call, signed: &SignedIn, is_active: bool) 
     let revision = seen(call)?;
     let rows = rows_for(api, signed, &signed.request(call)?);
     // Pausing or resuming does not change the row of the webhook itself, so the revision of that row does not show it.
-    let state = webhooks::state(&rows, signed.account, webhook)?;
+    let state = webhook::state(&rows, signed.account, webhook)?;
     if state.zip(revision).is_some_and(|(state, seen)| state.ordered > seen) {
         let why = "Somebody else has resumed or changed this webhook since. Nothing was undone.";
         return Err(Problem::precondition_failed(why));
     }
-    let changed = carry_out(api, call, signed, Vec::new(), order(command)).await?;
+    let changed = execute(api, call, signed, Vec::new(), order(command)).await?;
     if changed.reply == Reply::Changed(false) {
         return done(signed, &page, "Nothing was changed: it was so already.", None);
     }
@@ -309,7 +309,7 @@ pub(super) fn show_secret(
 async fn replay(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let webhook = named(call)?;
     let Range { from, to } = fields_of(call)?;
-    carry_out(api, call, signed, Vec::new(), order(WebhookCommand::Replay { webhook, from, to })).await?;
+    execute(api, call, signed, Vec::new(), order(WebhookCommand::Replay { webhook, from, to })).await?;
     let said = if from == to {
         format!("Event {from} is sent again.")
     } else {
@@ -332,7 +332,7 @@ async fn ask_to_delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
 async fn delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let rows = rows_for(api, signed, &signed.request(call)?);
     let webhook = existing(&signed.caller.authorize::<ReadWebhooks>(&signed.view, &rows)?, call)?.value;
-    carry_out(api, call, signed, Vec::new(), order(WebhookCommand::Delete { webhook: webhook.id })).await?;
+    execute(api, call, signed, Vec::new(), order(WebhookCommand::Delete { webhook: webhook.id })).await?;
     let said = format!("The webhook to {} was deleted.", quoted(webhook.url.host()));
     done(signed, &format!("/console/{}/webhooks", signed.account), &said, None)
 }

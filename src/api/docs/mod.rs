@@ -55,7 +55,6 @@ static DOCUMENT: LazyLock<Bytes> =
     LazyLock::new(|| document::document(&operations()).to_string().into_bytes().into());
 
 /// The routes of the document and its browser. The document does not list them.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     let pages = vec![
         route!(GET "/openapi.json", open => openapi),
@@ -67,7 +66,6 @@ pub fn routes() -> Vec<Route> {
 }
 
 /// The document, as JSON.
-#[must_use]
 pub fn document() -> &'static [u8] {
     &DOCUMENT
 }

@@ -8,7 +8,7 @@ use warp::http::StatusCode;
 use super::caller::{AdminClients, Scoped, named};
 use super::error::command_problem;
 use super::fields::Fields;
-use super::user_list::{Pageable, Place};
+use super::user_list::{PageRange, Pageable};
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::call::bad_id;
 use crate::api::reply::{self, time};
@@ -150,7 +150,7 @@ struct ClientQuery {
 async fn list(_: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminClients>) -> Answer {
     let permit = signed.caller.authorize::<ReadServices>(&signed.now, &signed.rows)?;
     let query: ClientQuery = call.query()?;
-    let place = Place::new(query.page, query.size.as_deref(), 1_000, 1_000)?;
+    let place = PageRange::new(query.page, query.size.as_deref(), 1_000, 1_000)?;
     let (rows, account) = (permit.rows(), permit.account());
     let mut all: Vec<Stored<ServiceAccount>> = service::list(rows, account, None, usize::MAX)?;
     all.retain(|row| row.value.client.is_some());

@@ -110,9 +110,6 @@ impl Credentials {
     }
 
     /// As [`Credentials::of`]; `None` without HTTP Basic and without a secret in the body.
-    ///
-    /// # Errors
-    /// As [`Credentials::of`].
     pub(super) fn if_any(
         call: &Call,
         id: Option<String>,

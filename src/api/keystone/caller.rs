@@ -12,7 +12,7 @@ use super::error::{of_client, of_token};
 use super::{Call, scope};
 use crate::api::Api;
 use crate::api::access::{Access, Authorized, Need};
-use crate::api::signed::{Signed, account_id, rows_that_answer};
+use crate::api::signed::{Signed, account_id, view_for_response};
 use crate::app::terms::scopes_of;
 use crate::app::{Caller, Request};
 use crate::domain::session::TokenProfile;
@@ -86,13 +86,13 @@ impl Authorized for Anyone {
     /// 401 without a valid token; 404 if the request names another account than that of the token, as in the other APIs.
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let token = call.bearer()?;
-        let now = api.rows_that_judge(call).await?;
+        let now = api.view_for_authorization(call).await?;
         let caller = api.app.judge(&now, TokenProfile::Keystone, token)?.map_err(of_token)?;
         call.comes_from(caller.account(), caller.actor());
         if let Some(named) = call.one(&ACCOUNT)? {
             caller.must_be_of(account_id(named)?)?;
         }
-        let rows = rows_that_answer(call, &now)?;
+        let rows = view_for_response(call, &now)?;
         Ok(Self(Signed { caller, now, rows }))
     }
 }
@@ -158,7 +158,7 @@ impl Authorized for Asker {
             return Ok(Self { account, principal, actor, sees_all, now: signed.now });
         };
         let account = account(call)?.unwrap_or(AccountId::CLUSTER);
-        let now = api.rows_that_judge(call).await?;
+        let now = api.view_for_authorization(call).await?;
         let request = call.request(account.as_str(), "")?;
         let found = api.app.check_client(&now, account, &client.id, client.secret.expose(), &request).await;
         let principal = Principal::Service(found.map_err(|failure| of_client(failure, client.is_basic))?);

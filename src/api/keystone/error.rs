@@ -21,7 +21,6 @@ use crate::http::problem::{Asked, Problem};
 pub(super) const DETAILS: &str = "details";
 
 /// `{"error", "error_description", "timestamp", "path", "details"}`, and the additional members of the problem.
-#[must_use]
 pub(in crate::api) fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
     #[derive(Serialize)]
     struct Body<'a> {

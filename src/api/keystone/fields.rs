@@ -35,9 +35,6 @@ impl Fields {
     }
 
     /// Ends the check and returns the value, which may be missing only if a fault was recorded.
-    ///
-    /// # Errors
-    /// As [`Fields::done`].
     pub(super) fn done_with<T>(self, value: Option<T>) -> Result<T, Problem> {
         match value {
             Some(value) => self.done().map(|()| value),

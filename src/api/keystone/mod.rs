@@ -50,7 +50,6 @@ pub(super) const HEADERS: [(&str, &str); 2] =
     [("x-frame-options", "DENY"), ("x-xss-protection", "1; mode=block")];
 
 /// All routes below `/api/v1`.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     in_class(LimitClass::Keystone, routes_of(&operations()))
 }

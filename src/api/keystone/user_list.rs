@@ -50,18 +50,18 @@ pub(super) struct Pageable {
 /// A valid query.
 #[derive(Clone, Debug)]
 pub(super) struct GoodQuery {
-    place: Place,
+    place: PageRange,
     listing: Listing,
 }
 
 /// The number and the size of a page.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Place {
+pub(super) struct PageRange {
     page: usize,
     size: usize,
 }
 
-impl Place {
+impl PageRange {
     /// Reads a page number and a size, and limits the size to `most`. The size is a text, so that every invalid value
     /// gets an error that names the range.
     ///
@@ -118,7 +118,7 @@ impl UserQuery {
             let rule = "createdAt, username, email or lastLogin, then ,asc or ,desc";
             return Err(Rejection::invalid("sort", rule).into());
         };
-        let place = Place::new(self.page, self.size.as_deref(), 20, 200)?;
+        let place = PageRange::new(self.page, self.size.as_deref(), 20, 200)?;
         let search = self.search.as_deref().map(Search::new);
         let wanted = Wanted {
             search,
@@ -167,7 +167,7 @@ mod tests {
 
     #[test]
     fn pages_are_counted() {
-        let place = Place::new(Some(usize::MAX), None, 20, 200).unwrap();
+        let place = PageRange::new(Some(usize::MAX), None, 20, 200).unwrap();
         assert_eq!(place.skipped(), usize::MAX, "beyond the end of any list");
         for (total, pages) in [(0, 0), (1, 1), (20, 1), (21, 2)] {
             assert_eq!(place.of(total).total_pages, pages, "{total}");

@@ -206,14 +206,14 @@ struct OperatorHeadQuery {
 async fn list(api: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
     let Reader { signed, permit } = by;
     let query: AuditQuery = call.query()?;
-    let asked = query.asked()?;
-    let place = Place {
+    let parsed = query.parse()?;
+    let context = QueryContext {
         rows: permit.rows(),
         account: permit.account(),
         caller: Some(signed.caller.principal()),
         deadline: call.context.deadline,
     };
-    let found = query.find(api, &place, &asked).await?;
+    let found = query.find(api, &context, &parsed).await?;
     api.saw(call, signed.caller.asks(), "audit.read", query.trail().text().to_owned(), true);
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &found))
 }
@@ -227,11 +227,11 @@ async fn show_head(_: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
 
 async fn list_for_operator(api: &Api, call: &Call) -> Answer {
     let (account, query) = call.query::<OperatorAuditQuery>()?.split();
-    let asked = query.asked()?;
+    let parsed = query.parse()?;
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let account = existing(&rows, account.as_deref())?;
-    let place = Place { rows: &rows, account, caller: None, deadline: call.context.deadline };
-    let found = query.find(api, &place, &asked).await?;
+    let context = QueryContext { rows: &rows, account, caller: None, deadline: call.context.deadline };
+    let found = query.find(api, &context, &parsed).await?;
     let seen = call.seen(Actor::System, "audit.read", query.trail().text().to_owned(), true);
     api.app.observe(account, Observation { detail: "by an operator".to_owned(), ..seen });
     Ok(reply::at(rows.revision(), StatusCode::OK, &found))
@@ -258,7 +258,7 @@ fn existing(rows: &View, text: Option<&str>) -> Result<AccountId, Problem> {
 }
 
 /// The parsed query, except for the filters that need rows.
-struct Asked {
+struct ParsedQuery {
     since: Option<Timestamp>,
     until: Option<Timestamp>,
     order: Order,
@@ -267,7 +267,7 @@ struct Asked {
 }
 
 /// The rows, the account, the caller and the deadline for a query.
-struct Place<'r> {
+struct QueryContext<'r> {
     rows: &'r View,
     account: AccountId,
     caller: Option<Principal>,
@@ -280,13 +280,13 @@ impl AuditQuery {
     }
 
     /// Checks all that needs no rows, before any name is looked up.
-    fn asked(&self) -> Result<Asked, Problem> {
+    fn parse(&self) -> Result<ParsedQuery, Problem> {
         let paging = PageQuery { limit: self.limit.clone(), cursor: self.cursor.clone() };
         let cursor = paging.after()?;
         if cursor.is_some() && self.after.is_some() {
             return Err(Problem::bad_request("invalid_value", "Give cursor or after, not both."));
         }
-        Ok(Asked {
+        Ok(ParsedQuery {
             since: moment("since", self.since.as_deref())?,
             until: moment("until", self.until.as_deref())?,
             order: match self.order.unwrap_or_default() {
@@ -298,22 +298,27 @@ impl AuditQuery {
         })
     }
 
-    async fn find(&self, api: &Api, place: &Place<'_>, asked: &Asked) -> Result<Page<RecordView>, Problem> {
-        let Place { rows, account, caller, deadline } = *place;
+    async fn find(
+        &self,
+        api: &Api,
+        context: &QueryContext<'_>,
+        parsed: &ParsedQuery,
+    ) -> Result<Page<RecordView>, Problem> {
+        let QueryContext { rows, account, caller, deadline } = *context;
         let filters = Filters {
             action: self.action.as_deref(),
             target: self.target.as_deref(),
             by: self.by.as_deref(),
             success: self.success,
-            since: asked.since,
-            until: asked.until,
+            since: parsed.since,
+            until: parsed.until,
             about: self.about.as_deref(),
             address: self.address.as_deref(),
         };
         let wanted = filters.wanted(rows, account, caller)?;
         let chain = Chain { account, trail: self.trail().into() };
         let head = audit::head(rows, account, chain.trail)?;
-        let (at, limit) = ((asked.order, asked.after), asked.limit);
+        let (at, limit) = ((parsed.order, parsed.after), parsed.limit);
         let read = api.app.read_trail(rows, account, chain.trail, deadline, move |records| {
             page(records, &head, &wanted, at, limit)
         });

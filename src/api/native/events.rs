@@ -10,7 +10,7 @@ use super::audit::Filters;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::call::REVISION;
 use crate::api::signed::Reader;
-use crate::app::console::feed::{End, Event, Listener, NotOpened, Position, Subscription};
+use crate::app::feed::{End, Event, Listener, NotOpened, Position, Subscription};
 use crate::app::permit::ReadAudit;
 use crate::app::record::RecordView;
 use crate::domain::audit::Observation;

@@ -64,7 +64,6 @@ use crate::http::problem::Problem;
 const PASSWORDS: PasswordPolicy = PasswordPolicy::MODERN;
 
 /// All routes below `/v1`.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     routes_of(&operations())
 }

@@ -7,7 +7,7 @@ use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, not_named, route};
 use crate::api::reply;
-use crate::domain::console::operators::{self, OperatorCommand, Rights};
+use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{AccountId, UserId, named, user};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -79,7 +79,7 @@ impl From<RightsName> for Rights {
 async fn list(api: &Api, call: &Call) -> Answer {
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let mut operators = Vec::new();
-    for (id, rights) in operators::list(&rows)? {
+    for (id, rights) in operator::list(&rows)? {
         let found = user::find(&rows, AccountId::DEFAULT, id)?;
         let login = found.map(|row| row.value.login()).unwrap_or_default();
         operators.push(OperatorView { id: id.to_string(), login, rights: rights.into() });

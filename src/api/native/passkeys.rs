@@ -55,7 +55,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  The error `email_code_needed` asks for a code from a mail first; `email_changed_recently` lasts until the time \
                  in `until`. Give `publicKey` to the browser, and add within 5 minutes what it makes.",
             )
-            .may_take::<Wanted>(json!({"security_key": true}))
+            .may_take::<NewPasskeyRequest>(json!({"security_key": true}))
             .gives::<OptionsView>()
             .refuses(&[400, 429, 503]),
         route!(POST "/v1/accounts/{account}/users/{user}/factors/passkeys", Writer<Varied> => add, user)
@@ -115,9 +115,8 @@ struct Used {
 }
 
 #[derive(Default, Deserialize, ToSchema)]
-#[schema(as = NewPasskeyRequest)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
+struct NewPasskeyRequest {
     /// Whether it is a security key, which only follows a password and needs no PIN.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -159,7 +158,7 @@ async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
 
 async fn registration_options(api: &Api, call: &Call, by: &Writer<Varied>, text: &str) -> Answer {
     myself(&by.caller, text)?;
-    let Wanted { security_key } = call.json_or_default()?;
+    let NewPasskeyRequest { security_key } = call.json_or_default()?;
     Ok(options(api.app.new_passkey(&by.caller, security_key, call.context.deadline).await?))
 }
 

@@ -9,8 +9,8 @@ use warp::http::StatusCode;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::reply::{self, time};
 use crate::api::signed::Reader;
-use crate::app::console::statistics::{Period, Statistics, shares};
 use crate::app::permit::ReadAudit;
+use crate::app::statistics::{Period, Statistics, shares};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![

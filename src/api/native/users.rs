@@ -19,9 +19,8 @@ use crate::app::users::NameChanges;
 use crate::app::{Caller, Done, Failure, Permit, Request};
 use crate::auth::password::Password;
 use crate::auth::phc;
-use crate::domain::console::deletions;
 use crate::domain::openid::email;
-use crate::domain::user::{self, User, UserChanges, UserStatus};
+use crate::domain::user::{self, User, UserChanges, UserStatus, deletion};
 use crate::domain::{
     AccountId, Action, Email, Label, PasswordHash, Principal, Read, Rejection, Resource, RoleName, Stored,
     UserId, UserName, factor, language, lockout,
@@ -152,7 +151,7 @@ impl UserView {
             updated_at: time(user.updated_at),
             email_verified: email::is_verified(rows, account, user)?,
             has_second_factor: factor::has_any(rows, account, user.id)?,
-            deletion_due_at: deletions::find(rows, account, user.id)?.map(|deletion| time(deletion.due)),
+            deletion_due_at: deletion::find(rows, account, user.id)?.map(|deletion| time(deletion.due)),
         })
     }
 }
@@ -283,12 +282,12 @@ enum StatusFilter {
 
 /// The filters for a list of users.
 #[derive(Clone, Copy)]
-struct Wanted {
+struct UserFilter {
     second_factor: Option<FactorFilter>,
     status: Option<StatusFilter>,
 }
 
-impl Wanted {
+impl UserFilter {
     const fn is_all(self) -> bool {
         self.second_factor.is_none() && self.status.is_none()
     }
@@ -310,7 +309,7 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
     let UserQuery { second_factor, status, limit, cursor } = call.query()?;
     let page = PageQuery { limit, cursor };
     let (limit, after) = (page.limit()?, page.after()?);
-    let page = page_of(permit, after, limit, Wanted { second_factor, status })?;
+    let page = page_of(permit, after, limit, UserFilter { second_factor, status })?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 
@@ -320,7 +319,7 @@ fn page_of(
     permit: &Permit<ReadUsers>,
     after: Option<UserId>,
     limit: usize,
-    wanted: Wanted,
+    wanted: UserFilter,
 ) -> Result<Page<UserView>, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
     let most = if wanted.is_all() { limit } else { LOOKED_AT };

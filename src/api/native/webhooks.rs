@@ -12,7 +12,7 @@ use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteWebhooks, Writer, signed_command};
 use crate::app::permit::ReadWebhooks;
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::webhooks::{
+use crate::domain::webhook::{
     self, DeadLetter, Webhook, WebhookChanges, WebhookCommand, WebhookStatus, WebhookUrl, dead_letters,
 };
 use crate::domain::{AccountId, Action, Label, Read, Rejection, Resource, WebhookId};
@@ -108,7 +108,7 @@ struct WebhookView {
 
 impl WebhookView {
     fn new(rows: &dyn Read, account: AccountId, webhook: &Webhook) -> Result<Self, Rejection> {
-        let state = webhooks::state(rows, account, webhook.id)?;
+        let state = webhook::state(rows, account, webhook.id)?;
         let (last_error, sent) = (state.as_ref().and_then(|state| state.last_error.as_ref()), state.as_ref());
         Ok(Self {
             id: webhook.id.to_string(),
@@ -217,7 +217,7 @@ struct ReplayRequest {
 async fn list(_: &Api, _: &Call, by: &Reader<ReadWebhooks>) -> Answer {
     let Reader { signed, permit } = by;
     let (rows, account) = (permit.rows(), permit.account());
-    let found = webhooks::list(rows, account)?.into_iter();
+    let found = webhook::list(rows, account)?.into_iter();
     let items =
         found.map(|row| WebhookView::new(rows, account, &row.value)).collect::<Result<Vec<_>, _>>()?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
@@ -229,7 +229,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteWebhooks>) -> Answer {
     let (url, types) = (WebhookUrl::parse(&body.url)?, labels(&body.types)?);
     event_types::must_exist(&types, &[])?;
     let (id, secret, done) = api.app.create_webhook(caller, url, types, request).await?;
-    let stored = webhooks::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
+    let stored = webhook::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
     let webhook = WebhookView::new(&done.view, caller.account(), &stored.value)?;
     let location = location(caller.account(), "webhooks", &id);
     let body = NewWebhookView { webhook, secret: secret.expose() };
@@ -238,7 +238,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteWebhooks>) -> Answer {
 
 async fn show(_: &Api, _: &Call, by: &Reader<ReadWebhooks>, webhook: &str) -> Answer {
     let Reader { signed, permit } = by;
-    let stored = webhooks::find(permit.rows(), permit.account(), id(webhook)?)?.ok_or_else(bad_id)?;
+    let stored = webhook::find(permit.rows(), permit.account(), id(webhook)?)?.ok_or_else(bad_id)?;
     let body = WebhookView::new(permit.rows(), permit.account(), &stored.value)?;
     Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
 }
@@ -252,7 +252,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
         types: body.types.or(Vec::new()).as_deref().map(labels).transpose()?,
     };
     if let Some(types) = &changes.types
-        && let Some(stored) = webhooks::find(&api.app.rows_for(request).await?, caller.account(), webhook)?
+        && let Some(stored) = webhook::find(&api.app.rows_for(request).await?, caller.account(), webhook)?
     {
         event_types::must_exist(types, &stored.value.types)?;
     }
@@ -269,7 +269,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
     let action = action.unwrap_or(Action::Transaction(actions));
     let command = signed_command(call, caller, request, Some(Resource::Webhook(webhook)), action)?;
     let done = api.app.execute(&command, request).await?;
-    let stored = webhooks::find(&done.view, caller.account(), webhook)?.ok_or_else(bad_id)?;
+    let stored = webhook::find(&done.view, caller.account(), webhook)?.ok_or_else(bad_id)?;
     let body = WebhookView::new(&done.view, caller.account(), &stored.value)?;
     Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
 }
@@ -300,7 +300,7 @@ async fn list_dead_letters(_: &Api, call: &Call, by: &Reader<ReadWebhooks>, webh
     let page: PageQuery = call.query()?;
     let (limit, after) = (page.limit()?, page.after()?);
     let (rows, account, webhook) = (permit.rows(), permit.account(), id(webhook)?);
-    webhooks::find(rows, account, webhook)?.ok_or_else(bad_id)?;
+    webhook::find(rows, account, webhook)?.ok_or_else(bad_id)?;
     let found = dead_letters(rows, account, webhook, after, limit + 1)?;
     let page = Page::new(found, limit, |(sequence, _)| sequence.to_string(), DeadLetterView::new);
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
@@ -312,7 +312,7 @@ async fn replay(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
     let webhook = id(webhook)?;
     let action = action(WebhookCommand::Replay { webhook, from, to: to.unwrap_or(u64::MAX) });
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    let stored = webhooks::find(&done.view, caller.account(), webhook)?.ok_or_else(bad_id)?;
+    let stored = webhook::find(&done.view, caller.account(), webhook)?.ok_or_else(bad_id)?;
     let body = WebhookView::new(&done.view, caller.account(), &stored.value)?;
     Ok(reply::at(done.revision, StatusCode::ACCEPTED, &body))
 }

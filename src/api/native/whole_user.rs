@@ -35,9 +35,6 @@ pub(in crate::api) struct WholeUser {
 
 impl WholeUser {
     /// `current` is the session of the caller.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub(in crate::api) fn new(
         rows: &View,
         account: AccountId,

@@ -13,7 +13,7 @@ use super::pages::{SecondFactor, with_script};
 use super::pending::{PendingRequest, pending_request};
 use super::remembered::{remember, remember_box};
 use super::sign_in::{
-    Refusal, Typed, browser_terms, code_refusal, form_fields, in_time, passkey_refusal, sign_in_page,
+    Refusal, SignInInput, browser_terms, code_refusal, form_fields, in_time, passkey_refusal, sign_in_page,
     start_session,
 };
 use super::visit::{MessagePage, Visit};
@@ -190,8 +190,12 @@ pub(super) fn begin_anew(
     refusal: &Refusal,
 ) -> Answer {
     let error = Some(refusal.text.as_str());
-    let typed =
-        Typed { login: sign_in.login, keep_signed_in: sign_in.keep_signed_in, error, passkey_error: None };
+    let typed = SignInInput {
+        login: sign_in.login,
+        keep_signed_in: sign_in.keep_signed_in,
+        error,
+        passkey_error: None,
+    };
     refusal.shown_on(sign_in_page(visit, refusal.status, pending, Some(typed)))
 }
 

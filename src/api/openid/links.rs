@@ -302,8 +302,8 @@ fn password_changed_page(visit: &Visit<'_>, pending: &PendingRequest, factors: &
 
 #[cfg(test)]
 mod tests {
-    use super::super::texts::{ALL, choose};
     use super::*;
+    use crate::api::openid::texts::{ALL, choose};
 
     #[test]
     fn whoever_has_lost_an_address_hears_whom_to_ask() {

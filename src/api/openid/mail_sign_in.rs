@@ -10,7 +10,7 @@ use super::factor::{PendingSignIn, ask_factor};
 use super::pages::OneField;
 use super::pending::{PendingRequest, pending_request};
 use super::sign_in::{
-    Typed, browser_terms, code_refusal, complete_sign_in, form_fields, in_time, refusal, sign_in_page,
+    SignInInput, browser_terms, code_refusal, complete_sign_in, form_fields, in_time, refusal, sign_in_page,
 };
 use super::texts::sentences;
 use super::visit::Visit;
@@ -116,7 +116,8 @@ async fn ask_code(
         }
         Err(failure) => {
             let refusal = refusal(visit, &failure).ok_or(failure)?;
-            let typed = Typed { login, keep_signed_in, error: Some(&refusal.text), passkey_error: None };
+            let typed =
+                SignInInput { login, keep_signed_in, error: Some(&refusal.text), passkey_error: None };
             refusal.shown_on(sign_in_page(visit, refusal.status, pending, Some(typed)))
         }
     }

@@ -50,7 +50,6 @@ use conclave_cluster::state::View;
 pub(super) use passkeys::suggested_name;
 
 /// All routes below `/oidc`.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     let all = vec![
         route!(GET "/oidc/ui.css", open => style),
@@ -101,7 +100,6 @@ pub fn routes() -> Vec<Route> {
 
 /// The metadata at the path of RFC 8414, which is before the path of the issuer, and the routes of the root account
 /// without a path: its metadata, and addresses that users type or password managers know.
-#[must_use]
 pub fn well_known_routes() -> Vec<Route> {
     let all = vec![
         route!(GET "/.well-known/openid-configuration/oidc/{account}", open => metadata::discovery, account),
@@ -129,7 +127,6 @@ const SHARED: [&str; 10] = [
 ];
 
 /// Whether scripts of any origin may read a path.
-#[must_use]
 pub fn is_shared(path: &str) -> bool {
     let is_shared = |segment: &str| SHARED.contains(&segment);
     match path.strip_prefix("/.well-known/") {
@@ -149,7 +146,6 @@ pub(super) fn named_languages() -> impl Iterator<Item = (&'static str, &'static 
 }
 
 /// Errors from outside the handlers: in the form of OAuth for programs, as a page for users.
-#[must_use]
 pub fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
     if !is_shared(asked.path) {
         return pages::of_problem(problem, asked);

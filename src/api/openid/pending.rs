@@ -12,7 +12,7 @@ use crate::api::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, OAuthError};
-use crate::domain::console::deletions;
+use crate::domain::user::deletion;
 use crate::domain::{Principal, level};
 use crate::http::problem::Problem;
 use crate::http::query::decode;
@@ -210,7 +210,7 @@ fn has_left(visit: &Visit<'_>) -> Result<bool, Problem> {
     let Some(Principal::User(user)) = visit.browser.as_ref().map(|browser| browser.session.principal) else {
         return Ok(false);
     };
-    Ok(deletions::find(&visit.view, visit.account, user)?.is_some())
+    Ok(deletion::find(&visit.view, visit.account, user)?.is_some())
 }
 
 /// The request without the requirements that the sign-in has met. With them, the sign-in form would appear again.

@@ -56,7 +56,7 @@ pub(super) async fn show_sign_in(api: &Api, call: &Call, account: &str) -> Answe
 
 /// The typed values, and the error for them.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Typed<'t> {
+pub(super) struct SignInInput<'t> {
     pub(super) login: &'t str,
     pub(super) keep_signed_in: bool,
     pub(super) error: Option<&'t str>,
@@ -68,7 +68,7 @@ pub(super) fn sign_in_page(
     visit: &Visit<'_>,
     status: StatusCode,
     pending: &PendingRequest,
-    typed: Option<Typed<'_>>,
+    typed: Option<SignInInput<'_>>,
 ) -> Answer {
     let (t, mut hidden) = (visit.texts, pending.hidden());
     let frame = visit.frame(Some(("sign-in", &hidden)))?;
@@ -82,8 +82,8 @@ pub(super) fn sign_in_page(
         PendingRequest::Return(application) => (fill(t.sign_in_to, &[("app", &application.name)]), None),
         PendingRequest::Again { .. } | PendingRequest::Own { .. } => (t.sign_in.to_owned(), None),
     };
-    let Typed { login, keep_signed_in, error, passkey_error } =
-        typed.unwrap_or(Typed { login: hint.unwrap_or_default(), ..Typed::default() });
+    let SignInInput { login, keep_signed_in, error, passkey_error } =
+        typed.unwrap_or(SignInInput { login: hint.unwrap_or_default(), ..SignInInput::default() });
     let others = [
         ("reset", t.forgot, mail::is_configured(&visit.view)?),
         ("registration", t.register, registration::is_open(visit)?),
@@ -127,13 +127,13 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
             Err(failure) => {
                 let refusal = passkey_refusal(&visit, &failure).ok_or(failure)?;
                 let passkey_error = Some(refusal.text.as_str());
-                let typed = Typed { login: &login, keep_signed_in, error: None, passkey_error };
+                let typed = SignInInput { login: &login, keep_signed_in, error: None, passkey_error };
                 refusal.shown_on(sign_in_page(&visit, refusal.status, &pending, Some(typed)))
             }
         };
     }
     let again = |status, error: &str| {
-        let typed = Typed { login: &login, keep_signed_in, error: Some(error), passkey_error: None };
+        let typed = SignInInput { login: &login, keep_signed_in, error: Some(error), passkey_error: None };
         sign_in_page(&visit, status, &pending, Some(typed))
     };
     let Some(Ok(password)) = password.map(Password::parse) else {

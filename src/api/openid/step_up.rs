@@ -7,7 +7,7 @@ use warp::reply::Response;
 use super::factors::{Step, back};
 use super::pages::StepUpCode;
 use super::pending::PendingRequest;
-use super::sign_in::{Refusal, Typed, code_refusal, sign_in_page};
+use super::sign_in::{Refusal, SignInInput, code_refusal, sign_in_page};
 use super::texts::fill;
 use super::visit::Visit;
 use crate::api::Answer;
@@ -31,7 +31,11 @@ pub(super) fn sign_in_again(visit: &Visit<'_>, caller: &Caller) -> Answer {
     let Principal::User(user) = caller.principal() else { return back(visit) };
     let now = visit.api.app.now(&visit.view);
     let needs_factor = !factor::accepts_email_code(&visit.view, visit.account, user, now)?;
-    let typed = Typed { login: caller.name(), error: Some(visit.texts.sign_in_again), ..Typed::default() };
+    let typed = SignInInput {
+        login: caller.name(),
+        error: Some(visit.texts.sign_in_again),
+        ..SignInInput::default()
+    };
     sign_in_page(visit, StatusCode::OK, &PendingRequest::step_up(needs_factor), Some(typed))
 }
 

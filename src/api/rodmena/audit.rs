@@ -135,7 +135,7 @@ async fn list(api: &Api, call: &Call, reader: &Reader) -> Answer {
     let mut page = TrailPage { total: 0, limit, offset, entries: Vec::new() };
     if let Some(account) = reader.account {
         let head = |trail| audit::head(&reader.rows, account, trail);
-        let wanted = Wanted {
+        let wanted = PageFilter {
             action: query.action,
             first: offset,
             end: offset + limit,
@@ -164,7 +164,7 @@ fn shown(action: &str) -> String {
 }
 
 /// The records for a page, and the heads of both trails: acts and checks.
-struct Wanted {
+struct PageFilter {
     action: Option<String>,
     /// The range among the records with that action, beginning with the newest.
     first: usize,
@@ -175,7 +175,7 @@ struct Wanted {
 }
 
 /// The records of a page, each with its name in the original.
-struct Found {
+struct AuditPage {
     total: usize,
     records: Vec<(Numbered, String)>,
 }
@@ -189,11 +189,11 @@ struct Numbered {
 /// A record that this node does not have, and its trail.
 type Missing = (Trail, NotHere);
 
-impl Wanted {
-    fn find(&self, acts: &mut dyn Records, checks: &mut dyn Records) -> Result<Found, Missing> {
+impl PageFilter {
+    fn find(&self, acts: &mut dyn Records, checks: &mut dyn Records) -> Result<AuditPage, Missing> {
         let mut acts = Newest::new(acts, Trail::Acts, &self.heads.0, self.newest)?;
         let mut checks = Newest::new(checks, Trail::Checks, &self.heads.1, self.newest)?;
-        let mut found = Found { total: 0, records: Vec::new() };
+        let mut found = AuditPage { total: 0, records: Vec::new() };
         for _ in 0..MAX_LOOKED_AT {
             let (newer, bit) = if acts.place() >= checks.place() { (&mut acts, 0) } else { (&mut checks, 1) };
             let Some(record) = newer.next()? else { break };
@@ -281,7 +281,7 @@ impl<'r> Newest<'r> {
 
 fn entry(api: &Api, account: AccountId, numbered: Numbered, action: String) -> Result<Entry, Problem> {
     let Numbered { id, record } = numbered;
-    let told = Told::read(&record.target);
+    let told = TargetNames::read(&record.target);
     let user = match told.user {
         Some(user) => Some(fingerprint(api, account, user)?),
         None => None,
@@ -323,12 +323,12 @@ fn fingerprint(api: &Api, account: AccountId, user: &str) -> Result<String, Prob
 
 /// The names in the target of a record: `role/admin to subject/john` is a role and a user. No name contains a space or a slash.
 #[derive(Debug, PartialEq, Eq)]
-struct Told<'t> {
+struct TargetNames<'t> {
     user: Option<&'t str>,
     others: Vec<&'t str>,
 }
 
-impl<'t> Told<'t> {
+impl<'t> TargetNames<'t> {
     fn read(target: &'t str) -> Self {
         let mut told = Self { user: None, others: Vec::new() };
         let mut words = target.split(' ').filter(|word| !word.is_empty()).peekable();
@@ -402,7 +402,7 @@ mod tests {
             (None, (head(1, 6), head(2, 6)), "6*1 3*3 2*1 1*1 6*1 3*3 2*1"),
         ] {
             let action = action.map(str::to_owned);
-            let wanted = Wanted { action, first: 0, end: 9, heads, newest: (99, Timestamp(99)) };
+            let wanted = PageFilter { action, first: 0, end: 9, heads, newest: (99, Timestamp(99)) };
             let found = wanted.find(&mut Torn(10), &mut Torn(0)).unwrap();
             let told = |(of, _): &(Numbered, String)| format!("{}*{}", of.record.sequence, of.record.count);
             assert_eq!(found.records.iter().map(told).collect::<Vec<_>>().join(" "), expected);
@@ -411,7 +411,7 @@ mod tests {
 
     #[test]
     fn a_target_tells_its_user_apart() {
-        let told = |user, others: &[&'static str]| Told { user, others: others.to_vec() };
+        let told = |user, others: &[&'static str]| TargetNames { user, others: others.to_vec() };
         for (target, expected) in [
             ("role/admin to subject/john", told(Some("john"), &["admin"])),
             ("role/admin from subject/a|b:c", told(Some("a|b:c"), &["admin"])),
@@ -426,7 +426,7 @@ mod tests {
             ("settings", told(None, &["settings"])),
             ("", told(None, &[])),
         ] {
-            assert_eq!(Told::read(target), expected, "{target}");
+            assert_eq!(TargetNames::read(target), expected, "{target}");
         }
     }
 }

@@ -8,7 +8,7 @@ use warp::http::header::AUTHORIZATION;
 
 use super::{Api, Call, RECOVER};
 use crate::api::access::{Access, Authorized};
-use crate::api::signed::rows_that_answer;
+use crate::api::signed::view_for_response;
 use crate::app::holders::{Absent, Executed};
 use crate::app::{Failure, Request};
 use crate::auth::client_key::ClientKey;
@@ -85,9 +85,9 @@ impl Authorized for Reader {
     /// 401 and 400 for the key, 503 when the rows cannot be as fresh as requested.
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let key = key_in(call.headers())?.hash();
-        let present = api.rows_that_judge(call).await?;
+        let present = api.view_for_authorization(call).await?;
         let account = holder::account_of(&present, &key)?;
-        let rows = rows_that_answer(call, &present)?;
+        let rows = view_for_response(call, &present)?;
         let is_past = matches!(call.consistency()?, Consistency::AsOf(_));
         let now = if is_past { Timestamp(rows.at().0) } else { api.app.now(&rows) };
         Ok(Self { key, account, rows, now })
@@ -203,7 +203,7 @@ mod tests {
         }
         let twice = format!("Bearer {KEY}");
         assert_eq!(status(&[&twice, &twice]), 400);
-        assert!(super::super::routes().iter().any(|route| route.pattern == RECOVER));
+        assert!(crate::api::rodmena::routes().iter().any(|route| route.pattern == RECOVER));
         assert!(gate(&HeaderMap::new(), RECOVER).is_ok());
         assert!(gate(&HeaderMap::new(), "/api/keys/recover/").is_err());
     }

@@ -60,7 +60,6 @@ pub(super) fn conflict(rows: &View, reason: &'static str, hint: &str) -> Respons
 
 /// `{"success": false, "code", "message", "details", "timestamp"}`. The members that other APIs return beside the text
 /// are in `details`; `outcome_unknown` is also at the top, as there.
-#[must_use]
 pub fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
     #[derive(Serialize)]
     struct Refusal<'a> {

@@ -35,7 +35,6 @@ pub use caller::gate;
 pub use envelope::render;
 
 /// All routes below `/api` that are not those of another surface.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     in_class(LimitClass::Rodmena, routes_of(&[operations()]))
 }

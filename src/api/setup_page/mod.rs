@@ -8,7 +8,6 @@ use super::call::Call;
 use super::{Answer, Api, LimitClass, Route, in_class, route};
 
 /// The page and the files that it loads.
-#[must_use]
 pub fn routes() -> Vec<Route> {
     let pages = vec![
         route!(GET "/setup", open => page),

@@ -44,7 +44,6 @@ pub struct Left(Arc<OnceLock<Allowance>>);
 
 impl Left {
     /// The remaining allowance, if the request was counted.
-    #[must_use]
     pub fn get(&self) -> Option<Allowance> {
         self.0.get().copied()
     }

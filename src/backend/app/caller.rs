@@ -43,17 +43,11 @@ pub enum BadToken {
 impl App {
     /// Checks an access token against the rows of `view`, which must be recent enough for the next step. The result of the
     /// signature check may come from a cache; expiry, session, principal and account are checked every time.
-    ///
-    /// # Errors
-    /// [`Rejection::Unauthenticated`] for any reason.
     pub fn authenticate(&self, view: &View, token: &str) -> Result<Caller, Failure> {
         self.authenticate_as(view, TokenProfile::Native, token)
     }
 
     /// Like [`App::authenticate`], for the tokens of one profile. Tokens of other profiles are refused.
-    ///
-    /// # Errors
-    /// [`Rejection::Unauthenticated`] for any reason.
     pub fn authenticate_as(
         &self,
         view: &View,
@@ -160,13 +154,11 @@ impl App {
 
     /// The issuer of an account's tokens (RFC 9068). Each account has its own issuer, so that a token of one account is invalid
     /// in another.
-    #[must_use]
     pub fn issuer(&self, account: AccountId) -> String {
         format!("{}:{account}", self.settings().issuer)
     }
 
     /// The issuer of an account's tokens of a profile.
-    #[must_use]
     pub fn issuer_of(&self, profile: TokenProfile, account: AccountId) -> String {
         match profile {
             TokenProfile::Native | TokenProfile::Browser | TokenProfile::OpenId => self.issuer(account),
@@ -177,61 +169,49 @@ impl App {
 
 impl Caller {
     /// The account of the caller.
-    #[must_use]
     pub const fn account(&self) -> AccountId {
         self.account
     }
 
-    #[must_use]
     pub const fn principal(&self) -> Principal {
         self.principal
     }
 
-    #[must_use]
     pub const fn session(&self) -> SessionId {
         self.session
     }
 
-    #[must_use]
     pub const fn is_root(&self) -> bool {
         self.is_root
     }
 
     /// The caller, as audit records and commands name it.
-    #[must_use]
     pub const fn actor(&self) -> Actor {
         Actor::SignedIn { principal: self.principal, session: self.session }
     }
 
     /// The account and the actor of the caller.
-    #[must_use]
     pub const fn asks(&self) -> (AccountId, Actor) {
         (self.account, self.actor())
     }
 
     /// The name with which the caller signs in.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// The claims of the caller's token.
-    #[must_use]
     pub fn claims(&self) -> &Claims {
         &self.claims
     }
 
     /// Whether the token is one that a Keystone client received for its own secret.
-    #[must_use]
     pub fn is_client(&self) -> bool {
         self.claims.token_type.as_deref() == Some(SERVICE)
     }
 
     /// Refuses a caller of another account as if that account did not exist. A different answer would reveal which accounts
     /// exist.
-    ///
-    /// # Errors
-    /// [`Rejection::NotFound`].
     pub fn must_be_of(&self, account: AccountId) -> Result<(), Failure> {
         if self.account == account {
             Ok(())
@@ -241,7 +221,6 @@ impl Caller {
     }
 
     /// Creates a command on behalf of the caller.
-    #[must_use]
     pub fn command(&self, request: &Request, expect: Vec<Expectation>, action: Action) -> Command {
         let by = self.actor();
         Command { account: self.account, by, origin: request.origin.clone(), expect, action }

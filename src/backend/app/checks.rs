@@ -26,7 +26,6 @@ pub enum Verdict {
 
 impl Verdict {
     /// Whether the principal has the permission.
-    #[must_use]
     pub fn is_allowed(&self) -> bool {
         match self {
             Self::Root => true,
@@ -37,9 +36,6 @@ impl Verdict {
 }
 
 /// All principals that have a permission, at most `most`.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Result<Holders, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
     let (mut holders, mut is_cut) = (Vec::new(), false);
@@ -57,9 +53,6 @@ pub fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> 
 /// Whether a principal has a permission, as [`holds`] decides it, with the reason.
 ///
 /// [`holds`]: crate::domain::authority::holds
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn verdict(
     permit: &Permit<Check>,
     principal: &Principal,

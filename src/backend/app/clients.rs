@@ -75,9 +75,6 @@ pub fn scope_role(name: &UserName) -> Result<RoleName, Rejection> {
 }
 
 /// The client's own scopes, and its other roles.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn grants_of(
     rows: &dyn Read,
     account: AccountId,

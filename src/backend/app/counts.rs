@@ -51,7 +51,6 @@ const SERVICE: &str = "service";
 
 impl Counts {
     /// Creates every series with the value zero: a rate over a series that appears with its first count misses that count.
-    #[must_use]
     pub fn new() -> Self {
         let counts = Self::default();
         for result in [SUCCESS, FACTOR_NEEDED, REFUSED, BUSY, UNAVAILABLE, ERROR] {

@@ -133,9 +133,6 @@ impl App {
     }
 
     /// The factors to ask for in a sign-in that can continue; `None` for any other sign-in.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn challenge(
         &self,
         account: AccountId,
@@ -148,9 +145,6 @@ impl App {
     }
 
     /// Until when codes of apps are locked for the user of this sign-in, even if the sign-in cannot continue.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn codes_locked_until(
         &self,
         account: AccountId,

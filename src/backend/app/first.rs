@@ -27,9 +27,6 @@ const ROLES: [(&str, &[&str]); 4] = [
 
 impl App {
     /// Opens the default account if it does not exist. Every node calls this when it starts.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read or written.
     pub async fn open_default_account(&self, request: &Request) -> Result<(), Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         if account::find(&view, AccountId::DEFAULT)?.is_some() {
@@ -50,9 +47,6 @@ impl App {
     }
 
     /// Whether the default account has never had an administrator.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn wants_first_admin(&self, request: &Request) -> Result<bool, Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let found = account::find(&view, AccountId::DEFAULT)?;

@@ -155,17 +155,11 @@ impl App {
     }
 
     /// Draws the recovery secret, which replaces a lost client key.
-    ///
-    /// # Errors
-    /// As [`App::draw_client_key`].
     pub fn draw_recovery(&self, request: &Request) -> Result<Secret<String>, Failure> {
         Ok(self.mint(request)?.recovery_secret()?)
     }
 
     /// Draws a key for a subject. Its text is shown once.
-    ///
-    /// # Errors
-    /// As [`App::draw_client_key`].
     pub fn draw_subject_key(
         &self,
         label: Option<Label>,

@@ -22,9 +22,6 @@ impl App {
     }
 
     /// The language of the email with this link. After the email is deleted, the language of its user.
-    ///
-    /// # Errors
-    /// If a row does not decode.
     pub fn link_language(
         &self,
         view: &View,

@@ -62,7 +62,6 @@ pub struct Proposed {
 
 impl Request {
     /// A request without an idempotency key: each call creates a new one.
-    #[must_use]
     pub fn once(deadline: Instant, origin: Origin) -> Self {
         let mut random = [0; 10];
         // Without randomness, the mint fails right after this, with an error.

@@ -48,9 +48,6 @@ impl KeyRing {
 
     /// Reads the keys for work on a backup or on the data folder of a stopped node. Creates none, because the data needs
     /// existing keys.
-    ///
-    /// # Errors
-    /// As [`KeyRing::open`].
     pub fn given(source: KeySource) -> Result<Self, KekError> {
         if let Some(path) = source.missing()? {
             let reason = "only the cluster's own decrypts the data: copy it from a node, or name it with \
@@ -62,14 +59,12 @@ impl KeyRing {
     }
 
     /// The current keys.
-    #[must_use]
     pub fn sealer(&self) -> Arc<Sealer> {
         self.sealer.load_full()
     }
 
     /// The text of the key file, for a node that joins the cluster; `None` if the keys come from a setting, or the file cannot
     /// be read any more.
-    #[must_use]
     pub(super) fn file_text(&self) -> Option<String> {
         match &self.source {
             KeySource::File(path) => Kek::read_file_text(path).ok().map(|text| text.to_string()),
@@ -84,9 +79,6 @@ impl KeyRing {
     }
 
     /// Reads the keys again, but does not use them yet.
-    ///
-    /// # Errors
-    /// As [`KeySource::read`].
     pub fn read_again(&self) -> Result<Sealer, KekError> {
         self.source.read()
     }

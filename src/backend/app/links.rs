@@ -83,9 +83,6 @@ const WRONG_CODE: u32 = 103;
 
 impl App {
     /// What a link offers now; `None` if the link was used, is too old, or was never sent.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn open_link(
         &self,
         account: AccountId,
@@ -118,9 +115,6 @@ impl App {
     }
 
     /// What the holder of an expired link can request instead; `None` if there is nothing, or if the link was never sent.
-    ///
-    /// # Errors
-    /// If a row does not decode.
     pub fn expired_link(
         &self,
         view: &View,
@@ -163,9 +157,6 @@ impl App {
     }
 
     /// The link with that id, if it is not sent by mail.
-    ///
-    /// # Errors
-    /// If a row does not decode.
     pub fn shown_link(
         &self,
         view: &View,
@@ -176,10 +167,10 @@ impl App {
         let Some(mail) = mail.filter(|mail| matches!(mail.state, MailState::Shown { .. })) else {
             return Ok(None);
         };
-        let (Some(name), Some(place)) = (name_in(&mail), self.openid_place(view, account)?) else {
+        let (Some(name), Some(issuer)) = (name_in(&mail), self.openid_place(view, account)?) else {
             return Ok(None);
         };
-        let address = self.address_of(view, &place, account, name)?;
+        let address = self.address_of(view, &issuer, account, name)?;
         Ok(Some(ShownLink { address, expires_at: mail.expires_at }))
     }
 
@@ -187,13 +178,13 @@ impl App {
     pub(super) fn address_of(
         &self,
         view: &View,
-        place: &IssuerUrls,
+        issuer: &IssuerUrls,
         account: AccountId,
         name: LinkName,
     ) -> Result<Secret<String>, Failure> {
         let token = name.text(self.sealing_key()?, account);
         let way_back = super::hosted::query(hosted::of_link(view, account, name.link)?.as_ref());
-        Ok(Secret::new(format!("{}/link?t={}{way_back}", place.endpoints, token.expose())))
+        Ok(Secret::new(format!("{}/link?t={}{way_back}", issuer.endpoints, token.expose())))
     }
 
     /// Mails a link for a new password to the user with that login, if the user exists and has an address. The result does not
@@ -440,7 +431,6 @@ pub(super) fn name_in(mail: &Mail) -> Option<LinkName> {
 }
 
 /// A typed or pasted text without its invisible characters.
-#[must_use]
 pub fn visible(typed: &str) -> String {
     let visible: String = typed.chars().filter(|c| !is_invisible(*c)).collect();
     visible.trim().to_owned()

@@ -52,9 +52,6 @@ impl App {
 
     /// The same with the `earlier` sign-in of the client. If the user has received too many emails for another one, the code
     /// of that sign-in stays valid: it is the newest that the user has.
-    ///
-    /// # Errors
-    /// As [`App::ask_mail_code`].
     pub async fn ask_mail_code_again(
         &self,
         account: AccountId,

@@ -19,6 +19,7 @@ pub mod counts;
 mod dates;
 pub mod factors;
 pub mod failure;
+pub mod feed;
 pub mod first;
 pub mod holders;
 mod hosted;
@@ -42,6 +43,7 @@ pub mod rotation;
 pub mod setup;
 pub mod sign_in;
 pub mod sign_in_link;
+pub mod statistics;
 pub mod terms;
 pub mod tokens;
 pub mod trails;
@@ -49,6 +51,7 @@ pub mod upgrade;
 mod upkeep;
 pub mod user_list;
 pub mod users;
+pub mod webhooks;
 
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
@@ -133,11 +136,11 @@ pub struct App {
     programs: upgrade::Programs,
     trails: Arc<trails::Trails>,
     mails: mail::Counts,
-    feeds: console::feed::Feeds,
+    feeds: feed::Feeds,
     pub long_reads: admit::reads::LongReads,
     watched: console::cluster::Watched,
-    webhooks: console::webhooks::Sending,
-    statistics: console::statistics::Counters,
+    webhooks: webhooks::Sending,
+    statistics: statistics::Counters,
 }
 
 /// The result of an executed command.
@@ -198,11 +201,11 @@ impl App {
             programs: upgrade::Programs::default(),
             trails: Arc::default(),
             mails: mail::Counts::default(),
-            feeds: console::feed::Feeds::default(),
+            feeds: feed::Feeds::default(),
             long_reads: admit::reads::LongReads::default(),
             watched: console::cluster::Watched::default(),
-            webhooks: console::webhooks::Sending::default(),
-            statistics: console::statistics::Counters::default(),
+            webhooks: webhooks::Sending::default(),
+            statistics: statistics::Counters::default(),
         })
     }
 
@@ -264,26 +267,22 @@ impl App {
 
     /// The rows that the first try of a request found, if this is a retry. Names in a retry mean what they meant then, even if
     /// the resource was renamed or deleted since, perhaps by this very request.
-    #[must_use]
     pub fn rows_found_first(&self, view: &View, request: &Request) -> Option<View> {
         let decided = view.decided_at(request.proposed().id)?;
         view.as_of(decided.checked_sub(1)?).ok()
     }
 
     /// Whether this is a retry of a request that was decided, as far back as requests are remembered.
-    #[must_use]
     pub fn was_decided(&self, view: &View, request: &Request) -> bool {
         view.decided_at(request.proposed().id).is_some()
     }
 
     /// Whether this node has opened the cluster's secrets, and the default account exists.
-    #[must_use]
     pub fn is_open(&self) -> bool {
         self.opened.get().is_some()
     }
 
     /// Whether a token belongs to an operator of this machine.
-    #[must_use]
     pub fn is_operator(&self, token: &str) -> bool {
         self.keyring.sealer().is_operator(token)
     }
@@ -298,9 +297,6 @@ impl App {
     }
 
     /// Draws one id.
-    ///
-    /// # Errors
-    /// As [`App::draw_ids`].
     pub fn draw_id(&self, request: &Request) -> Result<uuid::Uuid, Failure> {
         Ok(self.mint(request)?.uuid()?)
     }
@@ -311,7 +307,6 @@ impl App {
     }
 
     /// The time of this node's clock.
-    #[must_use]
     pub fn clock_now(&self) -> LogTime {
         self.clock.now()
     }
@@ -322,13 +317,11 @@ impl App {
     }
 
     /// Metrics of tried credentials and issued tokens.
-    #[must_use]
     pub fn counts(&self) -> &counts::Counts {
         &self.counts
     }
 
     /// Number of access tokens whose signature does not have to be checked again.
-    #[must_use]
     pub fn remembered_tokens(&self) -> usize {
         self.verifier.cached()
     }

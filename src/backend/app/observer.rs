@@ -81,7 +81,6 @@ impl Observer {
     }
 
     /// Statistics for metrics.
-    #[must_use]
     pub fn stats(&self) -> ObserverStats {
         let waiting = self.waiting();
         let written = self.written.load(Ordering::Relaxed);
@@ -158,7 +157,6 @@ impl App {
     }
 
     /// Statistics of the recorded observations.
-    #[must_use]
     pub fn observer_stats(&self) -> ObserverStats {
         self.observer.stats()
     }

@@ -66,7 +66,6 @@ const NO_HOST: &str = "passkeys need an address of the cluster with HTTPS and a 
 
 impl App {
     /// Whether browsers can use passkeys for this cluster: its address has a host name, and all nodes support passkeys.
-    #[must_use]
     pub fn has_passkeys(&self, view: &View) -> bool {
         self.level().is_ok_and(|level| level >= level::FACTORS) && relying_party(view).is_ok()
     }
@@ -314,9 +313,6 @@ fn over() -> Rejection {
 }
 
 /// Refuses to require a second factor if users may add only passkeys, and browsers can use none: no user could sign in.
-///
-/// # Errors
-/// [`Rejection::Misplaced`].
 pub(super) fn must_be_possible(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
     for action in command.action.each() {
         let Action::ChangeSignIn(changes) = action else { continue };

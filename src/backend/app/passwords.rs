@@ -173,9 +173,6 @@ impl App {
 
     /// The rows by which a request is judged: the current ones, or for a retry of an executed request, those of its first try.
     /// Changes by the request itself must not refuse it.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn rows_for(&self, request: &Request) -> Result<View, Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         Ok(self.rows_found_first(&view, request).unwrap_or(view))
@@ -279,9 +276,6 @@ fn to_hash(password: &Password, level: u32) -> Password {
 }
 
 /// The policy of an account for passwords from a surface.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn password_policy(
     view: &View,
     account: AccountId,
@@ -303,7 +297,6 @@ pub(super) fn stored_password(
 
 impl Person {
     /// The names from which a password must not be made.
-    #[must_use]
     pub fn names(&self) -> Vec<&str> {
         let Self { name, email, first_name, last_name, .. } = self;
         names(name.as_ref(), email.as_ref(), [first_name.as_ref(), last_name.as_ref()])
@@ -311,7 +304,6 @@ impl Person {
 }
 
 /// The same names of an existing user.
-#[must_use]
 pub fn names_of(user: &User) -> Vec<&str> {
     let User { name, email, first_name, last_name, .. } = user;
     names(name.as_ref(), email.as_ref(), [first_name.as_ref(), last_name.as_ref()])

@@ -56,13 +56,11 @@ pub struct Permit<R> {
 
 impl<R: Reading> Permit<R> {
     /// The account that may be read.
-    #[must_use]
     pub const fn account(&self) -> AccountId {
         self.account
     }
 
     /// The rows to read.
-    #[must_use]
     pub const fn rows(&self) -> &View {
         &self.rows
     }

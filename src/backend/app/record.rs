@@ -107,7 +107,6 @@ pub enum TrailName {
 
 impl RecordView {
     /// As the API shows it.
-    #[must_use]
     pub fn new(record: AuditRecord) -> Self {
         let (by, session) = match &record.by {
             Actor::Anonymous => ("anonymous".to_owned(), None),
@@ -135,7 +134,6 @@ impl RecordView {
     }
 
     /// The same with the bytes that are hashed.
-    #[must_use]
     pub fn whole(chain: Chain, record: AuditRecord) -> Self {
         let hashed = Some(STANDARD.encode(chain.hashed(&record)));
         Self { hashed, ..Self::new(record) }
@@ -143,7 +141,6 @@ impl RecordView {
 
     /// Decodes the hashed bytes into the record that they contain, with its hash; `None` if there are none or they are
     /// not a record of that chain.
-    #[must_use]
     pub fn as_hashed(&self, chain: Chain) -> Option<Self> {
         let bytes = STANDARD.decode(self.hashed.as_deref()?).ok()?;
         chain.record_of(&bytes).map(|record| Self::whole(chain, record))
@@ -151,7 +148,6 @@ impl RecordView {
 }
 
 /// A record as the API shows it, for webhooks.
-#[must_use]
 pub fn to_json(record: AuditRecord) -> Value {
     // Encoding a record cannot fail.
     serde_json::to_value(RecordView::new(record)).unwrap_or_default()
@@ -159,7 +155,6 @@ pub fn to_json(record: AuditRecord) -> Value {
 
 impl HeadView {
     /// As the API shows it.
-    #[must_use]
     pub fn new(account: AccountId, trail: TrailName, head: &AuditHead) -> Self {
         Self {
             account: account.to_string(),
@@ -174,7 +169,6 @@ impl HeadView {
 
 impl TrailName {
     /// The name in queries and exported lines.
-    #[must_use]
     pub const fn text(self) -> &'static str {
         match self {
             Self::Acts => "acts",
@@ -192,7 +186,6 @@ impl From<TrailName> for Trail {
     }
 }
 
-#[must_use]
 pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::with_capacity(64), |mut text, byte| {
         // Writing into a string does not fail.

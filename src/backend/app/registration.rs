@@ -63,9 +63,6 @@ pub(super) fn closed_if_missing(failure: Failure) -> Failure {
 
 /// Refuses an address that another user has in another spelling, from before addresses had a shared one, and a name that reads
 /// like such an address. The log decides whether the exact spelling is free.
-///
-/// # Errors
-/// [`Rejection::EmailTaken`], [`Rejection::NameTaken`].
 pub(super) fn must_be_free(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
     let account = command.account;
     for action in command.action.each() {

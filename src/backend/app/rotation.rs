@@ -91,9 +91,6 @@ impl App {
 
     /// Reads the key file again, wraps this node's data keys with its first key, and encrypts the secrets in the rows with it,
     /// as many as the deadline allows.
-    ///
-    /// # Errors
-    /// See [`NotReloaded`].
     pub async fn reload_keys(&self, deadline: Instant) -> Result<Reloaded, NotReloaded> {
         let retry_after = Duration::from_secs(1);
         let _only_one = self.keyring.try_begin().ok_or(Failure::Busy { retry_after })?;
@@ -151,7 +148,7 @@ impl App {
             SealedSecret::MailPassword => super::mail::PASSWORD,
             SealedSecret::WebhookSecret(id) | SealedSecret::OldWebhookSecret(id) => {
                 webhook = id.to_string();
-                super::console::webhooks::associated_data(&account, &webhook)
+                crate::app::webhooks::associated_data(&account, &webhook)
             }
         };
         let Ok(opened) = sealer.open(&associated_data, sealed.as_bytes()) else {

@@ -49,9 +49,6 @@ impl App {
     }
 
     /// The link of a cluster that was just founded; `None` if there has been an administrator, or if there is a link already.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read or written.
     pub async fn first_setup(&self, timeout: Duration) -> Result<Option<Secret<String>>, Failure> {
         let request = Request::once(Instant::now() + timeout, Origin::default());
         let view = self.view(Consistency::Linearizable, request.deadline).await?;

@@ -121,7 +121,7 @@ impl App {
                 let refused = RefusedSignIn::new(None, who.login(), Why::Unknown);
                 return Err(self.refuse(&view, who.account(), refused, request).await);
             };
-            let Found { account, user, stored, is_active } = found;
+            let LoginMatch { account, user, stored, is_active } = found;
             let phc = stored.value.hash.phc();
             let Checked::Right { needs_rehash } = self.hasher.verify(password.clone(), phc).await? else {
                 let refused = RefusedSignIn::new(Some(user), who.login(), Why::WrongPassword);
@@ -246,9 +246,6 @@ impl App {
 
     /// Checks the secret of a client that sends a request without a session. Only wrong secrets count against the limit: a
     /// resource server may send such a request for every request that it gets.
-    ///
-    /// # Errors
-    /// As [`App::sign_in_with_key`].
     pub async fn check_client(
         &self,
         view: &View,
@@ -390,7 +387,7 @@ enum Purpose {
 }
 
 /// The user of a login, with the password.
-struct Found {
+struct LoginMatch {
     account: AccountId,
     user: UserId,
     stored: Stored<user::Password>,
@@ -415,7 +412,7 @@ impl Who {
 
 /// The user and the password. The status of the user is checked after the password, so that the duration of a refusal reveals
 /// nothing.
-fn find(view: &View, who: &Who) -> Result<Option<Found>, Rejection> {
+fn find(view: &View, who: &Who) -> Result<Option<LoginMatch>, Rejection> {
     let (account, id) = match who {
         Who::Root(email) => match account::find_by_root_email(view, email)? {
             Some(account) => (account, account::find(view, account)?.and_then(|row| row.value.root())),
@@ -431,7 +428,7 @@ fn find(view: &View, who: &Who) -> Result<Option<Found>, Rejection> {
         && !(row.value.is_root && matches!(who, Who::NotRoot(..)))
         && account::open_account(view, account).is_ok();
     let password = user::find_password(view, account, user)?;
-    Ok(password.filter(|_| is_meant).map(|stored| Found {
+    Ok(password.filter(|_| is_meant).map(|stored| LoginMatch {
         account,
         user,
         stored,

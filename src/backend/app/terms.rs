@@ -52,14 +52,12 @@ pub const KEYSTONE: &str = "keystone-auth";
 
 impl App {
     /// The terms of `/v1`, for people.
-    #[must_use]
     pub fn native_terms(&self, refresh: RefreshStyle) -> Terms {
         let scope = Some(Permission::parse(Grant::PROVES_PASSWORD).into_iter().collect());
         Terms { refresh: Some(refresh), scope, ..self.iam_terms() }
     }
 
     /// The terms of `/iam/v1`, whose sessions replace the password of their user without the current one.
-    #[must_use]
     pub fn iam_terms(&self) -> Terms {
         let settings = self.settings();
         Terms {
@@ -70,13 +68,11 @@ impl App {
     }
 
     /// The terms of the same APIs for programs. An API key is also valid for the next sign-in, so there is no refresh token.
-    #[must_use]
     pub fn native_key_terms(&self) -> Terms {
         Terms::bare(TokenProfile::Native, self.settings().access_token)
     }
 
     /// The terms of a browser that signs in for applications.
-    #[must_use]
     pub fn browser_terms(&self, before: Option<SessionId>, keep_signed_in: bool) -> Terms {
         Terms {
             refresh: Some(RefreshStyle::Fixed),
@@ -87,7 +83,6 @@ impl App {
     }
 
     /// The terms of Keystone for people. `client` is the client through which they sign in, if it names itself.
-    #[must_use]
     pub fn keystone_terms(&self, scope: Option<Vec<Permission>>, client: Option<Label>) -> Terms {
         let settings = &self.settings().keystone;
         Terms {
@@ -100,7 +95,6 @@ impl App {
     }
 
     /// The terms of Keystone for clients that act for themselves.
-    #[must_use]
     pub fn keystone_client_terms(
         &self,
         scope: Option<Vec<Permission>>,
@@ -137,9 +131,6 @@ impl Terms {
 
 /// The scopes of a principal: the permissions that its roles name explicitly. `*` is no scope, and neither are the permissions
 /// of the native API, because their holders use that API.
-///
-/// # Errors
-/// [`crate::domain::Rejection::Damaged`] if a row does not decode.
 pub fn scopes_of(
     view: &View,
     account: AccountId,

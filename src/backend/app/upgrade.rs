@@ -59,11 +59,11 @@ impl std::fmt::Display for Program {
 /// What the members have reported.
 #[derive(Debug, Default)]
 pub(super) struct Programs {
-    said: Mutex<BTreeMap<NodeId, Said>>,
+    said: Mutex<BTreeMap<NodeId, MemberVersion>>,
 }
 
 #[derive(Clone, Debug)]
-struct Said {
+struct MemberVersion {
     at: Instant,
     release: Option<String>,
     level: u32,
@@ -71,7 +71,7 @@ struct Said {
 }
 
 impl Programs {
-    fn said(&self) -> MutexGuard<'_, BTreeMap<NodeId, Said>> {
+    fn said(&self) -> MutexGuard<'_, BTreeMap<NodeId, MemberVersion>> {
         self.said.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -82,7 +82,7 @@ impl Programs {
     fn described(&self, node: NodeId, release: Option<String>, level: u32) {
         let mut said = self.said();
         let promised = said.get(&node).map_or(FIRST, |said| said.promised);
-        said.insert(node, Said { at: Instant::now(), release, level, promised });
+        said.insert(node, MemberVersion { at: Instant::now(), release, level, promised });
     }
 
     fn promised(&self, node: NodeId, level: u32) {
@@ -154,9 +154,6 @@ impl App {
     }
 
     /// Raises the level as far as all members support it, and names the members that do not support that of this program.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read or written.
     pub(super) async fn raise_level(&self, deadline: Instant) -> Result<Option<String>, Failure> {
         if self.level()? >= LEVEL {
             return Ok(None);
@@ -188,9 +185,6 @@ impl App {
 
     /// Refuses a step that needs a higher level than the cluster has, and names the members that are behind. For a step that
     /// can only end in a command of that level, so that it fails before any other work is done.
-    ///
-    /// # Errors
-    /// [`Failure::Upgrading`].
     pub(super) async fn needs_level(&self, needed: u32, deadline: Instant) -> Result<(), Failure> {
         if needed <= self.level()? {
             return Ok(());

@@ -23,10 +23,9 @@ use memchr::memmem;
 
 use super::Permit;
 use super::permit::ReadUsers;
-use crate::domain::console::deletions;
 use crate::domain::search::Search;
 use crate::domain::user::list::{Place, are_more_than, by_login, names_in, search};
-use crate::domain::user::{self, User};
+use crate::domain::user::{self, User, deletion};
 use crate::domain::{
     AccountId, Email, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId, factor,
     lockout, membership,
@@ -68,9 +67,6 @@ pub enum State {
 
 impl State {
     /// Whether a user is in this state.
-    ///
-    /// # Errors
-    /// As [`Listing::run`].
     pub fn is_of(
         self,
         rows: &dyn Read,
@@ -80,13 +76,13 @@ impl State {
     ) -> Result<bool, Rejection> {
         Ok(match self {
             Self::Active => user.is_active(),
-            Self::Disabled => !user.is_active() && deletions::find(rows, account, user.id)?.is_none(),
+            Self::Disabled => !user.is_active() && deletion::find(rows, account, user.id)?.is_none(),
             Self::Waiting => {
                 Self::Disabled.is_of(rows, account, user, now)?
                     && lockout::find(rows, account, user.id)?.last_success.is_none()
             }
             Self::Locked => user.is_active() && locked_until(rows, account, user.id, now)?.is_some(),
-            Self::Leaving => deletions::find(rows, account, user.id)?.is_some(),
+            Self::Leaving => deletion::find(rows, account, user.id)?.is_some(),
         })
     }
 }
@@ -130,9 +126,6 @@ enum Key {
 
 impl Listing {
     /// The users of the page, and the number of users on all pages. Blocks until every user of the account was read.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn run(
         &self,
         permit: &Permit<ReadUsers>,
@@ -183,9 +176,6 @@ impl Listing {
 
 impl Wanted {
     /// The first matching users after a place in the order of logins, at most `size`.
-    ///
-    /// # Errors
-    /// As [`Listing::run`].
     pub fn part(
         &self,
         permit: &Permit<ReadUsers>,
@@ -283,9 +273,6 @@ impl Wanted {
 
     /// The first matching users after `after`, by id, at most `most`; and the id to continue from, unless this is the end. A
     /// caller that continues from there gets each user once, even if names change in the meantime.
-    ///
-    /// # Errors
-    /// As [`Listing::run`].
     pub fn by_id(
         &self,
         permit: &Permit<ReadUsers>,
@@ -393,9 +380,6 @@ fn full_name(user: &User) -> String {
 }
 
 /// Until when a user is locked out, because of wrong passwords or wrong codes.
-///
-/// # Errors
-/// As [`Listing::run`].
 pub fn locked_until(
     rows: &dyn Read,
     account: AccountId,
@@ -407,7 +391,6 @@ pub fn locked_until(
 }
 
 /// Whether the account has too many users for a [`Listing`].
-#[must_use]
 pub fn is_long(rows: &dyn Read, account: AccountId) -> bool {
     are_more_than(rows, account, MANY)
 }

@@ -1,5 +1,7 @@
 //! Changes of users and service accounts that need several steps: hashing, minting, proving the old password.
 
+mod deletion;
+
 use super::accounts::Person;
 use super::admit::Tried;
 use super::passwords::{WantedPassword, password_policy, stored_password};
@@ -37,7 +39,6 @@ pub struct NameChanges {
 
 impl NameChanges {
     /// The actions for the log. A new name comes before the removal of the old address, because a user needs one of the two.
-    #[must_use]
     pub fn actions(self, user: UserId) -> Vec<Action> {
         // The language comes first, so that the emails about the other changes use it.
         let language = self.language.map(|tag| Some(tag).filter(|tag| !tag.as_str().is_empty()));
@@ -78,9 +79,6 @@ impl App {
     }
 
     /// A new user of an account, with a checked and hashed password, ready for the command of that request.
-    ///
-    /// # Errors
-    /// [`Failure::WeakPassword`].
     pub async fn new_user(
         &self,
         account: AccountId,
@@ -123,9 +121,6 @@ impl App {
     }
 
     /// Whether the caller needs the current password to set a new one for this user.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn needs_current_password(
         &self,
         caller: &Caller,
@@ -140,9 +135,6 @@ impl App {
     }
 
     /// The actions that change a user's names, without the removal of logins that the user does not have.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn naming(
         &self,
         caller: &Caller,

@@ -55,13 +55,11 @@ impl Authenticator {
 
     /// Creates a passkey, or a security key that does not verify its user, for a page at `origin` with these creation
     /// options. Returns the device and what `toJSON()` gives to the page; `None` if the options are invalid.
-    #[must_use]
     pub fn create(origin: &str, options: &Value) -> Option<(Self, Value)> {
         Self::create_with(Algorithm::Es256, origin, options)
     }
 
     /// As [`Self::create`], with this algorithm.
-    #[must_use]
     pub fn create_with(algorithm: Algorithm, origin: &str, options: &Value) -> Option<(Self, Value)> {
         let text = |member: &str| Some(options.pointer(member)?.as_str()?.to_owned());
         let mut id = vec![0; 32];
@@ -81,7 +79,6 @@ impl Authenticator {
     }
 
     /// Returns the same passkey as the answer to these creation options.
-    #[must_use]
     pub fn attest(&self, options: &Value) -> Option<Value> {
         let (key, length) = (self.pair.public_key()?, u16::try_from(self.id.len()).ok()?.to_be_bytes());
         let data = [&self.data(Self::HAS_KEY)[..], &[0; 16], &length, &self.id, &key].concat();
@@ -100,7 +97,6 @@ impl Authenticator {
     }
 
     /// Uses the passkey, and returns what `toJSON()` gives to the page; `None` if these options ask for other passkeys.
-    #[must_use]
     pub fn sign(&self, options: &Value) -> Option<Value> {
         let id = URL_SAFE_NO_PAD.encode(&self.id);
         let allowed = options.get("allowCredentials")?.as_array()?;

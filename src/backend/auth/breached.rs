@@ -79,7 +79,6 @@ impl BreachedPasswords {
     }
 
     /// Identifies the content of the file.
-    #[must_use]
     pub fn summary(&self) -> Summary {
         self.index.load().summary
     }
@@ -157,7 +156,6 @@ impl fmt::Display for Summary {
 }
 
 /// The part of the hash that the file contains for a password with this text.
-#[must_use]
 pub fn prefix_of(text: &[u8]) -> Prefix {
     digest(&SHA1_FOR_LEGACY_USE_ONLY, text).as_ref().first_chunk().copied().unwrap_or_default()
 }

@@ -27,7 +27,6 @@ pub struct TokenHash(u128);
 
 impl TokenHash {
     /// Hashes a token as the client sent it.
-    #[must_use]
     pub fn of(token: &str) -> Self {
         static HASHER: LazyLock<SipHasher24> = LazyLock::new(|| {
             // It has 128 random bits of the operating system.
@@ -55,7 +54,6 @@ const WAYS: usize = 8;
 
 impl<C> TokenCache<C> {
     /// Creates a cache for at least `capacity` tokens.
-    #[must_use]
     pub fn new(capacity: NonZeroUsize) -> Self {
         Self { sets: (0..capacity.get().div_ceil(WAYS)).map(|_| Mutex::default()).collect() }
     }

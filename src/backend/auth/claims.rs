@@ -93,7 +93,6 @@ impl Default for Audience {
 
 impl Audience {
     /// Whether `who` is the only audience, written in the form that we use.
-    #[must_use]
     pub fn is(&self, who: &str) -> bool {
         matches!(self, Self::One(one) if one == who)
     }
@@ -144,7 +143,6 @@ impl Claims {
     }
 
     /// Whether the token may be used for a scope. Does not check whether the owner still has this scope.
-    #[must_use]
     pub fn is_for(&self, scope: &str) -> bool {
         self.all_scopes || self.scopes.iter().flatten().any(|granted| granted == scope)
     }
@@ -195,14 +193,12 @@ impl Claims {
 const DATED: usize = 7;
 
 /// Creates a token id from a random UUID and the time of the log when the token was made.
-#[must_use]
 pub fn dated_id(random: Uuid, at: LogTime) -> Uuid {
     let [_, _, _, _, _, _, rest @ ..] = random.into_bytes();
     uuid::Builder::from_unix_timestamp_millis(at.0, &rest).into_uuid()
 }
 
 /// The time when the token with this id was made.
-#[must_use]
 pub fn made_at(id: &Uuid) -> LogTime {
     LogTime(u64::try_from(id.as_u128() >> 80).unwrap_or_default())
 }
@@ -216,7 +212,6 @@ fn bytes_of(name: &str) -> usize {
 const PROFILE: [&str; 2] = ["read:profile", "write:profile"];
 
 /// Returns the first names that fit into `room` bytes of a JSON list, and whether names are missing.
-#[must_use]
 pub fn fitting(mut names: Vec<String>, mut room: usize) -> (Option<Vec<String>>, bool) {
     let fit = names.iter().take_while(|name| match room.checked_sub(bytes_of(name)) {
         Some(left) => {
@@ -232,9 +227,9 @@ pub fn fitting(mut names: Vec<String>, mut room: usize) -> (Option<Vec<String>>,
 
 #[cfg(test)]
 mod tests {
-    use super::super::keys::KeyAlgorithm;
-    use super::super::signer::SigningKey;
     use super::*;
+    use crate::auth::keys::KeyAlgorithm;
+    use crate::auth::signer::SigningKey;
 
     fn claims(nbf: u64, iat: u64, exp: u64) -> Claims {
         let text = || "x".to_owned();

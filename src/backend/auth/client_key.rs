@@ -31,7 +31,6 @@ impl ClientKey {
     }
 
     /// Reads a key as clients send it.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         // Of the formats that the parser accepts, only the hyphenated one has this length.
         let id = Uuid::try_parse(text).ok().filter(|_| text.len() == uuid::fmt::Hyphenated::LENGTH)?;
@@ -39,7 +38,6 @@ impl ClientKey {
     }
 
     /// The hash under which the key is stored. It is computed in lower case, so that case does not matter.
-    #[must_use]
     pub fn hash(&self) -> SecretHash {
         let mut text = Uuid::encode_buffer();
         let hash = token::hash(self.0.hyphenated().encode_lower(&mut text));
@@ -48,7 +46,6 @@ impl ClientKey {
     }
 
     /// The key itself, to be shown to its owner.
-    #[must_use]
     pub fn text(&self) -> Secret<String> {
         Secret::new(self.0.hyphenated().to_string())
     }
@@ -61,13 +58,11 @@ impl fmt::Debug for ClientKey {
 }
 
 /// Whether a text has the format of a user's key.
-#[must_use]
 pub fn is_subject_key(text: &str) -> bool {
     has_form(text, SUBJECT_KEY_PREFIX)
 }
 
 /// Whether a text has the format of a secret that replaces a lost client key.
-#[must_use]
 pub fn is_recovery(text: &str) -> bool {
     has_form(text, RECOVERY_PREFIX)
 }

@@ -4,10 +4,10 @@ use aws_lc_rs::hmac;
 use aws_lc_rs::signature::Ed25519KeyPair;
 use serde_json::{Value, json};
 
-use super::super::keys::KeyAlgorithm;
-use super::super::signer::SigningKey;
 use super::tests::{ACCOUNT, AUDIENCE, ISSUER, NOW, claims, ed25519, expected, hs256, verifier};
 use super::*;
+use crate::auth::keys::KeyAlgorithm;
+use crate::auth::signer::SigningKey;
 use crate::secret::Secret;
 
 /// The account's own keys are `ed` and `hs`. The others belong to another account; `same_name` has the id of one of ours.

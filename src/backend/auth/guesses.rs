@@ -32,7 +32,6 @@ pub struct Strength {
 /// `about` contains the names of the user, which an attacker tries first: user name, e-mail address (only the part
 /// before the `@`), first and last name. Names shorter than [`SHORTEST_NAME`] characters are ignored; otherwise a user
 /// called Al could not use the word "walrus".
-#[must_use]
 pub fn strength(password: &Password, about: &[&str]) -> Strength {
     let estimate = Estimate::of(password.expose(), &names(about));
     Strength { score: estimate.score, guesses_log10: estimate.guesses_log10 }
@@ -50,7 +49,6 @@ pub const SHORTEST_NAME: usize = 3;
 const PRODUCT: &str = "conclave";
 
 /// The names to check, in lower case, including this product's.
-#[must_use]
 pub(super) fn names(about: &[&str]) -> Vec<String> {
     let local_part = |name: &str| name.split_once('@').map_or(name, |(local, _)| local).to_lowercase();
     let own = about.iter().map(|name| local_part(name));
@@ -65,7 +63,6 @@ pub(super) fn names(about: &[&str]) -> Vec<String> {
 /// ends. So `Sunshine`, `sunsh1ne`, `enihsnus` and `Sunshine2024!` are common. Texts that need as few guesses without
 /// being a word are common too: `aaaaaaaa`, `abcdefgh`, `qwerty12345`, `12041987`. A text that is only short is not: a
 /// rule for the length refuses it.
-#[must_use]
 pub(super) fn is_common(password: &Password, names: &[String]) -> bool {
     let folded = Zeroizing::new(password.expose().to_lowercase());
     is_among_the_first(&folded, names) || undressed(&folded).any(|rest| is_among_the_first(rest, names))

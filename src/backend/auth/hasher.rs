@@ -134,9 +134,6 @@ impl Hasher {
 
     /// Compares a password with a PHC string, in constant time after the hash. If a wrong password was typed in another
     /// form than it is hashed in, it costs a second hash, as in [`Hasher::verify_unknown`].
-    ///
-    /// # Errors
-    /// See [`HashError`].
     pub async fn verify(&self, password: Password, phc: &str) -> Result<Checked, HashError> {
         let stored = StoredHash::parse(phc).map_err(|_| HashError::Malformed)?;
         let typed = password.as_typed();
@@ -167,19 +164,16 @@ impl Hasher {
     }
 
     /// The cost of new hashes.
-    #[must_use]
     pub fn params(&self) -> HashParams {
         self.params
     }
 
     /// The number of hashes that can be computed at the same time.
-    #[must_use]
     pub fn threads(&self) -> usize {
         self.pool.0.threads
     }
 
     /// Figures for metrics.
-    #[must_use]
     pub fn stats(&self) -> HasherStats {
         let state = self.pool.0.lock();
         HasherStats { waiting: state.jobs.len(), ..state.stats }
@@ -193,7 +187,7 @@ impl Hasher {
     ) -> Result<StoredHash, HashError> {
         let (reply, answer) = oneshot::channel();
         let id = self.pool.0.enqueue(Job { id: 0, password, salt, params, reply })?;
-        let _place = Place { shared: &self.pool.0, id };
+        let _place = QueueSlot { shared: &self.pool.0, id };
         // The span covers the time in the queue and the hash.
         answer.instrument(tracing::debug_span!("hash")).await.unwrap_or(Err(HashError::Unavailable))
     }
@@ -249,12 +243,12 @@ impl Drop for Owner {
 }
 
 /// A caller's place in the queue, released when the caller's future is dropped.
-struct Place<'p> {
+struct QueueSlot<'p> {
     shared: &'p Shared,
     id: u64,
 }
 
-impl Drop for Place<'_> {
+impl Drop for QueueSlot<'_> {
     fn drop(&mut self) {
         // The queue is short and sorted by id; a job that was taken or finished is not in it.
         let mut state = self.shared.lock();

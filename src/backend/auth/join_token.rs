@@ -53,7 +53,6 @@ pub enum BadJoinToken {
 
 impl JoinToken {
     /// Creates a token from random values. The secret consists of two UUIDs, 244 random bits.
-    #[must_use]
     pub fn new(
         cluster: Uuid,
         fingerprint: [u8; 32],
@@ -87,7 +86,6 @@ impl JoinToken {
     }
 
     /// The text of the token, to be given to the operator of the new node.
-    #[must_use]
     pub fn text(&self) -> Secret<String> {
         // Encoding into a vector does not fail.
         let mut bytes = Zeroizing::new(postcard::to_stdvec(self).unwrap_or_default());
@@ -97,20 +95,17 @@ impl JoinToken {
     }
 
     /// The hash that the cluster stores instead of the secret.
-    #[must_use]
     pub fn hash(&self) -> SecretHash {
         hash_of(&self.secret)
     }
 
     /// The secret itself, for the node that handles the join request.
-    #[must_use]
     pub fn secret(&self) -> Secret<[u8; 32]> {
         Secret::new(self.secret)
     }
 }
 
 /// The hash that the cluster stores instead of a token's secret.
-#[must_use]
 pub fn hash_of(secret: &[u8; 32]) -> SecretHash {
     SecretHash::new(Sha256::digest(secret).into())
 }

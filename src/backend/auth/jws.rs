@@ -49,7 +49,6 @@ pub struct NewPair {
 }
 
 /// The name of an algorithm in headers and key sets.
-#[must_use]
 pub const fn name(algorithm: Algorithm) -> &'static str {
     match algorithm {
         Algorithm::Rs256 => "RS256",
@@ -59,9 +58,6 @@ pub const fn name(algorithm: Algorithm) -> &'static str {
 }
 
 /// Generates a key pair. An RSA key takes about 100 ms of CPU time: do not call this on a runtime worker.
-///
-/// # Errors
-/// When the system has no randomness.
 pub fn generate(algorithm: Algorithm) -> Result<NewPair, NoRandomness> {
     let (document, public) = match algorithm {
         Algorithm::Rs256 => {
@@ -101,15 +97,11 @@ impl JwsKey {
     }
 
     /// The id of the key in headers.
-    #[must_use]
     pub fn id(&self) -> &str {
         &self.kid
     }
 
     /// Signs claims as a token with this `typ`.
-    ///
-    /// # Errors
-    /// When the system has no randomness.
     pub fn sign(&self, typ: &str, claims: &impl Serialize) -> Result<String, BadJws> {
         let header = json!({"alg": name(self.algorithm), "kid": self.kid, "typ": typ});
         let claims = serde_json::to_vec(claims).map_err(|_| BadJws)?;
@@ -141,7 +133,6 @@ pub struct Header {
 }
 
 /// Reads the header of a token. It is not verified.
-#[must_use]
 pub fn header(token: &str) -> Option<Header> {
     let header = URL_SAFE_NO_PAD.decode(token.split('.').next()?).ok()?;
     serde_json::from_slice(&header).ok()

@@ -34,13 +34,11 @@ impl fmt::Debug for KeyId {
 
 impl Kek {
     /// Wraps 32 random bytes.
-    #[must_use]
     pub fn from_bytes(bytes: Secret<[u8; 32]>) -> Self {
         Self(bytes)
     }
 
     /// The id of the key.
-    #[must_use]
     pub fn id(&self) -> KeyId {
         let mac = self.mac(b"conclave key id 2");
         KeyId(mac.as_ref().first_chunk().copied().unwrap_or_default())

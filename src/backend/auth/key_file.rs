@@ -25,7 +25,6 @@ pub enum KeySource {
 
 impl KeySource {
     /// The source according to the settings.
-    #[must_use]
     pub fn of(config: &Config) -> Self {
         match &config.encryption_key {
             Some(keys) => Self::Setting(keys.clone()),
@@ -34,9 +33,6 @@ impl KeySource {
     }
 
     /// Reads the keys.
-    ///
-    /// # Errors
-    /// As [`Kek::read_file`].
     pub fn read(&self) -> Result<Sealer, KekError> {
         match self {
             Self::File(path) => Kek::read_file(path),

@@ -26,7 +26,6 @@ pub enum KeyAlgorithm {
 
 impl KeyAlgorithm {
     /// The name of the algorithm in headers and key sets.
-    #[must_use]
     pub fn name(self) -> &'static str {
         match self {
             Self::EdDsa => "EdDSA",
@@ -123,25 +122,21 @@ impl VerifyingKey {
     }
 
     /// The key id that tokens name in their header.
-    #[must_use]
     pub fn kid(&self) -> &str {
         &self.kid
     }
 
     /// The signature algorithm.
-    #[must_use]
     pub fn algorithm(&self) -> KeyAlgorithm {
         self.algorithm
     }
 
     /// The public key; `None` for a shared secret.
-    #[must_use]
     pub fn public(&self) -> Option<&[u8; 32]> {
         self.public.as_ref()
     }
 
     /// The public key as a JWK; `None` for a shared secret.
-    #[must_use]
     pub fn jwk(&self) -> Option<Jwk> {
         let public = self.public?;
         Some(Jwk {
@@ -204,19 +199,16 @@ impl KeySet {
     }
 
     /// The account of the keys.
-    #[must_use]
     pub fn account(&self) -> &str {
         &self.account
     }
 
     /// Returns the key with this id.
-    #[must_use]
     pub fn find(&self, kid: &str) -> Option<&VerifyingKey> {
         self.keys.get(kid)
     }
 
     /// The key set to publish: public keys only, ordered by id.
-    #[must_use]
     pub fn jwks(&self) -> Jwks {
         Jwks { keys: self.keys.values().filter_map(VerifyingKey::jwk).collect() }
     }

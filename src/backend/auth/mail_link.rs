@@ -34,7 +34,6 @@ const MAC_BYTES: usize = 18;
 
 impl LinkName {
     /// The token that proves access to the mail, ready for use in a URL.
-    #[must_use]
     pub fn text(&self, key: &MintKey, account: AccountId) -> Secret<String> {
         let mut bytes = self.to_bytes();
         bytes.extend(self.mac(key, account, b"link").as_ref().iter().take(MAC_BYTES));
@@ -43,7 +42,6 @@ impl LinkName {
 
     /// Six digits, for people who read the mail on another device. They can be guessed, so each wrong code counts as an
     /// attempt. A sign-in has eight digits, because anyone can have a code sent to any user.
-    #[must_use]
     pub fn code(&self, key: &MintKey, account: AccountId) -> Secret<String> {
         let mac = self.mac(key, account, b"code");
         let number = mac.as_ref().iter().take(8).fold(0, |sum: u64, byte| sum << 8 | u64::from(*byte));
@@ -55,7 +53,6 @@ impl LinkName {
     }
 
     /// Whether this is the code, in digits of any script, with or without spaces.
-    #[must_use]
     pub fn has_code(&self, key: &MintKey, account: AccountId, typed: &str) -> bool {
         let Some(typed) = totp::digits(typed).map(Secret::new) else { return false };
         let right = self.code(key, account);
@@ -63,7 +60,6 @@ impl LinkName {
     }
 
     /// Reads a token that [`LinkName::text`] created for this account. `None` for any other text.
-    #[must_use]
     pub fn read(key: &MintKey, account: AccountId, text: &str) -> Option<Self> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         let (named, mac) = bytes.split_at_checked(NAME_BYTES)?;

@@ -28,15 +28,11 @@ pub struct MintKey(Secret<[u8; 32]>);
 
 impl MintKey {
     /// Wraps 32 random bytes.
-    #[must_use]
     pub fn new(key: Secret<[u8; 32]>) -> Self {
         Self(key)
     }
 
     /// Generates a new key, for a new cluster.
-    ///
-    /// # Errors
-    /// When the system has no randomness.
     pub fn random() -> Result<Self, NoRandomness> {
         let mut key = [0; 32];
         aws_lc_rs::rand::fill(&mut key).map_err(|_| NoRandomness)?;
@@ -45,7 +41,6 @@ impl MintKey {
 
     /// A fingerprint that replaces a text which must not be shown. The same text of an account has the same fingerprint
     /// on all nodes, and the text cannot be found without this key.
-    #[must_use]
     pub fn fingerprint(&self, account: &str, text: &str) -> [u8; 16] {
         let mut context = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, self.0.expose()));
         context.update(b"conclave fingerprint 1");
@@ -61,7 +56,6 @@ impl MintKey {
     }
 
     /// The 32 bytes, to be sealed and stored.
-    #[must_use]
     pub fn expose(&self) -> &[u8; 32] {
         self.0.expose()
     }
@@ -107,13 +101,11 @@ enum Source {
 
 impl Mint {
     /// Uses the system's randomness.
-    #[must_use]
     pub fn random() -> Self {
         Self { source: Source::System, draws: 0 }
     }
 
     /// Generates the same values for the same key and name, on any node.
-    #[must_use]
     pub fn repeatable(key: &MintKey, name: &RequestName<'_>) -> Self {
         let mut context = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, key.0.expose()));
         context.update(b"conclave mint 1");
@@ -127,9 +119,6 @@ impl Mint {
     }
 
     /// Generates a version 4 UUID. Not a secret.
-    ///
-    /// # Errors
-    /// When the system has no randomness.
     pub fn uuid(&mut self) -> Result<Uuid, NoRandomness> {
         let bytes = self.draw("uuid")?;
         Ok(uuid::Builder::from_random_bytes(bytes).into_uuid())
@@ -137,9 +126,6 @@ impl Mint {
 
     /// Generates an account id: 12 digits, the first not zero, so that it survives a conversion to a number. `apply`
     /// decides whether it is free; if not, generate another one.
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn account_id(&mut self) -> Result<String, NoRandomness> {
         const COUNT: u64 = 900_000_000_000;
         loop {
@@ -152,9 +138,6 @@ impl Mint {
     }
 
     /// Generates an API key. Show it once, and store its [`super::token::SecretHash`].
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn api_key(&mut self, form: ApiKeyForm) -> Result<Secret<String>, NoRandomness> {
         match form {
             ApiKeyForm::Prefixed => self.prefixed("api key", API_KEY_PREFIX),
@@ -166,17 +149,11 @@ impl Mint {
     }
 
     /// Generates a refresh token: `crt_`, 190 random bits and a checksum. Store its [`super::token::SecretHash`].
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn refresh_token(&mut self) -> Result<Secret<String>, NoRandomness> {
         self.prefixed("refresh token", REFRESH_TOKEN_PREFIX)
     }
 
     /// Generates the next refresh token after this one. It begins with the same characters, which identify its session.
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn successor(&mut self, token: &str) -> Result<Secret<String>, NoRandomness> {
         // An invalid refresh token has no successor, so any new token will do.
         let Some(family) = token::family_of(token) else { return self.refresh_token() };
@@ -184,77 +161,50 @@ impl Mint {
     }
 
     /// Generates a key for a client that is to own an account.
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn client_key(&mut self) -> Result<ClientKey, NoRandomness> {
         let bytes = self.draw("client key")?;
         Ok(ClientKey::new(uuid::Builder::from_random_bytes(bytes).into_uuid()))
     }
 
     /// Generates the key of a user: `rak_` and 256 random bits. Store its [`super::token::SecretHash`].
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn subject_key(&mut self) -> Result<Secret<String>, NoRandomness> {
         let body = self.body("subject key", client_key::BODY_CHARS)?;
         Ok(Secret::new([SUBJECT_KEY_PREFIX, body.expose()].concat()))
     }
 
     /// Generates the secret that replaces a lost client key: `rrk_` and 256 random bits. Store its [`super::token::SecretHash`].
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn recovery_secret(&mut self) -> Result<Secret<String>, NoRandomness> {
         let body = self.body("recovery secret", client_key::BODY_CHARS)?;
         Ok(Secret::new([RECOVERY_PREFIX, body.expose()].concat()))
     }
 
     /// Generates the secret of an application: 190 random bits. Store its [`super::token::SecretHash`].
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn client_secret(&mut self) -> Result<Secret<String>, NoRandomness> {
         self.prefixed("client secret", CLIENT_SECRET_PREFIX)
     }
 
     /// Generates the secret in the cookie of a remembered device: 256 random bits. Store its [`super::token::SecretHash`].
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn device_secret(&mut self) -> Result<Secret<String>, NoRandomness> {
         self.body("device secret", client_key::BODY_CHARS)
     }
 
     /// Generates the secret of an authenticator app: 160 random bits (RFC 4226, section 4).
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn totp_secret(&mut self) -> Result<TotpSecret, NoRandomness> {
         Ok(TotpSecret::new(self.draw("totp secret")?))
     }
 
     /// Generates the secret that signs the events of a webhook.
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn webhook_secret(&mut self) -> Result<Secret<[u8; 32]>, NoRandomness> {
         Ok(Secret::new(self.draw("webhook secret")?))
     }
 
     /// Generates the id of a session. Not a secret: tokens and lists contain it.
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn session_id(&mut self) -> Result<Uuid, NoRandomness> {
         let bytes = self.draw("session")?;
         Ok(uuid::Builder::from_random_bytes(bytes).into_uuid())
     }
 
     /// Generates the id of a token (`jti`). Not a secret.
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn jti(&mut self) -> Result<Uuid, NoRandomness> {
         let bytes = self.draw("jti")?;
         Ok(uuid::Builder::from_random_bytes(bytes).into_uuid())

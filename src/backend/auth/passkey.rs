@@ -107,7 +107,6 @@ impl RelyingParty {
     /// `base` is the address of the cluster: `https://id.example.com`, or `http://localhost:8080`. `domain` is the
     /// domain of its passkeys if it is not the host. Returns `None` if browsers do not support passkeys there: for an
     /// IP address, without TLS except on localhost, and for a domain that does not contain the host.
-    #[must_use]
     pub fn new(base: &str, domain: Option<&str>) -> Option<Self> {
         let (scheme, authority) = base.split_once("://")?;
         let (host, port) = match authority.split_once(':') {
@@ -141,9 +140,6 @@ impl RelyingParty {
     }
 
     /// Creates the options for a new passkey or security key of the user `login`. Devices that have one of `known` are excluded.
-    ///
-    /// # Errors
-    /// [`PasskeyError::ClockOutOfRange`].
     pub fn registration_options(
         &self,
         owner: PasskeyUserHandle,
@@ -224,9 +220,6 @@ impl RelyingParty {
     }
 
     /// Creates the options to sign in with one of these passkeys and security keys, or with any passkey if there are none.
-    ///
-    /// # Errors
-    /// [`PasskeyError::ClockOutOfRange`].
     pub fn authentication_options(&self, allowed: &[Passkey]) -> Result<CeremonyOptions, PasskeyError> {
         let mut options = DiscoverableCredentialRequestOptions::passkey(&self.id);
         options.0.timeout = NonZeroU32::MAX;
@@ -322,7 +315,6 @@ impl RelyingParty {
 
 impl PasskeyUserHandle {
     /// The owner that the browser's answer names. `None` if there is none, or if it is of another system.
-    #[must_use]
     pub fn of(credential: &Value) -> Option<Self> {
         let handle = URL_SAFE_NO_PAD.decode(text(credential, "/response/userHandle").ok()?).ok()?;
         let (account, user) = handle.split_first_chunk::<{ AccountId::DIGITS }>()?;
@@ -344,7 +336,6 @@ impl PasskeyUserHandle {
 }
 
 /// The credential id that the browser's answer names.
-#[must_use]
 pub fn credential_id(credential: &Value) -> Option<Vec<u8>> {
     URL_SAFE_NO_PAD.decode(text(credential, "/id").ok()?).ok()
 }

@@ -61,19 +61,16 @@ impl Password {
     }
 
     /// The password as it was typed, if it differs from the text that is hashed.
-    #[must_use]
     pub fn as_typed(&self) -> Option<Self> {
         self.typed.clone().map(|text| Self { text, typed: None })
     }
 
     /// Its length in characters (Unicode code points), for rules about length.
-    #[must_use]
     pub fn chars(&self) -> usize {
         self.text.expose().chars().count()
     }
 
     /// The text, for hashing and for comparison with a list of common passwords.
-    #[must_use]
     pub fn expose(&self) -> &str {
         self.text.expose()
     }

@@ -45,13 +45,11 @@ impl HashParams {
     }
 
     /// Memory of one hash, in KiB.
-    #[must_use]
     pub fn memory_kib(self) -> u32 {
         self.memory_kib
     }
 
     /// Whether a hash at this cost should be replaced by one at the other cost.
-    #[must_use]
     pub fn is_below(self, other: Self) -> bool {
         self.memory_kib < other.memory_kib || self.passes < other.passes || self.lanes < other.lanes
     }

@@ -40,7 +40,6 @@ pub enum Breach {
 /// about names.
 ///
 /// Takes up to about 5 ms if the policy refuses common passwords, see [`guesses`]; otherwise some microseconds.
-#[must_use]
 pub fn breaches(policy: &PasswordPolicy, password: &Password, about: &[&str]) -> Vec<Breach> {
     let text = password.expose();
     let folded = Zeroizing::new(text.to_lowercase());
@@ -64,7 +63,6 @@ pub fn breaches(policy: &PasswordPolicy, password: &Password, about: &[&str]) ->
 
 impl Breach {
     /// The stable code of the rule for clients.
-    #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
             Self::TooShort(_) => "too_short",

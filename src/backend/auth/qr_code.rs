@@ -11,7 +11,6 @@ const BORDER: usize = 4;
 
 /// Draws a text as an SVG image; `None` if the text is too long. The image is black on white even on a dark page, and
 /// has no styles, because our pages do not allow them.
-#[must_use]
 pub fn svg(text: &str) -> Option<Secret<String>> {
     let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
     let width = code.width();

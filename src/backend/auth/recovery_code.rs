@@ -24,13 +24,11 @@ pub struct CodeSet {
 
 impl CodeSet {
     /// The code with this number as users see it: `3K7M-9QXT-2V5B`.
-    #[must_use]
     pub fn shown(&self, key: &MintKey, number: u8) -> Secret<String> {
         base32::in_groups(self.code(key, number).expose(), '-')
     }
 
     /// Whether a code that [`read`] returned is the one with this number.
-    #[must_use]
     pub fn is(&self, key: &MintKey, number: u8, typed: &Secret<String>) -> bool {
         let code = self.code(key, number);
         verify_slices_are_equal(code.expose().as_bytes(), typed.expose().as_bytes()).is_ok()
@@ -55,7 +53,6 @@ impl CodeSet {
 
 /// Reads a code as users type it: in any case, with any spaces and hyphens, O as zero, I and L as one. `None` if the
 /// text is not a code.
-#[must_use]
 pub fn read(text: &str) -> Option<Secret<String>> {
     let typed = text.chars().filter(|symbol| !symbol.is_whitespace() && !is_hyphen(*symbol));
     let code = typed.map(symbol).collect::<Option<String>>().map(Secret::new)?;

@@ -48,9 +48,6 @@ struct Dressed<'c> {
 }
 
 /// Puts a refresh token into a JWT.
-///
-/// # Errors
-/// See [`SignError`].
 pub fn dress(
     token: &Secret<String>,
     claims: &RefreshClaims<'_>,
@@ -70,10 +67,9 @@ fn name_of(secret: &str) -> Uuid {
 }
 
 /// Returns the account that the JWT names, and the refresh token in it. `None` for any other text.
-#[must_use]
 pub fn undress(text: &str) -> Option<(String, Secret<String>)> {
     #[derive(Deserialize)]
-    struct Said {
+    struct Payload {
         acct: String,
         secret: Secret<String>,
         r#type: String,
@@ -86,7 +82,7 @@ pub fn undress(text: &str) -> Option<(String, Secret<String>)> {
     else {
         return None;
     };
-    let said: Said = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok()?;
+    let said: Payload = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok()?;
     (said.r#type == "refresh").then_some((said.acct, said.secret))
 }
 

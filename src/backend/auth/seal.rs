@@ -65,15 +65,11 @@ const HEAD: usize = 1 + KeyId::BYTES;
 
 impl Sealer {
     /// Takes the keys of a key file: the one that encrypts, and those that only decrypt.
-    #[must_use]
     pub fn new(current: Kek, retired: Vec<Kek>) -> Self {
         Self { current, retired }
     }
 
     /// Encrypts a secret with its associated data. The result is 37 bytes longer: version, key id, nonce, ciphertext, tag.
-    ///
-    /// # Errors
-    /// When the system has no randomness.
     pub fn seal(&self, associated_data: &AssociatedData<'_>, secret: &[u8]) -> Result<Vec<u8>, SealError> {
         self.seal_as(Use::Secrets, associated_data, secret)
     }
@@ -91,17 +87,11 @@ impl Sealer {
     }
 
     /// Encrypts a data key. `name` says where the key is used.
-    ///
-    /// # Errors
-    /// Without randomness.
     pub fn wrap(&self, name: &str, key: &[u8; 32]) -> Result<Vec<u8>, SealError> {
         self.seal_as(Use::DataKeys, &data_key(name), key)
     }
 
     /// Decrypts a data key.
-    ///
-    /// # Errors
-    /// As [`Sealer::open`].
     pub fn unwrap(&self, name: &str, wrapped: &[u8]) -> Result<Secret<[u8; 32]>, SealError> {
         let opened = self.open_as(Use::DataKeys, &data_key(name), wrapped)?;
         opened.expose().as_slice().try_into().map(Secret::new).map_err(|_| SealError::Damaged)
@@ -147,7 +137,6 @@ impl Sealer {
     }
 
     /// Whether a secret should be encrypted again, because its key is no longer the first.
-    #[must_use]
     pub fn is_outdated(&self, sealed: &[u8]) -> bool {
         key_of(sealed) != Some(self.current.id())
     }
@@ -158,7 +147,6 @@ impl Sealer {
     }
 
     /// The token by which an operator on this machine authenticates to a node: the right to read the key file makes an operator.
-    #[must_use]
     pub fn operator_token(&self) -> Secret<String> {
         self.current.operator_token()
     }
@@ -169,7 +157,6 @@ impl Sealer {
     }
 
     /// Whether a token was made from one of the available keys.
-    #[must_use]
     pub fn is_operator(&self, token: &str) -> bool {
         let same =
             |key: &Kek| verify_slices_are_equal(key.operator_token().expose().as_bytes(), token.as_bytes());
@@ -188,7 +175,6 @@ impl fmt::Debug for Sealer {
 }
 
 /// The id of the key that encrypted these bytes; `None` if they are not an encrypted secret.
-#[must_use]
 pub fn key_of(sealed: &[u8]) -> Option<KeyId> {
     let (&version, rest) = sealed.split_first()?;
     let id = rest.first_chunk()?;

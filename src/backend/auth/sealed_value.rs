@@ -54,9 +54,6 @@ const VERSION: u8 = 1;
 const SALT_BYTES: usize = 16;
 
 /// Encrypts a value as text for a URL.
-///
-/// # Errors
-/// When the system has no randomness.
 pub fn seal(
     key: &MintKey,
     purpose: Purpose,
@@ -74,9 +71,6 @@ pub fn seal(
 }
 
 /// Decrypts a value that [`seal`] created.
-///
-/// # Errors
-/// See [`NotSealedHere`].
 pub fn open<T: DeserializeOwned>(
     key: &MintKey,
     purpose: Purpose,

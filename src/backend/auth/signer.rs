@@ -32,9 +32,6 @@ impl SigningKey {
     ///
     /// It uses the system's randomness even for a repeatable request: the key signs for months, and must not be derived
     /// from the cluster's mint key.
-    ///
-    /// # Errors
-    /// When the system has no randomness.
     pub fn generate_ed25519() -> Result<Secret<Vec<u8>>, NoRandomness> {
         let pair = Ed25519KeyPair::generate().map_err(|_| NoRandomness)?;
         let document = pair.to_pkcs8().map_err(|_| NoRandomness)?;
@@ -61,21 +58,16 @@ impl SigningKey {
     }
 
     /// The key that verifies signatures of this one.
-    #[must_use]
     pub fn verifying(&self) -> &VerifyingKey {
         &self.verifying
     }
 
     /// The private key, to be encrypted.
-    #[must_use]
     pub fn private(&self) -> &Secret<Vec<u8>> {
         &self.private
     }
 
     /// Signs an access token.
-    ///
-    /// # Errors
-    /// See [`SignError`].
     pub fn sign(&self, claims: &Claims) -> Result<Secret<String>, SignError> {
         self.sign_as(ACCESS_TOKEN_TYP, claims)
     }

@@ -30,19 +30,16 @@ const CHECKSUM_CHARS: usize = 6;
 const ALPHABET: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
 /// Hashes a token as the client sent it. Not for passwords: those are guessable and need [`super::hasher`].
-#[must_use]
 pub fn hash(token: &str) -> SecretHash {
     SecretHash::new(sha256(token.as_bytes()))
 }
 
 /// Whether both are the hash of the same token, in constant time.
-#[must_use]
 pub fn is_same(one: &SecretHash, other: &SecretHash) -> bool {
     verify_slices_are_equal(one.as_bytes(), other.as_bytes()).is_ok()
 }
 
 /// Hashes a refresh token as the client sent it.
-#[must_use]
 pub fn refresh_hash(token: &str) -> RefreshHash {
     let whole = hash(token);
     // With a mark, so that a token cut off at this position does not match.
@@ -67,7 +64,6 @@ pub(super) fn sha256(bytes: &[u8]) -> [u8; 32] {
 
 /// The format of a text that may be an API key; `None` if it cannot be one, so that no lookup is needed. A UUID must
 /// have the spelling in which it was issued: hyphenated, lower case, version 4.
-#[must_use]
 pub fn parse_api_key(text: &str) -> Option<ApiKeyForm> {
     if has_form(text, API_KEY_PREFIX) {
         return Some(ApiKeyForm::Prefixed);
@@ -80,7 +76,6 @@ pub fn parse_api_key(text: &str) -> Option<ApiKeyForm> {
 }
 
 /// Whether a text has the format of our refresh tokens.
-#[must_use]
 pub fn parse_refresh_token(text: &str) -> bool {
     has_form(text, REFRESH_TOKEN_PREFIX)
 }

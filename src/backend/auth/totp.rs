@@ -18,7 +18,6 @@ const CODES: u32 = 1_000_000;
 
 /// The 30-second step since 1970 that a code belongs to: the current one, the previous or the next, because clocks
 /// differ and people need time to type.
-#[must_use]
 pub fn step_of(secret: &TotpSecret, code: &str, now: LogTime) -> Option<u64> {
     let code = read(code)?;
     let step = now.0 / STEP_MS;
@@ -56,13 +55,11 @@ fn digit(symbol: char) -> Option<u32> {
 }
 
 /// The secret in base32 and groups of four, for users who type it.
-#[must_use]
 pub fn shown(secret: &TotpSecret) -> Secret<String> {
     base32::in_groups(&base32::encode(base32::STANDARD, secret.as_bytes()), ' ')
 }
 
 /// The secret as a URI for authenticator apps. They show its codes with the names of the issuer and of the user.
-#[must_use]
 pub fn uri(secret: &TotpSecret, issuer: &str, login: &str) -> Secret<String> {
     // A colon ends the issuer, even if it is escaped.
     let [issuer, login] = [issuer, login].map(|name| escaped(&name.replace(':', " ")));

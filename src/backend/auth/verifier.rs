@@ -90,7 +90,6 @@ impl Verifier {
     pub const MAX_TOKEN_BYTES: usize = 8 * 1024;
 
     /// Caches at least `capacity` tokens, each in about 1 kB.
-    #[must_use]
     pub fn new(capacity: NonZeroUsize) -> Self {
         install_provider();
         Self { cache: TokenCache::new(capacity) }
@@ -101,9 +100,6 @@ impl Verifier {
     ///
     /// **The caller must check that the session still exists**, in rows that are fresh enough, every time: the verifier
     /// does not know of revocations.
-    ///
-    /// # Errors
-    /// See [`TokenError`].
     pub fn verify<'t>(
         &self,
         token: impl Into<Presented<'t>>,
@@ -135,7 +131,6 @@ impl Verifier {
 
     /// The account that a token claims, **unverified**: use it only to find the key set for [`Verifier::verify`]. A
     /// cached token is not read again.
-    #[must_use]
     pub fn claimed_account(&self, token: &Presented<'_>) -> Option<String> {
         match self.cache.peek(token.hash.as_ref()?) {
             Some(claims) => Some(claims.acct.clone()),
@@ -144,7 +139,6 @@ impl Verifier {
     }
 
     /// The number of cached tokens, for metrics.
-    #[must_use]
     pub fn cached(&self) -> usize {
         self.cache.len()
     }

@@ -1,9 +1,9 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use super::super::keys::KeyAlgorithm;
-use super::super::signer::SigningKey;
 use super::*;
+use crate::auth::keys::KeyAlgorithm;
+use crate::auth::signer::SigningKey;
 use crate::secret::Secret;
 
 pub(super) const NOW: LogTime = LogTime(1_800_000_000_000);
@@ -171,7 +171,7 @@ fn who_has_hundreds_of_roles_has_a_token_that_counts() {
 
 #[test]
 fn bad_keys_are_refused() {
-    use super::super::keys::KeyError;
+    use crate::auth::keys::KeyError;
     let made =
         |kid: &str, algorithm, bytes: &[u8]| SigningKey::new(kid, algorithm, Secret::new(bytes.to_vec()));
     assert_eq!(made("k", KeyAlgorithm::Hs256, &[1; 31]).err(), Some(KeyError::SecretTooShort));

@@ -7,7 +7,6 @@ use hyper::http::uri::Authority;
 
 /// Returns the host of `host`, `host:port` or `[v6]:port` in lower case, without port, brackets and final dot; `None`
 /// for any other text.
-#[must_use]
 pub fn host_of(text: &str) -> Option<String> {
     let authority = text.parse::<Authority>().ok().filter(|_| !text.contains('@'))?;
     let name = authority.host();

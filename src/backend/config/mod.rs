@@ -296,7 +296,6 @@ impl Config {
 
     /// The base URL for clients: `public_url`, or the listening address. `localhost` replaces an address that clients
     /// cannot connect to.
-    #[must_use]
     pub fn base_url(&self) -> String {
         let scheme = if self.tls.is_some() { "https" } else { "http" };
         let url = self.public_url.clone().unwrap_or_else(|| format!("{scheme}://{}", self.http_listen));

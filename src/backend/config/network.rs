@@ -17,7 +17,6 @@ pub struct BadNetwork;
 
 impl Network {
     /// Whether the network contains the address. An IPv4-mapped IPv6 address counts as the IPv4 address.
-    #[must_use]
     pub fn contains(&self, address: IpAddr) -> bool {
         masked(address.to_canonical(), self.prefix) == Some(self.first)
     }

@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use zeroize::Zeroizing;
 
-use super::sources::{Given, Values};
+use super::sources::{RawValue, Values};
 use super::table::SETTINGS;
 use super::{ConfigError, Origin, text};
 
@@ -172,7 +172,7 @@ impl Older {
     }
 
     /// Builds `http_listen` from its host and port, one of which may be missing.
-    fn listen(&self) -> Result<Option<(Given, Origin)>, ConfigError> {
+    fn listen(&self) -> Result<Option<(RawValue, Origin)>, ConfigError> {
         let mut parts = Values::new();
         for (variable, meaning) in self.set_ones() {
             let part = match meaning {
@@ -190,7 +190,7 @@ impl Older {
         };
         let mut origin = None;
         for (part, (given, from)) in parts {
-            let Given::One(text) = given else { continue };
+            let RawValue::One(text) = given else { continue };
             let problem = match part {
                 "host" => host(&text).map(|host| address.set_ip(host)),
                 _ => port(&text).map(|port| address.set_port(port)),
@@ -198,7 +198,7 @@ impl Older {
             problem.map_err(|problem| ConfigError::Bad { name: LISTEN, origin: from.clone(), problem })?;
             origin = Some(from);
         }
-        Ok(origin.map(|origin| (Given::One(address.to_string()), origin)))
+        Ok(origin.map(|origin| (RawValue::One(address.to_string()), origin)))
     }
 
     fn allows_origins(&self) -> Result<Option<bool>, ConfigError> {
@@ -249,7 +249,7 @@ fn agree(
     value: String,
 ) -> Result<(), ConfigError> {
     match values.get(name) {
-        Some((Given::One(other), origin)) if *other != value => Err(ConfigError::Conflict {
+        Some((RawValue::One(other), origin)) if *other != value => Err(ConfigError::Conflict {
             name: if SETTINGS.iter().any(|setting| setting.name == name) { name } else { LISTEN },
             one: origin.clone(),
             other: Origin::Variable(variable.to_owned()),
@@ -262,8 +262,8 @@ fn agree(
     }
 }
 
-fn one(value: String, variable: &str) -> (Given, Origin) {
-    (Given::One(value), Origin::Variable(variable.to_owned()))
+fn one(value: String, variable: &str) -> (RawValue, Origin) {
+    (RawValue::One(value), Origin::Variable(variable.to_owned()))
 }
 
 /// Never includes the value, which may be a secret.

@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 
 use super::address::{advertised, allowed_host, base_url, listening, localhost_for, origin, peer};
 use super::older::truth;
-use super::sources::{Given, Values};
+use super::sources::{RawValue, Values};
 use super::table::SETTINGS;
 use super::text;
 use super::{
@@ -168,9 +168,9 @@ impl Reader {
         // Wiped when dropped, because some are secrets.
         let text = Zeroizing::new(match self.values.get_mut(name) {
             None => return Ok(None),
-            Some((Given::One(text), _)) => std::mem::take(text),
-            Some((Given::Many(texts), _)) if texts.len() == 1 => texts.pop().unwrap_or_default(),
-            Some((Given::Many(_), _)) => {
+            Some((RawValue::One(text), _)) => std::mem::take(text),
+            Some((RawValue::Many(texts), _)) if texts.len() == 1 => texts.pop().unwrap_or_default(),
+            Some((RawValue::Many(_), _)) => {
                 return Err(self.bad(name, "must be one value, not a list".to_owned()));
             }
         });
@@ -220,8 +220,8 @@ impl Reader {
     ) -> Result<Vec<T>, ConfigError> {
         let texts = match self.values.get_mut(name) {
             None => return Ok(Vec::new()),
-            Some((Given::One(text), _)) => vec![std::mem::take(text)],
-            Some((Given::Many(texts), _)) => std::mem::take(texts),
+            Some((RawValue::One(text), _)) => vec![std::mem::take(text)],
+            Some((RawValue::Many(texts), _)) => std::mem::take(texts),
         };
         let texts: Vec<String> = texts.iter().map(|text| text::bare(text).to_owned()).collect();
         let texts = match texts.as_slice() {

@@ -53,12 +53,12 @@ impl Flags {
 }
 
 /// A value before its type is known. A single text can also be a list, separated by commas.
-pub(super) enum Given {
+pub(super) enum RawValue {
     One(String),
     Many(Vec<String>),
 }
 
-impl Given {
+impl RawValue {
     /// The text that is compared with the value of another name: without surrounding white space and quotes.
     fn compared(&self) -> String {
         let text = match self {
@@ -69,7 +69,7 @@ impl Given {
     }
 }
 
-pub(super) type Values = BTreeMap<&'static str, (Given, Origin)>;
+pub(super) type Values = BTreeMap<&'static str, (RawValue, Origin)>;
 
 /// Returns the value with the highest precedence for each setting, and notices for the operator.
 pub(super) fn gather(
@@ -82,7 +82,7 @@ pub(super) fn gather(
         from_file(path, &mut values)?;
     }
     let (mut stronger, older, mut notices) = from_environment(environment)?;
-    let flags = flags.0.into_iter().map(|(name, given)| (name, (Given::Many(given), Origin::Flag)));
+    let flags = flags.0.into_iter().map(|(name, given)| (name, (RawValue::Many(given), Origin::Flag)));
     let mut flags: Values = flags.collect();
     rename(&mut flags)?;
     stronger.extend(flags);
@@ -127,17 +127,17 @@ pub(super) fn from_text(path: &Path, text: &str, values: &mut Values) -> Result<
     rename(values)
 }
 
-fn from_toml(value: toml::Value) -> Option<Given> {
+fn from_toml(value: toml::Value) -> Option<RawValue> {
     match value {
-        toml::Value::String(text) => Some(Given::One(text)),
-        toml::Value::Integer(number) => Some(Given::One(number.to_string())),
-        toml::Value::Float(number) => Some(Given::One(number.to_string())),
-        toml::Value::Boolean(truth) => Some(Given::One(truth.to_string())),
+        toml::Value::String(text) => Some(RawValue::One(text)),
+        toml::Value::Integer(number) => Some(RawValue::One(number.to_string())),
+        toml::Value::Float(number) => Some(RawValue::One(number.to_string())),
+        toml::Value::Boolean(truth) => Some(RawValue::One(truth.to_string())),
         toml::Value::Array(items) => items
             .into_iter()
             .map(|item| item.as_str().map(str::to_owned))
             .collect::<Option<Vec<_>>>()
-            .map(Given::Many),
+            .map(RawValue::Many),
         toml::Value::Datetime(_) | toml::Value::Table(_) => None,
     }
 }
@@ -170,7 +170,7 @@ fn from_environment(
         if old.is_some() {
             older.set(name, value);
         } else {
-            own.insert(name, (Given::One(value), origin));
+            own.insert(name, (RawValue::One(value), origin));
         }
     }
     rename(&mut own)?;
@@ -180,8 +180,8 @@ fn from_environment(
 /// `jwt_secret` as it was given, if reading it removes something; then a notice says so.
 pub(super) fn untrimmed_jwt_secret(values: &Values, notices: &mut Vec<String>) -> Option<Secret<String>> {
     let given = match &values.get("jwt_secret")?.0 {
-        Given::One(text) => text,
-        Given::Many(texts) => texts.first()?,
+        RawValue::One(text) => text,
+        RawValue::Many(texts) => texts.first()?,
     };
     text::secret(given).ok().filter(|trimmed| !trimmed.is_empty() && *trimmed != given.as_str())?;
     notices.push(

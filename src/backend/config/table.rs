@@ -15,13 +15,11 @@ pub struct Setting {
 
 impl Setting {
     /// The name in the environment.
-    #[must_use]
     pub fn variable(&self) -> String {
         variable_of(self.name)
     }
 
     /// The name in earlier releases, which is still accepted.
-    #[must_use]
     pub fn earlier_name(&self) -> Option<&'static str> {
         RENAMED.into_iter().find(|(_, name)| *name == self.name).map(|(earlier, _)| earlier)
     }

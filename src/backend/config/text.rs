@@ -36,9 +36,6 @@ pub fn read(path: &Path) -> io::Result<Zeroizing<String>> {
 }
 
 /// Decodes UTF-8 or UTF-16, removes the byte-order mark, and ends each line with a line feed.
-///
-/// # Errors
-/// See [`BadText`].
 pub fn decode(bytes: &[u8]) -> Result<Zeroizing<String>, BadText> {
     let text = match bytes {
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
@@ -109,7 +106,6 @@ pub fn secret(text: &str) -> Result<&str, ControlCharacter> {
 }
 
 /// Removes surrounding white space and quotes.
-#[must_use]
 pub fn bare(text: &str) -> &str {
     let text = trim(text);
     unquoted(text).map_or(text, trim)

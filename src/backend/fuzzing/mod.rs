@@ -23,7 +23,6 @@ pub const TARGETS: [Target; 12] = [
 ];
 
 /// The data as text; nothing where it is none.
-#[must_use]
 pub fn utf8(data: &[u8]) -> Option<&str> {
     std::str::from_utf8(data).ok()
 }

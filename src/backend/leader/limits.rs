@@ -98,7 +98,6 @@ pub enum Gate {
 
 impl Gate {
     /// The name of the gate in metrics.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::SignIn => "login",

@@ -87,7 +87,6 @@ pub enum LeaderError {
 
 impl Leader {
     /// Sends requests through `cluster`, and handles the requests that other nodes send to this node.
-    #[must_use]
     pub fn new(cluster: Cluster, tenants: Tenants) -> Self {
         let handler = Arc::new(Handler { tenants, limits: Arc::default(), node: OnceLock::new() });
         cluster.set_call_handler(Arc::<Handler>::clone(&handler));

@@ -85,7 +85,6 @@ static DROPPED: AtomicU64 = AtomicU64::new(0);
 static FAILED: AtomicU64 = AtomicU64::new(0);
 
 /// Returns the numbers so far.
-#[must_use]
 pub fn stats() -> ExportStats {
     let read = |figure: &AtomicU64| figure.load(Ordering::Relaxed);
     ExportStats { exported: read(&EXPORTED), dropped: read(&DROPPED), failed: read(&FAILED) }

@@ -59,7 +59,6 @@ pub(super) fn request() -> Option<Arc<str>> {
 }
 
 /// The id and the span of the request that this task works for; `None` for work that a node starts itself.
-#[must_use]
 pub fn current() -> Option<Trace> {
     Some(Trace { request: String::from(&*request()?), parent: parent() })
 }
@@ -95,7 +94,6 @@ pub fn answered(span: &Span, route: &'static str, status: u16) {
 }
 
 /// Reads a `traceparent` (W3C Trace Context, section 3.2). Additional fields of later versions are ignored.
-#[must_use]
 pub fn read(text: &str) -> Option<SpanContext> {
     let mut parts = text.trim().split('-');
     let (version, trace, span, flags) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);

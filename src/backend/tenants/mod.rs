@@ -195,9 +195,6 @@ impl Tenants {
     }
 
     /// As [`Tenants::start`], with `cluster` as the log. The cluster gets `timeout` to decide an entry.
-    ///
-    /// # Errors
-    /// As [`Tenants::start`].
     pub async fn proposing_to(cluster: Cluster, limits: Limits, timeout: Duration) -> Result<Self, SpawnErr> {
         Self::start(limits, move |proposals| {
             let cluster = cluster.clone();
@@ -207,9 +204,6 @@ impl Tenants {
     }
 
     /// Submits a proposal to the log, in the order of the calls for its account. Answers by the deadline.
-    ///
-    /// # Errors
-    /// See [`Refused`].
     pub async fn submit(
         &self,
         account: &AccountKey,
@@ -246,7 +240,6 @@ impl Tenants {
     }
 
     /// Figures for metrics.
-    #[must_use]
     pub fn stats(&self) -> TenantsStats {
         let Inner { shared, registry, .. } = &*self.inner;
         let (admitted, admitted_bytes, refused) = shared.admission.figures();

@@ -219,8 +219,9 @@ mod tests {
     use tokio::net::TcpListener;
     use tokio::task::JoinHandle;
 
-    use super::super::verify::{check, tests::lines};
     use super::*;
+    use crate::audit::verify::check;
+    use crate::audit::verify::tests::lines;
     use crate::config::Flags;
     use crate::http::problem::{self, Asked, Problem};
 

@@ -213,7 +213,6 @@ impl Drop for Folder {
 }
 
 /// Returns the settings of a running node of the `conclave dev` that uses this folder: the first node that accepts connections.
-#[must_use]
 pub fn running(folder: &Path) -> Option<PathBuf> {
     lock_of(folder)?;
     let settings = (1..=9).map(|node| folder.join(format!("node-{node}.toml")));
@@ -224,7 +223,6 @@ pub fn running(folder: &Path) -> Option<PathBuf> {
 }
 
 /// Returns the lock of the `conclave dev` that wrote these settings. `None` if that process has ended.
-#[must_use]
 pub fn lock_beside(settings: &Path) -> Option<File> {
     lock_of(settings.parent()?)
 }

@@ -232,7 +232,7 @@ mod tests {
             let log = folder.join(format!("{node}.log"));
             let child = shell(script, &log);
             let settings = PathBuf::from(format!("node-{node}.toml"));
-            nodes.add(Started { node, pid: 0, http: super::super::loopback(1), log, settings }, child);
+            nodes.add(Started { node, pid: 0, http: crate::dev::loopback(1), log, settings }, child);
         }
         nodes
     }

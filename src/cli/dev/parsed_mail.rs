@@ -24,7 +24,6 @@ pub struct ParsedMail {
 
 impl ParsedMail {
     /// Parses a mail. Missing parts are empty.
-    #[must_use]
     pub fn read(mail: &[u8]) -> Self {
         let mail = String::from_utf8_lossy(mail);
         let kind = header(&mail, "Content-Type");

@@ -7,11 +7,11 @@ use conclave_cluster::{Clock, SystemClock};
 use serde::Deserialize;
 use tokio::time::sleep;
 
-use super::super::members::{self, Members};
-use super::super::{Failure, ask, operator};
 use super::{Check, Health, local};
 use crate::clock::parse_rfc3339;
 use crate::config::Config;
+use crate::members::{self, Members};
+use crate::{Failure, ask, operator};
 
 /// The answer of `GET /v1/cluster/reports`.
 #[derive(Debug, Deserialize)]

@@ -2,11 +2,11 @@
 
 use conclave_cluster::{Clock, LogTime, SystemClock};
 
-use super::super::mail::{ClusterMail, PATH};
-use super::super::operator;
 use super::{Check, Health};
 use crate::clock::parse_rfc3339;
 use crate::config::Config;
+use crate::mail::{ClusterMail, PATH};
+use crate::operator;
 
 const NAME: &str = "mails";
 /// If a mail has waited longer, several attempts to send it have failed.

@@ -5,12 +5,12 @@ use std::time::SystemTime;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::call::answer;
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::wire;
 use super::{Account, Answer, Call, Client, Read, User, Write};
+use crate::call::answer;
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::wire;
 
 /// The data of a new account and its root user.
 #[derive(Clone, Debug, Serialize)]

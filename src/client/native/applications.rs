@@ -7,11 +7,12 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::{call::answer, wire};
 use super::{Account, Answer, Call, Changed, Client, Page, Pages, Read, Write};
+use crate::call::answer;
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::wire;
 
 /// The applications of an account.
 #[derive(Clone, Debug)]

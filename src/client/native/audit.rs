@@ -4,9 +4,9 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::path::Target;
-use super::super::wire;
 use super::{Account, Answer, Call, Page, Read};
+use crate::path::Target;
+use crate::wire;
 
 /// The audit log of an account.
 #[derive(Clone, Debug)]

@@ -6,12 +6,12 @@ use std::time::SystemTime;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::call::{answer, nothing};
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::wire;
 use super::{Answer, AuditHead, AuditQuery, AuditRecord, Call, Client, Page, PasswordLink, Read, Write};
+use crate::call::{answer, nothing};
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::wire;
 
 /// The state of the cluster as the answering node sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]

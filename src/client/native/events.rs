@@ -9,13 +9,13 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::super::call::{is_token_refused, success};
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::transport::{Outgoing, Raw};
-use super::super::{Client, Error};
 use super::{Audit, AuditRecord};
+use crate::call::{is_token_refused, success};
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::transport::{Outgoing, Raw};
+use crate::{Client, Error};
 
 /// Selects events; `None` does not filter.
 #[derive(Clone, Debug, Default)]

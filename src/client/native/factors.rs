@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::super::call::unstamped;
-use super::super::path::Target;
-use super::super::{Error, wire};
 use super::{Account, Answer, Call, Page, Read, Write};
+use crate::call::unstamped;
+use crate::path::Target;
 use crate::secret::Secret;
+use crate::{Error, wire};
 
 /// The second factors of an account's users. A user is identified by id, name, e-mail address or `me`.
 #[derive(Clone, Debug)]

@@ -7,9 +7,9 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::super::path::Target;
-use super::super::wire;
 use super::{Account, Answer, Call, Changed, Page, Pages, Principal, PrincipalView, Read, Write};
+use crate::path::Target;
+use crate::wire;
 
 /// The groups of an account. Calls identify a group by its id; [`Groups::find`] returns the id for a name.
 #[derive(Clone, Debug)]

@@ -6,12 +6,12 @@ use std::time::SystemTime;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::call::success;
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::wire;
 use super::{Account, Answer, Call, Client, Pages, User, Users, Write};
+use crate::call::success;
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::wire;
 
 /// The invitations of an account.
 #[derive(Clone, Debug)]

@@ -6,12 +6,12 @@ use std::time::SystemTime;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::call::answer;
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::wire;
 use super::{Account, Answer, Call, Changed, Client, Pages, Read, Write};
+use crate::call::answer;
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::wire;
 
 /// The mails to the users of an account.
 #[derive(Clone, Debug)]

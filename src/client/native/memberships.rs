@@ -6,8 +6,8 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize, Serializer};
 use uuid::Uuid;
 
-use super::super::path::Target;
 use super::{Account, Answer, Call, Page, Pages, Read, Write};
+use crate::path::Target;
 
 /// The assignment of roles in an account.
 #[derive(Clone, Debug)]

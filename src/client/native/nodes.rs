@@ -6,12 +6,12 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::super::call::{answer, nothing};
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::wire;
 use super::{Answer, Call, Client, Read, Write};
+use crate::call::{answer, nothing};
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::wire;
 
 /// The state of the cluster after a change of its members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]

@@ -4,10 +4,10 @@ use reqwest::Method;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::super::call::answer;
-use super::super::path::Target;
 use super::{Account, Answer, Call, Read};
 use crate::Error;
+use crate::call::answer;
+use crate::path::Target;
 
 /// One page of a list.
 #[derive(Clone, Debug, Deserialize)]
@@ -45,7 +45,7 @@ impl<T: DeserializeOwned + Send + 'static> Pages<T> {
     }
 
     /// Reads the page after the one with this cursor. For a consistent list, read each page at
-    /// [`super::super::Consistency::AsOf`] with the revision of the first page.
+    /// [`crate::Consistency::AsOf`] with the revision of the first page.
     pub fn after(&self, cursor: &str) -> Call<Answer<Page<T>>, Read> {
         self.part(Some(cursor))
     }

@@ -3,9 +3,9 @@
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::wire;
 use super::{Account, Answer, Call, Read, Write};
 use crate::secret::Secret;
+use crate::wire;
 
 /// How well a password withstands guessing, and whether it may be set.
 #[derive(Clone, Debug, PartialEq, Deserialize)]

@@ -3,10 +3,10 @@
 use reqwest::Method;
 use serde::Deserialize;
 
-use super::super::call::answer;
-use super::super::path::Target;
-use super::super::proof::Proof;
 use super::{Answer, Call, Client, Read};
+use crate::call::answer;
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
 
 /// The reports of the nodes.

@@ -6,8 +6,8 @@ use std::time::SystemTime;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::wire;
 use super::{Account, Answer, Call, Pages, Read, Write};
+use crate::wire;
 
 /// The roles of an account.
 #[derive(Clone, Debug)]

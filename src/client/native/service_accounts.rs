@@ -7,9 +7,9 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::super::wire;
 use super::{Account, Answer, Call, Page, Pages, Read, Write};
 use crate::secret::Secret;
+use crate::wire;
 
 /// The service accounts of an account. A service account is identified by id, name or `me`.
 #[derive(Clone, Debug)]

@@ -7,8 +7,8 @@ use reqwest::Method;
 use serde::Deserialize;
 use uuid::Uuid;
 
-use super::super::wire;
 use super::{Account, Answer, Call, Page, Principal, Read, Write};
+use crate::wire;
 
 /// The sessions of an account.
 #[derive(Clone, Debug)]

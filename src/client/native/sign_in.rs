@@ -8,13 +8,13 @@ use serde_json::Value;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::super::call::{answer, unstamped};
-use super::super::path::Target;
-use super::super::proof::Proof;
-use super::super::wire;
 use super::factors::{PasskeyAnswer, PasskeyOptions};
 use super::{Account, Answer, Call, Client, NewUser, Read, User, Write};
+use crate::call::{answer, unstamped};
+use crate::path::Target;
+use crate::proof::Proof;
 use crate::secret::Secret;
+use crate::wire;
 
 /// Whether refresh tokens rotate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]

@@ -4,8 +4,8 @@ use std::time::SystemTime;
 
 use serde::Deserialize;
 
-use super::super::wire;
 use super::{Account, Answer, Call, Read};
+use crate::wire;
 
 /// The period that is counted, in UTC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -3,9 +3,9 @@
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::wire;
 use super::{Account, Answer, Call, Read, Tokens, Write};
 use crate::secret::Secret;
+use crate::wire;
 
 /// The tokens of an account.
 #[derive(Clone, Debug)]

@@ -7,9 +7,9 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::super::wire;
 use super::{Account, Answer, Call, Pages, Read, Write};
 use crate::secret::Secret;
+use crate::wire;
 
 /// The users of an account. A user is identified by id, name, e-mail address or `me`.
 #[derive(Clone, Debug)]

@@ -7,10 +7,10 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::super::path::Target;
-use super::super::wire;
 use super::{Account, Answer, Call, Page, Pages, Read, Write};
+use crate::path::Target;
 use crate::secret::Secret;
+use crate::wire;
 
 /// The webhooks of an account.
 #[derive(Clone, Debug)]

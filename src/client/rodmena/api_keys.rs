@@ -4,10 +4,10 @@ use reqwest::Method;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::super::wire::exposed;
 use super::wire::data;
 use super::{AuthClient, Call, Read, Target, Write, at};
 use crate::secret::Secret;
+use crate::wire::exposed;
 
 /// An API key to be made.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

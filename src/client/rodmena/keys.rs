@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::super::wire::{exposed, exposed_if_any};
 use super::wire::data;
 use super::{AuthClient, Call, Client, Proof, Target, Write};
 use crate::secret::Secret;
+use crate::wire::{exposed, exposed_if_any};
 
 /// The result of rotating the key.
 #[derive(Clone, Debug, Deserialize)]

@@ -3,10 +3,10 @@
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::super::call::success;
-use super::super::transport::Raw;
-use super::super::wire::parse;
 use crate::Error;
+use crate::call::success;
+use crate::transport::Raw;
+use crate::wire::parse;
 
 #[derive(Deserialize)]
 struct Bare<T> {

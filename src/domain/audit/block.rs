@@ -75,20 +75,17 @@ struct Entry {
 type Fields<Text> = (Timestamp, u64, Actor, (Option<Text>, Option<Text>), Text, Text, bool, Text, u32);
 
 /// The number of the block that contains a record.
-#[must_use]
 pub const fn number_of(sequence: u64) -> u64 {
     sequence.saturating_sub(1) / RECORDS
 }
 
 /// The name of a block's file, such as `123456789012/a/0000002a`.
-#[must_use]
 pub fn name_of(account: AccountId, trail: Trail, number: u64) -> String {
     let [letter] = trail.key();
     format!("{account}/{}/{number:08x}", char::from(letter))
 }
 
 /// Parses the name of a block's file: the reverse of [`name_of`].
-#[must_use]
 pub fn block_of(name: &str) -> Option<(Chain, u64)> {
     let (account, rest) = name.split_once('/')?;
     let (letter, number) = rest.split_once('/')?;
@@ -101,19 +98,16 @@ pub fn block_of(name: &str) -> Option<(Chain, u64)> {
 
 impl Block {
     /// The oldest record.
-    #[must_use]
     pub fn first(&self) -> &AuditRecord {
         self.records.first().unwrap_or(&NO_RECORD)
     }
 
     /// The newest record.
-    #[must_use]
     pub fn last(&self) -> &AuditRecord {
         self.records.last().unwrap_or(&NO_RECORD)
     }
 
     /// The content of the block's file.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut plain = Vec::new();
         for record in &self.records {
@@ -142,7 +136,6 @@ impl Block {
     }
 
     /// Decodes a block of this trail; `None` if the bytes are no such block, or were changed.
-    #[must_use]
     pub fn decode(chain: Chain, bytes: &[u8]) -> Option<Self> {
         let unpacked = Unpacked::of(chain, bytes)?;
         let records =
@@ -153,7 +146,6 @@ impl Block {
 
 impl Unpacked {
     /// Inflates and verifies a block of this trail; `None` if the bytes are no such block, or were changed.
-    #[must_use]
     pub fn of(chain: Chain, bytes: &[u8]) -> Option<Self> {
         let head = BlockHead::read(bytes)?;
         let plain = inflated(bytes.get(HEAD_BYTES..)?)?;
@@ -170,19 +162,16 @@ impl Unpacked {
     }
 
     /// The number of the block.
-    #[must_use]
     pub const fn number(&self) -> u64 {
         number_of(self.first)
     }
 
     /// The actor of a record; `None` if the block does not contain that record.
-    #[must_use]
     pub fn actor(&self, sequence: u64) -> Option<&Actor> {
         self.entry(sequence).map(|entry| &entry.by)
     }
 
     /// Decodes a record; `None` if the block does not contain it.
-    #[must_use]
     pub fn record(&self, sequence: u64) -> Option<AuditRecord> {
         let entry = self.entry(sequence)?;
         let fields: Fields<String> = postcard::from_bytes(self.plain.get(entry.start..)?).ok()?;
@@ -210,7 +199,6 @@ impl Unpacked {
 
 impl BlockHead {
     /// Decodes the head of a block. `bytes` may be only the beginning of the block.
-    #[must_use]
     pub fn read(bytes: &[u8]) -> Option<Self> {
         let mut rest = bytes;
         let [VERSION] = take::<1>(&mut rest)? else { return None };
@@ -230,13 +218,11 @@ impl BlockHead {
     }
 
     /// The last record of the block, if the block contains `sequence` and certainly no matching record.
-    #[must_use]
     pub fn skips(&self, sequence: u64, wanted: &Wanted) -> Option<u64> {
         (self.has(sequence) && self.filter.lacks(wanted)).then_some(self.last)
     }
 
     /// Whether this record is older than `moment`; `None` if the head cannot tell.
-    #[must_use]
     pub fn is_before(&self, sequence: u64, moment: Timestamp) -> Option<bool> {
         if !self.has(sequence) {
             return None;

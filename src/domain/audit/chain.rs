@@ -24,7 +24,6 @@ pub struct Chain {
 
 impl Chain {
     /// The bytes whose SHA-256 is the record's hash.
-    #[must_use]
     pub fn hashed(self, record: &AuditRecord) -> Vec<u8> {
         // If the encoding failed, the result would differ from every stored hash, and the error would be noticed.
         let encoded = |plain: &AuditRecord| postcard::to_extend(plain, self.head()).unwrap_or_default();
@@ -37,7 +36,6 @@ impl Chain {
     }
 
     /// The correct hash of the record.
-    #[must_use]
     pub fn hash_of(self, record: &AuditRecord) -> [u8; 32] {
         Sha256::digest(self.hashed(record)).into()
     }
@@ -55,7 +53,6 @@ impl Chain {
 
     /// Decodes the output of [`Chain::hashed`] and adds its hash; `None` if the bytes are no record of this
     /// chain, or encoded differently.
-    #[must_use]
     pub fn record_of(self, hashed: &[u8]) -> Option<AuditRecord> {
         let plain: AuditRecord = postcard::from_bytes(hashed.strip_prefix(self.head().as_slice())?).ok()?;
         let record = AuditRecord { hash: Sha256::digest(hashed).into(), ..plain };
@@ -64,7 +61,6 @@ impl Chain {
 
     /// Verifies that `records` continue the chain after record `sequence` with `hash`. Returns the sequence
     /// number of the first invalid record.
-    #[must_use]
     pub fn first_break(self, mut sequence: u64, mut hash: [u8; 32], records: &[AuditRecord]) -> Option<u64> {
         for record in records {
             let follows = record.sequence == sequence + 1 && record.previous == hash;

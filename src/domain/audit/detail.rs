@@ -28,9 +28,6 @@ const MAX_DIFFERENCES: usize = 200;
 
 /// The current values of the resource that the action changes. Empty as long as the feature level of the cluster does not
 /// allow these details.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub(crate) fn facts(context: &Context<'_>, action: &Action) -> Result<Facts, Rejection> {
     if context.level < level::CONSOLE {
         return Ok(Facts::default());

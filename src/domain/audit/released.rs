@@ -52,9 +52,6 @@ pub enum TrailCommand {
 pub const MAX_RELEASED: u64 = 1_024;
 
 /// The last record of the trail that was removed from the rows.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn released(rows: &dyn Read, account: AccountId, trail: Trail) -> Result<Released, Rejection> {
     Ok(tables::AUDIT_RELEASED.get(rows, account, &trail.key())?.map(|row| row.value).unwrap_or_default())
 }

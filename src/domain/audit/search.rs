@@ -42,9 +42,6 @@ pub trait Records {
 
     /// Whether the record with this number is older than `moment`. Implementations that have the heads of the blocks need not
     /// read each block.
-    ///
-    /// # Errors
-    /// As [`Records::at`].
     fn is_before(&mut self, sequence: u64, moment: Timestamp) -> Result<bool, NotHere> {
         Ok(self.at(sequence)?.at < moment)
     }
@@ -281,7 +278,6 @@ fn names(target: &str, id: &str) -> bool {
 
 impl Pattern {
     /// Parses a pattern. A final `*` matches every ending.
-    #[must_use]
     pub fn parse(text: &str) -> Self {
         match text.strip_suffix('*') {
             Some(beginning) => Self::Prefix(beginning.to_owned()),

@@ -1,9 +1,9 @@
-use super::super::authority::Caller;
-use super::super::lockout::Why;
-use super::super::role::RoleChanges;
-use super::super::testing::MemoryRows;
-use super::super::{Permission, RoleName, UserId};
 use super::*;
+use crate::authority::Caller;
+use crate::lockout::Why;
+use crate::role::RoleChanges;
+use crate::testing::MemoryRows;
+use crate::{Permission, RoleName, UserId};
 
 const ACCOUNT: AccountId = AccountId::DEFAULT;
 const DAY_MS: u64 = 86_400_000;
@@ -110,7 +110,7 @@ fn twenty_roles_are_named_and_that_there_are_more() {
 #[test]
 fn a_trail_names_whom_and_what_it_is_about() {
     let user = UserName::parse("john").unwrap();
-    let session = super::super::SessionId::new(uuid::Uuid::nil());
+    let session = crate::SessionId::new(uuid::Uuid::nil());
     let key = ApiKeyId::new(uuid::Uuid::nil());
     let nil = "00000000-0000-0000-0000-000000000000";
     assert_eq!(

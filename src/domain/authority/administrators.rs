@@ -3,9 +3,9 @@
 
 use super::{Caller, holds};
 use crate::console::ConsoleCommand;
-use crate::console::deletions::{self, DeletionCommand};
 use crate::rows::Read;
 use crate::user::UserStatus;
+use crate::user::deletion::{self, DeletionCommand};
 use crate::{AccountId, Action, Command, Principal, Rejection, level, membership, role};
 
 /// The remaining administrators of the account. Users count more than service accounts, because they can also sign in to the
@@ -21,10 +21,7 @@ pub(crate) enum Administrators {
 const AT_ONCE: usize = 50;
 
 /// The administrators before the command, if the command could remove one; otherwise [`Administrators::Nobody`].
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
-pub(crate) fn at_stake(rows: &dyn Read, command: &Command) -> Result<Administrators, Rejection> {
+pub(crate) fn administrators_before(rows: &dyn Read, command: &Command) -> Result<Administrators, Rejection> {
     let is_at_stake = command.account == AccountId::DEFAULT
         && command.action.each().iter().any(takes_away)
         && level::of(rows)? >= level::CONSOLE;
@@ -32,7 +29,7 @@ pub(crate) fn at_stake(rows: &dyn Read, command: &Command) -> Result<Administrat
 }
 
 /// Refuses a command that removed the last administrator. The cluster itself may do that, and so may an administrator who
-/// remains one. `before` is the result of [`at_stake`].
+/// remains one. `before` is the result of [`administrators_before`].
 pub(crate) fn check(rows: &dyn Read, caller: &Caller, before: Administrators) -> Result<(), Rejection> {
     if before == Administrators::Nobody || find(rows)? >= before {
         return Ok(());
@@ -95,7 +92,7 @@ fn find(rows: &dyn Read) -> Result<Administrators, Rejection> {
 /// Whether the principal holds `*`, may act, and is not scheduled for deletion.
 fn administers(rows: &dyn Read, principal: &Principal) -> Result<bool, Rejection> {
     if let Principal::User(user) = principal
-        && deletions::find(rows, AccountId::DEFAULT, *user)?.is_some()
+        && deletion::find(rows, AccountId::DEFAULT, *user)?.is_some()
     {
         return Ok(false);
     }

@@ -4,11 +4,11 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::mail::outbox::{Notice, notify};
-use super::super::openid::session as proofs;
-use super::super::sign_in::{Kind, check_allowed};
-use super::super::{Context, FactorId, Label, Lifetime, Noun, Rejection, Reply, Timestamp, UserId};
 use super::{FactorKind, check_new, delete, existing, first, list, put_new, recent, save, step_up};
+use crate::mail::outbox::{Notice, notify};
+use crate::openid::session as proofs;
+use crate::sign_in::{Kind, check_allowed};
+use crate::{Context, FactorId, Label, Lifetime, Noun, Rejection, Reply, Timestamp, UserId};
 
 /// An authenticator app.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,13 +34,11 @@ pub const TOTP_STEP: Lifetime = Lifetime::from_secs(30);
 
 impl TotpSecret {
     /// Takes 20 random bytes.
-    #[must_use]
     pub const fn new(bytes: [u8; 20]) -> Self {
         Self(bytes)
     }
 
     /// The bytes, to compute codes, and to show them once to the user.
-    #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 20] {
         &self.0
     }

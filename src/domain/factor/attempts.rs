@@ -1,6 +1,6 @@
 //! Limits the wrong codes that a user may enter after the correct password.
 //!
-//! As with passwords, a wrong code is counted here before the client gets the reply, see [`super::super::lockout`].
+//! As with passwords, a wrong code is counted here before the client gets the reply, see [`crate::lockout`].
 //! Strangers do not know the password, so there is one count for all sources. Each lockout is longer than the one before,
 //! because an authenticator app has only a million codes.
 //!
@@ -13,10 +13,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::mail::outbox::{Notice, notify};
-use super::super::rows::tables;
-use super::super::{AccountId, Context, Lifetime, Read, Rejection, Reply, Timestamp, UserId};
 use super::{PROVE_WITHIN, usable};
+use crate::mail::outbox::{Notice, notify};
+use crate::rows::tables;
+use crate::{AccountId, Context, Lifetime, Read, Rejection, Reply, Timestamp, UserId};
 
 /// The recorded wrong codes of one user.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,7 +39,6 @@ const LOCKS: u32 = 100 / FAILURES;
 
 impl FailedAttempts {
     /// The end of the current lockout, in which no code of an app is accepted.
-    #[must_use]
     pub fn locked_until(&self, now: Timestamp) -> Option<Timestamp> {
         self.locked_until.filter(|until| now < *until)
     }
@@ -66,9 +65,6 @@ fn lock_for(locks: u32) -> Lifetime {
 }
 
 /// The recorded wrong codes of this user.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn failed_attempts(
     rows: &dyn Read,
     account: AccountId,
@@ -80,9 +76,6 @@ pub fn failed_attempts(
 
 /// Whether a password that matched at `proven_at` no longer counts as first step: it is too old, or a lockout began since
 /// then.
-///
-/// # Errors
-/// As [`failed_attempts`].
 pub fn is_first_step_expired(
     rows: &dyn Read,
     account: AccountId,
@@ -128,7 +121,7 @@ pub(super) fn succeeded(context: &mut Context<'_>, user: UserId) -> Result<(), R
 }
 
 /// Ends a lockout and resets the count. Returns whether that changed anything.
-pub(in super::super) fn reset_attempts(context: &mut Context<'_>, user: UserId) -> Result<bool, Rejection> {
+pub(crate) fn reset_attempts(context: &mut Context<'_>, user: UserId) -> Result<bool, Rejection> {
     let before = failed_attempts(context.rows, context.account, user)?;
     let attempts = FailedAttempts { locked_at: before.locked_at, ..FailedAttempts::default() };
     if attempts == before {

@@ -14,12 +14,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::tables;
-use super::super::{
+use super::{has_any, recent};
+use crate::rows::tables;
+use crate::{
     AccountId, Context, DeviceId, Label, Noun, Read, Rejection, Reply, SecretHash, Timestamp, UserId,
     sign_in, user,
 };
-use super::{has_any, recent};
 
 /// A remembered browser of a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,9 +39,6 @@ pub struct RememberedDevice {
 const MAX_DEVICES: usize = 10;
 
 /// The devices that can replace the second factor of the user now, the oldest first.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn devices_of(
     rows: &dyn Read,
     account: AccountId,
@@ -115,7 +112,7 @@ pub(super) fn remove(
 }
 
 /// Forgets all devices of a user. Sign-ins from them need a second factor again.
-pub(in super::super) fn forget_devices(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+pub(crate) fn forget_devices(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     remove(context, user, None).map(drop)
 }
 

@@ -8,22 +8,19 @@
 //! An attacker with an open session could change the user's address and receive the code there. So the user needs a passkey, or
 //! must wait a few days, in which the owner can restore the former address.
 
-use super::super::mail::outbox::{Notice, notify};
-use super::super::openid::session as proofs;
-use super::super::session::{self, First, NewFactor, NewKind};
-use super::super::sign_in::{Kind, check_allowed};
-use super::super::user::{self, User};
-use super::super::{AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, mail};
 use super::recent::{RECENT_FOR, has_verified_factor, is_recent};
 use super::{
     Factor, FactorKind, Totp, apps, attempts, check_new, has_any, is_first_step_expired, is_on, passkeys,
     recovery_codes, save, step_up, usable,
 };
+use crate::mail::outbox::{Notice, notify};
+use crate::openid::session as proofs;
+use crate::session::{self, First, NewFactor, NewKind};
+use crate::sign_in::{Kind, check_allowed};
+use crate::user::{self, User};
+use crate::{AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, mail};
 
 /// Refuses to add a factor if sign-ins do not need one yet and the user has not recently entered such a code.
-///
-/// # Errors
-/// [`Rejection::AddressUnproven`]; [`Rejection::AddressChanged`]; [`Rejection::Damaged`] if a row does not decode.
 pub fn check_address(
     rows: &dyn Read,
     account: AccountId,
@@ -59,9 +56,6 @@ pub(super) fn check_caller(context: &Context<'_>, user: UserId) -> Result<(), Re
 }
 
 /// Whether this sign-in needs a code from a mail before its user adds a first factor.
-///
-/// # Errors
-/// [`Rejection::AddressChanged`]; [`Rejection::Damaged`] if a row does not decode.
 pub fn takes_mail_code(
     rows: &dyn Read,
     account: AccountId,
@@ -95,7 +89,7 @@ pub(super) fn switch_on(context: &mut Context<'_>, user: UserId) -> Result<(), R
 
 /// Adds the first factor of a user who cannot sign in without one and has verified it after the password. From then on the
 /// password alone is not enough. So all other sessions of the user end, except `own`, and earlier recovery codes are deleted.
-pub(in super::super) fn enrol(
+pub(crate) fn enrol(
     context: &mut Context<'_>,
     new: &NewFactor,
     user: &User,

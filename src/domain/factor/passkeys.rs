@@ -12,12 +12,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::mail::outbox::{Notice, notify};
-use super::super::openid::session as proofs;
-use super::super::session::UsedPasskey;
-use super::super::sign_in::{Kind, check_allowed, demanded_from};
-use super::super::{AccountId, Context, FactorId, Label, Read, Rejection, Reply, UserId, level, user};
 use super::{FactorKind, check_new, first, has_any, list, put_new, recent, step_up};
+use crate::mail::outbox::{Notice, notify};
+use crate::openid::session as proofs;
+use crate::session::UsedPasskey;
+use crate::sign_in::{Kind, check_allowed, demanded_from};
+use crate::{AccountId, Context, FactorId, Label, Read, Rejection, Reply, UserId, level, user};
 
 /// A key pair of a device or password manager, for this cluster only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,9 +113,6 @@ pub(super) fn must_be_new(context: &Context<'_>, user: UserId, passkey: &Passkey
 }
 
 /// Refuses another passkey if the user has the maximum number, or the account does not allow new ones.
-///
-/// # Errors
-/// [`Rejection::LimitReached`]; [`Rejection::Misplaced`]; [`Rejection::Damaged`] if a row does not decode.
 pub fn check_room(rows: &dyn Read, account: AccountId, user: UserId) -> Result<(), Rejection> {
     check_allowed(rows, account, Kind::Passkey)?;
     if passkeys_of(rows, account, user)?.count() < MAX_PASSKEYS {

@@ -5,20 +5,21 @@
 //! With the password alone, an attacker could open a new session at any time. And programs with older sessions continue to work.
 //! Changes of factors are the exception: see [`step_up`].
 
-use super::super::authority::Caller;
-use super::super::openid::session::{self as proofs, Factor};
-use super::super::rows::tables;
-use super::super::{
-    AccountId, Action, Context, Lifetime, Principal, Read, Rejection, SessionId, Timestamp, UserId, level,
-};
 use super::sensitive::is_sensitive;
 use super::{has_any, is_on, step_up};
+use crate::authority::Caller;
+use crate::openid::session as proofs;
+use crate::openid::session::Factor;
+use crate::rows::tables;
+use crate::{
+    AccountId, Action, Context, Lifetime, Principal, Read, Rejection, SessionId, Timestamp, UserId, level,
+};
 
 /// How long a verified second factor counts as recent.
 pub(super) const RECENT_FOR: Lifetime = Lifetime::from_secs(600);
 
 /// Refuses a sensitive action if sign-ins of the caller need a second factor and none was verified recently in this session.
-pub(in super::super) fn check_proof(context: &Context<'_>, action: &Action) -> Result<(), Rejection> {
+pub(crate) fn check_proof(context: &Context<'_>, action: &Action) -> Result<(), Rejection> {
     let Caller::SignedIn { principal: Principal::User(user), session, .. } = context.caller else {
         return Ok(());
     };
@@ -42,9 +43,6 @@ pub(in super::super) fn check_proof(context: &Context<'_>, action: &Action) -> R
 
 /// Whether a sensitive action is allowed in the session: a second factor was verified in it recently, or sign-ins of the user do
 /// not need one.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn has_recent_factor(
     rows: &dyn Read,
     account: AccountId,
@@ -57,9 +55,6 @@ pub fn has_recent_factor(
 
 /// Whether a factor was verified in the session within the last 10 minutes: an app, a passkey, a security key or a recovery
 /// code. Every rule that asks for a recent factor uses this function.
-///
-/// # Errors
-/// As [`has_recent_factor`].
 pub fn has_verified_factor(
     rows: &dyn Read,
     account: AccountId,

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::mail::outbox::{Notice, notify};
-use super::super::{Context, FactorId, Label, Rejection, Reply, UserId};
 use super::{FactorKind, check_new, delete, has_any, list, put_new};
+use crate::mail::outbox::{Notice, notify};
+use crate::{Context, FactorId, Label, Rejection, Reply, UserId};
 
 /// A set of recovery codes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,13 +18,11 @@ impl RecoveryCodes {
     pub const COUNT: u8 = 10;
 
     /// Whether the code with this number is unused.
-    #[must_use]
     pub const fn has(self, number: u8) -> bool {
         number < Self::COUNT && self.used & (1 << number) == 0
     }
 
     /// The number of unused codes.
-    #[must_use]
     pub fn left(self) -> usize {
         (0..Self::COUNT).filter(|number| self.has(*number)).count()
     }

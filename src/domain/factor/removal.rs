@@ -1,9 +1,9 @@
 //! Removes factors: a single one, all factors of a user who has lost them, or those of a deleted user.
 
-use super::super::mail::outbox::{Notice, notify};
-use super::super::rows::tables;
-use super::super::{Context, FactorId, Principal, Rejection, Reply, UserId, session, user};
 use super::{Factor, delete, existing, forget_devices, has_any, list, recovery_codes};
+use crate::mail::outbox::{Notice, notify};
+use crate::rows::tables;
+use crate::{Context, FactorId, Principal, Rejection, Reply, UserId, session, user};
 
 pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> Result<Reply, Rejection> {
     let factor = existing(context, user, id)?;
@@ -35,7 +35,7 @@ pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<Reply, Re
 }
 
 /// Deletes the factors of a deleted user.
-pub(in super::super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     for factor in list(context.rows, context.account, user)? {
         delete(context, user, factor.id);
     }

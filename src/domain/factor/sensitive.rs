@@ -7,16 +7,16 @@
 
 use std::slice;
 
-use super::super::mail::link::LinkCommand;
-use super::super::mail::outbox::MailCommand;
-use super::super::openid::OpenIdCommand;
-use super::super::openid::client::{self, Client, ClientSetting};
-use super::super::user::UserStatus;
-use super::super::{
-    Action, Context, Email, Principal, Rejection, RoleName, UserId, level, membership, role, service, user,
-};
 use super::recent::RECENT_FOR;
 use super::{CONFIRM_WITHIN, Factor, FactorCommand, added_in, list};
+use crate::mail::link::LinkCommand;
+use crate::mail::outbox::MailCommand;
+use crate::openid::OpenIdCommand;
+use crate::openid::client::{self, Client, ClientSetting};
+use crate::user::{self, UserStatus};
+use crate::{
+    Action, Context, Email, Principal, Rejection, RoleName, UserId, level, membership, role, service,
+};
 
 /// Whether the action needs one. All variants are listed, so that a new one is not left out by omission.
 pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<bool, Rejection> {
@@ -284,10 +284,10 @@ fn has_new<T: PartialEq>(wanted: &[T], present: &[T]) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::openid::client::{ClientId, ClientKeys, ClientType};
-    use super::super::super::openid::redirect::RedirectUri;
-    use super::super::super::{Label, Permission, ServiceId, Timestamp};
     use super::*;
+    use crate::openid::client::{ClientId, ClientKeys, ClientType};
+    use crate::openid::redirect::RedirectUri;
+    use crate::{Label, Permission, ServiceId, Timestamp};
 
     #[test]
     fn a_client_is_loosened_only_by_a_real_change() {

@@ -1,17 +1,13 @@
 //! Verifies the second factors and passkeys of a sign-in.
 
-use super::super::mail::outbox::{Notice, notify};
-use super::super::session::{Factors, First, Second, UsedPasskey};
-use super::super::{Context, Rejection, UserId};
 use super::attempts::{self, failed_attempts, is_first_step_expired};
 use super::{FactorKind, RecoveryCodes, devices, find, save, usable};
+use crate::mail::outbox::{Notice, notify};
+use crate::session::{Factors, First, Second, UsedPasskey};
+use crate::{Context, Rejection, UserId};
 
 /// Consumes the second factor that the user presented after the password. `epoch` is the user's current epoch.
-pub(in super::super) fn prove(
-    context: &mut Context<'_>,
-    shown: &Factors,
-    epoch: u64,
-) -> Result<(), Rejection> {
+pub(crate) fn prove(context: &mut Context<'_>, shown: &Factors, epoch: u64) -> Result<(), Rejection> {
     let Factors { user, proven_at, second, first, .. } = *shown;
     let (account, at) = (context.account, context.at);
     if shown.epoch != epoch || is_first_step_expired(context.rows, account, user, proven_at, at)? {
@@ -57,7 +53,7 @@ pub(in super::super) fn prove(
 
 /// Records the use of a passkey that replaces the password. Refuses a passkey of another user, and one that did not verify
 /// its user.
-pub(in super::super) fn prove_by_passkey(
+pub(crate) fn prove_by_passkey(
     context: &mut Context<'_>,
     user: UserId,
     used: UsedPasskey,

@@ -71,9 +71,6 @@ pub fn check_own_change(
 }
 
 /// Whether a code in an email can replace a factor of this user now.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn accepts_email_code(
     rows: &dyn Read,
     account: AccountId,
@@ -216,9 +213,6 @@ pub(super) fn record_added(context: &mut Context<'_>, factor: FactorId) -> Resul
 }
 
 /// The factor that was last added in this session, if the user still has it. It may be an unconfirmed app.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn added_in(
     rows: &dyn Read,
     account: AccountId,

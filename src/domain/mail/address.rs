@@ -4,19 +4,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::address::is_same;
-use super::super::authority::Caller;
-use super::super::rows::tables;
-use super::super::user::{self, User, UserChanges};
-use super::super::{
-    AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId, level,
-    openid, session,
-};
 use super::link::{self, Purpose};
 use super::outbox::Content;
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
 use super::{ItemId, address_change, author, must_be_configured};
+use crate::address::is_same;
+use crate::authority::Caller;
+use crate::rows::tables;
+use crate::user::{self, User, UserChanges};
+use crate::{
+    AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId, level,
+    openid, session,
+};
 
 /// An address that its user has confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,9 +29,6 @@ pub struct ConfirmedEmail {
 }
 
 /// The current address of the user, if it is confirmed.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn confirmed_email(
     rows: &dyn Read,
     account: AccountId,
@@ -54,18 +51,12 @@ pub(super) fn confirmation_of(
 }
 
 /// Whether the current address of the user is confirmed.
-///
-/// # Errors
-/// As [`confirmed_email`].
 pub fn is_confirmed(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     Ok(confirmed_email(rows, account, user)?.is_some())
 }
 
 /// Refuses actions that only the owner of the address may do, as long as a link can restore the user's former address. This
 /// applies only if the former address was confirmed.
-///
-/// # Errors
-/// [`Rejection::AddressChanged`]; [`Rejection::Damaged`] if a row does not decode.
 pub fn check_former(
     rows: &dyn Read,
     account: AccountId,

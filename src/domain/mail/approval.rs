@@ -4,14 +4,10 @@ use super::outbox::{self, Content, Notice};
 use super::queue::{self, Recipient};
 use super::{administrators, is_configured, is_confirmed};
 use crate::authority::permission;
-use crate::console::deletions;
-use crate::user::{User, UserStatus};
+use crate::user::{User, UserStatus, deletion};
 use crate::{AccountId, Context, Label, Read, Rejection, level, lockout, sign_in};
 
 /// Whether the user has registered and awaits approval.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn is_pending(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     Ok(is_held(rows, account, user)? && sign_in::of(rows, account)?.needs_approval)
 }
@@ -20,7 +16,7 @@ pub fn is_pending(rows: &dyn Read, account: AccountId, user: &User) -> Result<bo
 fn is_held(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     Ok(user.status == UserStatus::Disabled
         && lockout::find(rows, account, user.id)?.last_success.is_none()
-        && deletions::find(rows, account, user.id)?.is_none())
+        && deletion::find(rows, account, user.id)?.is_none())
 }
 
 fn sends_emails(context: &Context<'_>) -> Result<bool, Rejection> {

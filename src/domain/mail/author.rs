@@ -6,9 +6,8 @@
 use super::ItemId;
 use super::link::{LinkCommand, Purpose};
 use crate::authority::{Caller, Me};
-use crate::console::operators;
 use crate::rows::tables;
-use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, level};
+use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, level, operator};
 
 /// Stores the caller as the author of a link.
 pub(super) fn record(context: &mut Context<'_>, link: ItemId) -> Result<(), Rejection> {
@@ -59,5 +58,5 @@ pub(super) fn stands_behind(
         Purpose::NewPassword => LinkCommand::CreatePasswordLink { user },
         Purpose::Undo | Purpose::Invitation | Purpose::SignIn => return Ok(true),
     };
-    Ok(may_repeat(rows, account, &author, &command)? && !operators::yields_to(rows, account, user, &author)?)
+    Ok(may_repeat(rows, account, &author, &command)? && !operator::yields_to(rows, account, user, &author)?)
 }

@@ -8,18 +8,18 @@ pub mod expired;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::authority::{self, Caller};
-use super::super::rows::tables;
-use super::super::user::{self, NewUser};
-use super::super::{
-    AccountId, Context, Email, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp, account,
-    level, openid, role,
-};
 use super::link::{self, LinkCommand, Purpose};
 use super::outbox::{self, Content};
 use super::queue::{self, Recipient};
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, is_configured, must_be_configured, must_have_address, password};
+use crate::authority::{self, Caller};
+use crate::rows::tables;
+use crate::user::{self, NewUser};
+use crate::{
+    AccountId, Context, Email, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp, account,
+    level, openid, role,
+};
 
 /// A person who was invited, or who wants to register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,9 +44,6 @@ pub const MAX_AT_ONCE: usize = 100;
 pub const MAX_A_DAY: usize = 1_000;
 
 /// The invitation, if it is still valid. This requires that the inviting principal could still send it.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -61,9 +58,6 @@ pub fn find(
 }
 
 /// At most `limit` valid invitations that follow `after`, the oldest first.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -194,9 +188,6 @@ fn must_be_few(context: &Context<'_>, new: usize, are_invited: bool) -> Result<(
 }
 
 /// How many more people the account may invite now.
-///
-/// # Errors
-/// As [`find`].
 pub fn left_today(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<usize, Rejection> {
     Ok(MAX_A_DAY.saturating_sub(count_today(rows, account, now, true)?))
 }
@@ -337,9 +328,6 @@ fn can_end(context: &Context<'_>, invitation: &Invitation) -> bool {
 }
 
 /// The number of invitations that would assign this role, including expired ones that can be sent again.
-///
-/// # Errors
-/// As [`find`].
 pub fn count_with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<usize, Rejection> {
     Ok(with_role(rows, account, role)?.len())
 }
@@ -365,9 +353,9 @@ pub(super) fn forget(context: &mut Context<'_>, id: ItemId) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::testing::MemoryRows;
-    use super::super::super::{Origin, UserId};
     use super::*;
+    use crate::testing::MemoryRows;
+    use crate::{Origin, UserId};
 
     #[test]
     fn those_who_are_invited_and_those_who_register_count_apart() {

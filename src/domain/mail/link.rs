@@ -2,17 +2,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::authority::{Me, permission};
-use super::super::lockout::beginning_of_hash;
-use super::super::rows::tables;
-use super::super::user::NewUser;
-use super::super::{
-    AccountId, Context, Email, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply, RoleName,
-    Timestamp, UserId, account, level, openid, self_service,
-};
 use super::outbox::Content;
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, invitation, password, sign_in};
+use crate::authority::{Me, permission};
+use crate::lockout::beginning_of_hash;
+use crate::rows::tables;
+use crate::user::NewUser;
+use crate::{
+    AccountId, Context, Email, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply, RoleName,
+    Timestamp, UserId, account, level, openid, self_service,
+};
 
 /// The purpose of a link. New variants go at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -90,7 +90,6 @@ pub const MAX_WRONG_CODES: u32 = 5;
 
 impl Purpose {
     /// The lifetime of such a link.
-    #[must_use]
     pub const fn lifetime(self) -> Lifetime {
         match self {
             Self::NewPassword => Lifetime::from_secs(1_800),
@@ -114,7 +113,6 @@ impl Purpose {
 
 impl IssuedLink {
     /// Whether the code in the mail can still be used instead of the link.
-    #[must_use]
     pub fn takes_codes(&self, now: Timestamp) -> bool {
         now < self.issued_at.plus(CODE_LIFETIME) && self.wrong_codes < MAX_WRONG_CODES
     }
@@ -264,9 +262,6 @@ impl LinkCommand {
 }
 
 /// The link, if it has not expired and its author could still create it. For invitations use [`invitation::find`].
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find_valid(
     rows: &dyn Read,
     account: AccountId,
@@ -283,9 +278,6 @@ pub fn find_valid(
 }
 
 /// The newest valid link of a user. The user must enter the code of this one.
-///
-/// # Errors
-/// As [`find_valid`].
 pub fn newest(
     rows: &dyn Read,
     account: AccountId,

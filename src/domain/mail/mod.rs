@@ -45,7 +45,6 @@ pub struct ItemId {
 
 impl ItemId {
     /// The id as part of a row key. Keys are sorted by creation.
-    #[must_use]
     pub fn to_bytes(self) -> [u8; 10] {
         let mut bytes = [0; 10];
         let parts = self.revision.to_be_bytes().into_iter().chain(self.number.to_be_bytes());
@@ -54,7 +53,6 @@ impl ItemId {
     }
 
     /// Decodes the output of [`ItemId::to_bytes`].
-    #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (revision, number) = bytes.split_first_chunk::<8>()?;
         let number = u16::from_be_bytes(number.try_into().ok()?);
@@ -89,9 +87,6 @@ impl FromStr for ItemId {
 }
 
 /// Whether mails are sent: a mail server and the public address of the cluster are configured.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn is_configured(rows: &dyn Read) -> Result<bool, Rejection> {
     Ok(server::find(rows)?.is_some() && openid::base(rows)?.is_some())
 }

@@ -2,17 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::authority::{Caller, Me, permission};
-use super::super::rows::tables;
-use super::super::user::{self, UserStatus};
-use super::super::{
-    AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Timestamp, UserId, level,
-};
 use super::link::Purpose;
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
 use super::text::{self, MailText, TextKind};
 use super::{ItemId, server};
+use crate::authority::{Caller, Me, permission};
+use crate::rows::tables;
+use crate::user::{self, UserStatus};
+use crate::{AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Timestamp, UserId, level};
 
 /// A mail in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -182,7 +180,6 @@ const NAMED: usize = 20;
 
 impl Content {
     /// The purpose of the link or code in the mail, if there is one.
-    #[must_use]
     pub const fn purpose(&self) -> Option<Purpose> {
         match self {
             Self::NewPassword | Self::AddressRestored | Self::PasswordDemanded => Some(Purpose::NewPassword),
@@ -195,7 +192,6 @@ impl Content {
     }
 
     /// The kind of text that the mail uses.
-    #[must_use]
     pub const fn text_kind(&self) -> TextKind {
         match self {
             Self::NewPassword => TextKind::NewPassword,
@@ -277,7 +273,6 @@ impl Content {
 
 impl Due {
     /// Whether the mail is waiting to be sent, or was waiting until it expired.
-    #[must_use]
     pub const fn is_waiting(&self) -> bool {
         self.rank != queue::ENDED
     }
@@ -371,9 +366,6 @@ fn text_target(kind: TextKind, language: &Label) -> String {
 }
 
 /// The mail with this id.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, mail: ItemId) -> Result<Option<Mail>, Rejection> {
     Ok(tables::MAIL.get(rows, account, &queue::key(mail))?.map(|row| row.value))
 }
@@ -385,9 +377,6 @@ pub(super) fn is_shown(context: &Context<'_>, mail: ItemId) -> Result<bool, Reje
 }
 
 /// At most `limit` mails that are older than `before`, the newest first.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -401,9 +390,6 @@ pub fn list(
 
 /// At most `limit` mails of all accounts that must be sent, expire or must be deleted at `now`. They are sorted by rank, then
 /// by the time since which they are due.
-///
-/// # Errors
-/// As [`find`].
 pub fn due(rows: &dyn Read, now: Timestamp, limit: usize) -> Result<Vec<Due>, Rejection> {
     let (mut found, now) = (Vec::new(), now.0.to_be_bytes());
     // The time follows the rank in the key.

@@ -1,10 +1,10 @@
 //! Password resets: a link to set a new password.
 
-use super::super::{Context, Label, PasswordHash, Rejection, Reply, UserId, account, lockout, user};
 use super::link::{self, Purpose};
 use super::outbox::{self, Content, Notice};
 use super::queue::{self, Recipient};
 use super::{ItemId, address, address_change, author, invitation, must_be_configured, must_have_address};
+use crate::{Context, Label, PasswordHash, Rejection, Reply, UserId, account, lockout, user};
 
 /// Sends a link to the user with this login. The reply is the same if there is no such user, because it must not reveal
 /// who has an account.

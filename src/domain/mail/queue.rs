@@ -3,13 +3,11 @@
 //! A table of the cluster contains the next due time of each mail, so the leader need not search all accounts. Only
 //! [`store`] changes the two rows of a mail.
 
-use super::super::rows::tables;
-use super::super::{
-    AccountId, Context, Email, Label, Lifetime, Noun, Rejection, Reply, Timestamp, UserId, user,
-};
 use super::link::Purpose;
 use super::outbox::{self, Content, Due, Mail, MailState, Outcome};
 use super::{ItemId, approval, author, invitation, sent};
+use crate::rows::tables;
+use crate::{AccountId, Context, Email, Label, Lifetime, Noun, Rejection, Reply, Timestamp, UserId, user};
 
 /// The recipient of a mail.
 pub(super) struct Recipient<'r> {
@@ -292,11 +290,11 @@ pub(super) fn read_due(key: &[u8], expires_at: Timestamp) -> Option<Due> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::Origin;
-    use super::super::super::authority::Caller;
-    use super::super::super::testing::MemoryRows;
-    use super::super::outbox::Notice;
     use super::*;
+    use crate::Origin;
+    use crate::authority::Caller;
+    use crate::mail::outbox::Notice;
+    use crate::testing::MemoryRows;
 
     #[test]
     fn older_notices_hold_up_nobody_who_waits_for_a_mail() {

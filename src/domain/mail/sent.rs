@@ -16,11 +16,11 @@
 
 use sha2::{Digest, Sha256};
 
-use super::super::rows::tables;
-use super::super::{AccountId, Context, Email, Lifetime, Read, Rejection, Timestamp, UserId};
 use super::link::{IssuedLink, Purpose};
 use super::outbox::Mail;
 use super::{ItemId, address};
+use crate::rows::tables;
+use crate::{AccountId, Context, Email, Lifetime, Read, Rejection, Timestamp, UserId};
 
 /// The kinds by which mails are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,9 +105,6 @@ pub(super) fn is_too_much(context: &Context<'_>, recipient: UserId, kind: Kind) 
 }
 
 /// When the limits allow the next email that confirms an address of the user, or has a code for a change of factors.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn next_confirmation_at(
     rows: &dyn Read,
     account: AccountId,

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::tables;
-use super::super::{AccountId, Context, Label, Read, Rejection, Reply, Sealed};
+use crate::rows::tables;
+use crate::{AccountId, Context, Label, Read, Rejection, Reply, Sealed};
 
 /// The connection to the mail server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,9 +36,6 @@ impl MailServer {
 }
 
 /// The mail server, if an operator has configured one.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(rows: &dyn Read) -> Result<Option<MailServer>, Rejection> {
     Ok(tables::MAIL_SERVER.get(rows, &[])?.map(|row| row.value))
 }

@@ -7,14 +7,14 @@
 //! An attacker may have entered the address of another person. If that person signed in with a code, the attacker would
 //! stay signed in as the same user. A password reset, in contrast, ends all sessions.
 
-use super::super::{
-    AccountId, Context, Label, Read, Rejection, Reply, UserId, account, openid, sign_in as policy, user,
-};
 use super::link::{self, Purpose};
 use super::outbox::Content;
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
 use super::{ItemId, address, invitation, must_be_configured};
+use crate::{
+    AccountId, Context, Label, Read, Rejection, Reply, UserId, account, openid, sign_in as policy, user,
+};
 
 /// Refuses if this kind of sign-in is not available.
 ///

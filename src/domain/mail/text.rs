@@ -10,8 +10,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::{joined, tables};
-use super::super::{AccountId, Context, Label, Read, Rejection, Reply, level};
+use crate::rows::{joined, tables};
+use crate::{AccountId, Context, Label, Read, Rejection, Reply, level};
 
 /// The mails with a text of their own. New variants go at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -140,7 +140,6 @@ impl TextKind {
     }
 
     /// The name in the API.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         self.described().0
     }
@@ -156,13 +155,11 @@ impl TextKind {
     }
 
     /// The placeholders that the text must contain: the link, the code, or none.
-    #[must_use]
     pub const fn places(self) -> &'static [&'static str] {
         self.described().2
     }
 
     /// All placeholders that the text may contain.
-    #[must_use]
     pub fn names(self) -> Vec<&'static str> {
         [self.values().as_slice(), self.places()].concat()
     }
@@ -201,7 +198,6 @@ impl MailText {
     }
 
     /// The paragraphs before and after the link and the code. `None` if the text has no correct place for them.
-    #[must_use]
     pub fn paragraphs(&self, kind: TextKind) -> Option<(Vec<&str>, Vec<&str>)> {
         let places: Vec<String> = kind.places().iter().map(|name| in_braces(name)).collect();
         let lines: Vec<&str> = self.text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
@@ -244,7 +240,6 @@ fn check_addresses(field: &str, text: &str) -> Result<(), Rejection> {
 }
 
 /// The first word that mail programs may recognize as an address and display as a link.
-#[must_use]
 pub fn address_in(text: &str) -> Option<&str> {
     text.split_whitespace().find(|word| {
         let parts = || word.split('.').skip(1);
@@ -266,15 +261,11 @@ fn beginning(word: &str) -> String {
 }
 
 /// The name as a placeholder.
-#[must_use]
 pub fn in_braces(name: &str) -> String {
     format!("{{{{{name}}}}}")
 }
 
 /// The text that an administrator has written for these mails in this language.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -285,7 +276,6 @@ pub fn find(
 }
 
 /// The revision of that text; 0 if there is none.
-#[must_use]
 pub fn revision(rows: &dyn Read, account: AccountId, kind: TextKind, language: &str) -> u64 {
     tables::MAIL_TEXT.revision(rows, account, &key(kind, language)).unwrap_or_default()
 }

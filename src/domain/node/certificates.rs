@@ -1,7 +1,7 @@
 //! The certificates that are issued to nodes.
 
-use super::super::{Context, Rejection, Reply, level};
 use super::{IssuedCertificate, Node, NodeNumber, admitted, put};
+use crate::{Context, Rejection, Reply, level};
 
 pub(super) fn issue(
     context: &mut Context<'_>,

@@ -1,6 +1,6 @@
-use super::super::testing::MemoryRows;
-use super::super::{Action, Actor, Command, Origin};
 use super::*;
+use crate::testing::MemoryRows;
+use crate::{Action, Actor, Command, Origin};
 
 const HOUR: Lifetime = Lifetime::from_secs(3600);
 

@@ -22,9 +22,6 @@ impl Expires for UsedAssertion {
 }
 
 /// Whether an assertion with this id was accepted and has not expired.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn is_used(
     rows: &dyn Read,
     account: AccountId,

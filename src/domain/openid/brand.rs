@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::{Label, Rejection};
+use crate::{Label, Rejection};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Brand {
@@ -38,12 +38,10 @@ impl Logo {
         Ok(logo)
     }
 
-    #[must_use]
     pub fn bytes(&self) -> &[u8] {
         &self.0
     }
 
-    #[must_use]
     pub fn content_type(&self) -> Option<&'static str> {
         if self.0.starts_with(b"\x89PNG\r\n\x1a\n") {
             Some("image/png")

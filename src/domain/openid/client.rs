@@ -4,17 +4,17 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::{self, tables};
-use super::super::{
-    AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
-    Timestamp, address, level, service,
-};
 pub use super::grant::GrantType;
 use super::key::{self, Algorithm};
 use super::logout::{self, Scope};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
 use super::{cutoff, resource, settings};
+use crate::rows::{self, tables};
+use crate::{
+    AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
+    Timestamp, address, level, service,
+};
 
 /// The id that a client sends in each request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -192,26 +192,22 @@ impl ClientId {
     }
 
     /// The id.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// The id of a client that registered itself, for rows and codes. It contains the name of the key that seals the
     /// registration, and a digest.
-    #[must_use]
     pub fn of_registration(key: &str, digest: &str) -> Option<Self> {
         Self::parse(&format!("{REGISTERED}{key}.{digest}")).ok()
     }
 
     /// The id of a client whose metadata is a document at an address, for rows and codes.
-    #[must_use]
     pub fn of_document(digest: &str) -> Option<Self> {
         Self::parse(&format!("{DESCRIBED}{digest}")).ok()
     }
 
     /// Whether the client was not created by an administrator.
-    #[must_use]
     pub fn is_self_made(&self) -> bool {
         self.registration_key().is_some() || self.0.starts_with(DESCRIBED)
     }
@@ -240,17 +236,11 @@ pub fn parse_name(text: &str) -> Result<Label, Rejection> {
 }
 
 /// The client with this id.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, id: &ClientId) -> Result<Option<Stored<Client>>, Rejection> {
     tables::OPENID_CLIENT.get(rows, account, id.as_str().as_bytes())
 }
 
 /// At most `limit` clients that follow `after`, ordered by id.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -326,7 +316,6 @@ pub(super) fn update(
 
 impl Client {
     /// A client with the default settings.
-    #[must_use]
     pub fn new(id: ClientId, name: Label, client_type: ClientType, at: Timestamp) -> Self {
         Self {
             id,

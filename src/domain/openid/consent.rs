@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::{self, tables};
-use super::super::session as sessions;
-use super::super::{
-    AccountId, Context, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId, user,
-};
 use super::client::{self, ClientId};
 use super::logout::{self, Scope};
 use super::{session, signed_in};
+use crate::rows::{self, tables};
+use crate::{
+    AccountId, Context, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId,
+    session as sessions, user,
+};
 
 /// The access that a user granted to one client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +28,6 @@ pub struct Consent {
 
 impl Consent {
     /// Whether all scopes were granted for all resources. A scope that was granted for one API does not apply to another.
-    #[must_use]
     pub fn covers(&self, scopes: &[Label], resources: &[Label]) -> bool {
         let is_allowed = |scope: &Label, resource: &Label| {
             self.together.iter().any(|(what, at)| what.contains(scope) && at.contains(resource))
@@ -41,9 +40,6 @@ impl Consent {
 
 /// The user's consent for the current client with this id. A new client does not inherit the consent for an earlier one
 /// with the same id.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -57,9 +53,6 @@ pub fn find(
 }
 
 /// The clients to which the user granted access.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -72,9 +65,6 @@ pub fn list(
 
 /// The applications that use the account of a user: clients to which the user granted access, and clients without consent
 /// to which the user is signed in.
-///
-/// # Errors
-/// As [`find`].
 pub fn connected(
     rows: &dyn Read,
     account: AccountId,
@@ -174,7 +164,7 @@ pub(super) fn withdraw(context: &mut Context<'_>, user: UserId, id: &ClientId) -
 }
 
 /// Deletes the consents of a deleted user.
-pub(in super::super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     for (key, _) in
         tables::CONSENT.scan(context.rows, context.account, user.uuid().as_bytes(), None, usize::MAX)?
     {

@@ -3,14 +3,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::tables;
-use super::super::session as sessions;
-use super::super::session::TokenProfile;
-use super::super::{
-    AccountId, Context, Label, Lifetime, Noun, Read, Rejection, Reply, SecretHash, SessionId, Timestamp,
-};
 use super::client::{self, ClientId};
 use super::signed_in;
+use crate::rows::tables;
+use crate::session::TokenProfile;
+use crate::{
+    AccountId, Context, Label, Lifetime, Noun, Read, Rejection, Reply, SecretHash, SessionId, Timestamp,
+    session as sessions,
+};
 
 /// A pending or answered device request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,9 +56,6 @@ pub const DEVICE_LIFETIME: Lifetime = Lifetime::from_secs(15 * 60);
 const PRUNED: usize = 8;
 
 /// The request with this code, if it has not expired.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,

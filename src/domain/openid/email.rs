@@ -3,19 +3,14 @@
 //! An administrator's word makes an address verified, but not confirmed: only a link or code shows that mails arrive there. Anybody
 //! can be the administrator of an account, so the rules that protect the owner of a mailbox ask for a confirmation.
 
-use super::super::authority::Caller;
-use super::super::rows::{Table, tables};
-use super::super::user::{self, User};
-use super::super::{
-    AccountId, Context, Email, Principal, Read, Rejection, Reply, UserId, address, level, mail,
-};
 use super::settings;
+use crate::authority::Caller;
+use crate::rows::{Table, tables};
+use crate::user::{self, User};
+use crate::{AccountId, Context, Email, Principal, Read, Rejection, Reply, UserId, address, level, mail};
 
 /// Whether the user's address is reported as verified: the user has confirmed it, an administrator has vouched for it, or the
 /// account vouches for its addresses and the user did not enter this one.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn is_verified(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     if is_proven(rows, account, user)? {
         return Ok(true);
@@ -27,11 +22,7 @@ pub fn is_verified(rows: &dyn Read, account: AccountId, user: &User) -> Result<b
 }
 
 /// Whether the address may belong to another person: the user entered it, and nobody has confirmed it or vouched for it.
-pub(in super::super) fn is_claimed(
-    rows: &dyn Read,
-    account: AccountId,
-    user: &User,
-) -> Result<bool, Rejection> {
+pub(crate) fn is_claimed(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     Ok(is_own(rows, account, user)? && !is_proven(rows, account, user)?)
 }
 
@@ -82,7 +73,7 @@ pub fn as_stored(rows: &dyn Read, account: AccountId, id: UserId, text: &str) ->
 }
 
 /// Records whether the user entered the new address.
-pub(in super::super) fn written(
+pub(crate) fn written(
     context: &mut Context<'_>,
     user: UserId,
     email: Option<&Email>,
@@ -108,7 +99,7 @@ pub(in super::super) fn written(
 }
 
 /// Deletes who entered the address of a user, and who vouched for it.
-pub(in super::super) fn forget(context: &mut Context<'_>, user: UserId) {
+pub(crate) fn forget(context: &mut Context<'_>, user: UserId) {
     tables::OWN_EMAIL.delete(context.rows, context.account, user.uuid().as_bytes());
     if context.level >= level::ADDRESSES {
         tables::VOUCHED_EMAIL.delete(context.rows, context.account, user.uuid().as_bytes());

@@ -12,7 +12,6 @@ pub enum GrantType {
 
 impl GrantType {
     /// Its name in requests (RFC 6749, RFC 8628).
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::AuthorizationCode => "authorization_code",

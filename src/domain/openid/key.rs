@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::tables;
-use super::super::{AccountId, Context, Lifetime, Read, Rejection, Reply, Sealed, Timestamp};
+use crate::rows::tables;
+use crate::{AccountId, Context, Lifetime, Read, Rejection, Reply, Sealed, Timestamp};
 
 /// The purpose of a key. New variants go at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -47,37 +47,28 @@ const ANNOUNCED: Lifetime = Lifetime::from_secs(10 * 60);
 const KEPT: Lifetime = Lifetime::from_secs(365 * 24 * 3_600);
 
 /// The keys of the account.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<Key>, Rejection> {
     let keys = tables::OPENID_KEY.scan(rows, account, &[], None, usize::MAX)?;
     Ok(keys.into_iter().map(|(_, row)| row.value).collect())
 }
 
 /// The row keys and revisions of all keys. They are equal as long as no key has changed.
-#[must_use]
 pub fn revisions(rows: &dyn Read, account: AccountId) -> Vec<(Vec<u8>, u64)> {
     tables::OPENID_KEY.revisions(rows, account)
 }
 
 /// The key with this id.
-///
-/// # Errors
-/// As [`list`].
 pub fn find(rows: &dyn Read, account: AccountId, id: &str) -> Result<Option<Key>, Rejection> {
     Ok(tables::OPENID_KEY.get(rows, account, id.as_bytes())?.map(|row| row.value))
 }
 
 /// The key that signs with this algorithm at `now`: the newest one whose time has come.
-#[must_use]
 pub fn current(keys: &[Key], algorithm: Algorithm, now: Timestamp) -> Option<&Key> {
     let of_kind = keys.iter().filter(|key| key.algorithm == algorithm);
     of_kind.filter(|key| key.signs_from <= now).max_by_key(|key| (key.signs_from, &key.id))
 }
 
 /// When the key was replaced; `None` as long as it signs.
-#[must_use]
 pub fn signed_until(keys: &[Key], key: &Key) -> Option<Timestamp> {
     let of_kind = keys.iter().filter(|other| other.algorithm == key.algorithm);
     of_kind.map(|other| other.signs_from).filter(|from| *from > key.signs_from).min()

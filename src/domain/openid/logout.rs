@@ -17,7 +17,7 @@ use super::client::{self, ClientId};
 use super::expiry::{self, Expires};
 use super::{notice, session as client_session};
 use crate::authority::Caller;
-use crate::console::work::{self, Work};
+use crate::leader_work::{self, Work};
 use crate::rows::tables;
 use crate::session::{Session, TokenProfile};
 use crate::user::User;
@@ -153,26 +153,17 @@ impl User {
 }
 
 /// The oldest logout tokens that must be delivered.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn due(rows: &dyn Read, account: AccountId, limit: usize) -> Result<Vec<Logout>, Rejection> {
     let found = tables::LOGOUT_DUE.scan(rows, account, &[], None, limit)?;
     found.iter().map(|(key, _)| Logout::from_bytes(key).ok_or(Rejection::Damaged)).collect()
 }
 
 /// Whether [`super::OpenIdCommand::ContinueLogouts`] has work to do.
-///
-/// # Errors
-/// As [`due`].
 pub fn can_continue(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
     Ok(notice::has_any(rows, account) || next_sweep(rows, account)?.is_some())
 }
 
 /// Whether an application has not been notified yet that this browser signed out.
-///
-/// # Errors
-/// As [`due`].
 pub fn awaits_sign_out(
     rows: &dyn Read,
     account: AccountId,
@@ -312,7 +303,7 @@ fn note_work(context: &mut Context<'_>) -> Result<(), Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     let count =
         tables::LOGOUT_DUE.count(rows, account, &[], 1) + tables::LOGOUT_SWEEP.count(rows, account, &[], 1);
-    work::set(context.rows, account, Work::Logouts, count > 0)
+    leader_work::set(context.rows, account, Work::Logouts, count > 0)
 }
 
 /// The number of targets that a command which ends sessions reads.

@@ -60,20 +60,17 @@ pub struct Base {
 
 impl Base {
     /// An address without a root account, with passkeys for its own host.
-    #[must_use]
     pub const fn new(address: Label) -> Self {
         Self { address, root: None, passkey_domain: None }
     }
 
     /// The host name or IP address in the address.
-    #[must_use]
     pub fn host(&self) -> &str {
         let (_, place) = self.address.as_str().split_once("://").unwrap_or_default();
         place.split(':').next().unwrap_or_default()
     }
 
     /// Whether browsers can use passkeys for `host` here.
-    #[must_use]
     pub fn takes_passkeys_of(&self, host: &str) -> bool {
         self.passkey_domain.as_ref().map_or_else(|| self.host(), Label::as_str).eq_ignore_ascii_case(host)
     }
@@ -429,17 +426,11 @@ fn of_client(client: &ClientId) -> String {
 }
 
 /// The public address of the cluster, if an operator has configured it.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn base(rows: &dyn Read) -> Result<Option<Base>, Rejection> {
     Ok(tables::OPENID_BASE.get(rows, &[])?.map(|row| row.value))
 }
 
 /// The number of passkeys, in all accounts, that browsers can no longer use after a change of the address.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn passkeys_lost(rows: &dyn Read, before: &Base, after: Option<&Base>) -> Result<usize, Rejection> {
     let mut lost = 0;
     let mut next = account::next(rows, None);
@@ -457,7 +448,6 @@ pub fn passkeys_lost(rows: &dyn Read, before: &Base, after: Option<&Base>) -> Re
 
 /// The revisions of all rows that determine the published documents of an account. They are equal as long as the documents do
 /// not change.
-#[must_use]
 pub fn revisions(rows: &dyn Read, account: AccountId) -> Vec<Option<u64>> {
     let own = [
         tables::OPENID_BASE.revision(rows, &[]),

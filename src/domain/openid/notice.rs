@@ -5,12 +5,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::tables;
-use super::super::{
-    AccountId, Context, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId, session,
-};
 use super::client::{self, ClientId};
 use super::logout::{self, Scope, TargetKey};
+use crate::rows::tables;
+use crate::{
+    AccountId, Context, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId, session,
+};
 
 /// A client that requested notices, and the browser session of its user.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -30,9 +30,6 @@ pub enum BrowserState {
 
 impl NoticeKey {
     /// The user and the state of the browser session; `None` if the session is no longer stored.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn browser_state(
         &self,
         rows: &dyn Read,
@@ -63,9 +60,6 @@ impl NoticeKey {
 }
 
 /// All stored notices of the account.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<NoticeKey>, Rejection> {
     let found = tables::LOGOUT_NOTICE.scan(rows, account, &[], None, usize::MAX)?;
     found.iter().map(|(key, _)| NoticeKey::from_bytes(key).ok_or(Rejection::Damaged)).collect()

@@ -9,7 +9,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::{Label, Rejection};
+use crate::{Label, Rejection};
 
 /// A registered address.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -66,9 +66,6 @@ impl RedirectUri {
     }
 
     /// The same, for an account that allows additional schemes.
-    ///
-    /// # Errors
-    /// As [`Self::parse`].
     pub fn parse_with(text: &str, schemes: &[Label]) -> Result<Self, Rejection> {
         Self::checked(text, |scheme, _| {
             is_private_use(scheme)
@@ -79,9 +76,6 @@ impl RedirectUri {
 
     /// Checks an address that an administrator registers. Administrators know the application, so any scheme is allowed
     /// that browsers do not handle themselves.
-    ///
-    /// # Errors
-    /// As [`Self::parse`].
     pub fn of_administrator(text: &str) -> Result<Self, Rejection> {
         Self::checked(text, |scheme, rest| {
             // Without the slash, `localhost:3000` would be a scheme.
@@ -106,19 +100,16 @@ impl RedirectUri {
     }
 
     /// The address.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// Whether the address is on the browser's own machine.
-    #[must_use]
     pub fn is_loopback(&self) -> bool {
         loopback(&self.0).is_some()
     }
 
     /// Whether the address in a request matches this registered one.
-    #[must_use]
     pub fn matches(&self, requested: &str) -> bool {
         if self.0 == requested {
             return true;

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::{self, tables};
-use super::super::{AccountId, Context, Label, Permission, Read, Rejection};
 use super::client::{self, ClientId};
+use crate::rows::{self, tables};
+use crate::{AccountId, Context, Label, Permission, Read, Rejection};
 
 /// The clients that represent a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,9 +28,6 @@ impl ResourceOwner {
 }
 
 /// The clients that represent a resource, and its registered URI.
-///
-/// # Errors
-/// As [`super::client::find`].
 pub fn owner_of(
     rows: &dyn Read,
     account: AccountId,
@@ -42,9 +39,6 @@ pub fn owner_of(
 
 /// The scopes that users get without a permission at all of these resources. A scope that is open at only one API is not
 /// included, because the token would also be valid at the others.
-///
-/// # Errors
-/// As [`super::client::find`].
 pub fn open_scopes(
     rows: &dyn Read,
     account: AccountId,
@@ -125,7 +119,6 @@ pub(super) fn release(
 
 /// The normalized form of a resource URI: scheme and host in lower case, no slash at the end. `None` if the text is no
 /// absolute URI or has a fragment.
-#[must_use]
 pub fn resource_key(text: &str) -> Option<String> {
     let (scheme, rest) =
         text.split_once(':').filter(|(scheme, rest)| !scheme.is_empty() && !rest.is_empty())?;

@@ -5,9 +5,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::{self, tables};
-use super::super::{AccountId, Context, Label, Lifetime, Read, Rejection, Reply, SecretHash, Timestamp};
 use super::client::{ClientId, ClientType, existing};
+use crate::rows::{self, tables};
+use crate::{AccountId, Context, Label, Lifetime, Read, Rejection, Reply, SecretHash, Timestamp};
 
 /// The id of one secret of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -46,16 +46,12 @@ const MAX_SECRETS: usize = 10;
 
 impl ClientSecret {
     /// Whether the secret is valid at `now`.
-    #[must_use]
     pub fn is_good(&self, now: Timestamp) -> bool {
         self.expires_at.is_none_or(|end| now < end)
     }
 }
 
 /// The secrets of a client, including expired ones.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn list(rows: &dyn Read, account: AccountId, id: &ClientId) -> Result<Vec<ClientSecret>, Rejection> {
     let found = tables::CLIENT_SECRET.scan(rows, account, &prefix(id), None, usize::MAX)?;
     Ok(found.into_iter().map(|(_, row)| row.value).collect())

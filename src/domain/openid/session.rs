@@ -9,17 +9,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::tables;
-use super::super::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
-use super::super::{
-    AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, account,
-    level,
-};
 use super::client::{self, Client, ClientId};
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
 use super::{consent, cutoff};
+use crate::rows::tables;
+use crate::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
+use crate::{
+    AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, account,
+    level,
+};
 
 /// The data of an application's session in addition to [`session::Session`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,7 +64,7 @@ pub struct SessionProof {
 
 impl SessionProof {
     /// The feature level that such a row requires.
-    pub(in super::super) fn level(&self) -> u32 {
+    pub(crate) fn level(&self) -> u32 {
         if is_usual(&self.factors) { level::OPENID } else { level::FACTORS }
     }
 }
@@ -86,7 +86,7 @@ pub enum Factor {
 
 impl Factor {
     /// The factor for a passkey or security key, depending on whether it verified its user.
-    pub(in super::super) const fn of_passkey(is_verified: bool) -> Self {
+    pub(crate) const fn of_passkey(is_verified: bool) -> Self {
         if is_verified { Self::Passkey } else { Self::SecurityKey }
     }
 }
@@ -134,17 +134,11 @@ pub const CODE_LIFETIME: Lifetime = Lifetime::from_secs(60);
 const REUSE_GRACE: Lifetime = Lifetime::from_secs(5);
 
 /// The additional data of an application's session.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(rows: &dyn Read, account: AccountId, id: SessionId) -> Result<Option<ClientSession>, Rejection> {
     Ok(tables::CLIENT_SESSION.get(rows, account, id.uuid().as_bytes())?.map(|row| row.value))
 }
 
 /// When the user of a browser session last authenticated.
-///
-/// # Errors
-/// As [`find`].
 pub fn authenticated_at(
     rows: &dyn Read,
     account: AccountId,
@@ -156,40 +150,29 @@ pub fn authenticated_at(
 
 /// The factors that the user of a session proved at the last authentication: a password, or more. Works for all kinds of
 /// sessions, including those of applications.
-///
-/// # Errors
-/// As [`find`].
 pub fn factors(rows: &dyn Read, account: AccountId, id: SessionId) -> Result<Vec<Factor>, Rejection> {
     let proof = tables::SESSION_PROOF.get(rows, account, id.uuid().as_bytes())?;
     Ok(proof.map_or_else(|| vec![Factor::Password], |row| row.value.factors))
 }
 
 /// Whether these are the default factors, for which no row is stored.
-pub(in super::super) fn is_usual(factors: &[Factor]) -> bool {
+pub(crate) fn is_usual(factors: &[Factor]) -> bool {
     *factors == [Factor::Password]
 }
 
 /// Whether these factors prove more than a password, or than access to the mails, which can reset the password.
-pub(in super::super) fn is_strong(factors: &[Factor]) -> bool {
+pub(crate) fn is_strong(factors: &[Factor]) -> bool {
     !matches!(factors, [Factor::Password | Factor::MailCode])
 }
 
 /// Stores the factors that the user of a session has just proved.
-pub(in super::super) fn show(
-    context: &mut Context<'_>,
-    id: SessionId,
-    factors: Vec<Factor>,
-) -> Result<(), Rejection> {
+pub(crate) fn show(context: &mut Context<'_>, id: SessionId, factors: Vec<Factor>) -> Result<(), Rejection> {
     let proof = SessionProof { at: context.at, factors };
     tables::SESSION_PROOF.put(context.rows, context.account, id.uuid().as_bytes(), &proof)
 }
 
 /// Adds a factor to those of a session. The time of the authentication does not change.
-pub(in super::super) fn show_more(
-    context: &mut Context<'_>,
-    id: SessionId,
-    factor: Factor,
-) -> Result<(), Rejection> {
+pub(crate) fn show_more(context: &mut Context<'_>, id: SessionId, factor: Factor) -> Result<(), Rejection> {
     let Some(session) = session::find(context.rows, context.account, id)? else { return Ok(()) };
     let at = authenticated_at(context.rows, context.account, &session.value)?;
     let mut factors = factors(context.rows, context.account, id)?;
@@ -200,7 +183,7 @@ pub(in super::super) fn show_more(
 
 /// Whether the browser is still signed in, the client still enabled, and the consent still valid. Called at each use of a
 /// token of the session.
-pub(in super::super) fn is_live(
+pub(crate) fn is_live(
     rows: &dyn Read,
     account: AccountId,
     session: &Session,

@@ -3,10 +3,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::super::rows::{self, tables};
-use super::super::{AccountId, Context, Label, Read, Rejection, Reply};
 use super::brand::Brand;
 use super::redirect;
+use crate::rows::{self, tables};
+use crate::{AccountId, Context, Label, Read, Rejection, Reply};
 
 /// All features are off until an administrator turns them on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,7 +52,6 @@ const MAX_ENTRIES: usize = 100;
 
 impl OpenIdSettings {
     /// Whether client metadata documents from this host are accepted.
-    #[must_use]
     pub fn takes_documents_of(&self, host: &str) -> bool {
         self.document_hosts
             .iter()
@@ -61,17 +60,11 @@ impl OpenIdSettings {
 }
 
 /// The settings of the account.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if the row does not decode.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<OpenIdSettings, Rejection> {
     Ok(tables::OPENID_SETTINGS.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
 }
 
 /// The branding of the account's pages, and the revision of its row.
-///
-/// # Errors
-/// As [`of`].
 pub fn brand(rows: &dyn Read, account: AccountId) -> Result<Option<(Brand, u64)>, Rejection> {
     let row = tables::OPENID_SETTINGS.get(rows, account, &[])?;
     Ok(row.and_then(|row| Some((row.value.brand?, row.revision))))

@@ -7,20 +7,18 @@ mod tokens;
 
 use uuid::Uuid;
 
-use super::super::account::{NewAccount, Reopening};
-use super::super::key::{KeyAlgorithm, NewSigningKey};
-use super::super::service::{NewApiKey, NewServiceAccount};
-use super::super::session::{
-    self as sessions, Grant, NewRefresh, Proof, RefreshHash, Succession, TokenProfile,
-};
-use super::super::testing::MemoryRows;
-use super::super::user::{NewUser, UserChanges};
-use super::super::{
-    Action, Actor, ApiKeyId, Command, Email, Lifetime, Origin, PasswordHash, Permission, Sealed, ServiceId,
-    UserId, UserName,
-};
 use super::client::{Client, ClientType};
 use super::*;
+use crate::account::{NewAccount, Reopening};
+use crate::key::{KeyAlgorithm, NewSigningKey};
+use crate::service::{NewApiKey, NewServiceAccount};
+use crate::session::{Grant, NewRefresh, Proof, RefreshHash, Succession, TokenProfile};
+use crate::testing::MemoryRows;
+use crate::user::{NewUser, UserChanges};
+use crate::{
+    Action, Actor, ApiKeyId, Command, Email, Lifetime, Origin, PasswordHash, Permission, Sealed, ServiceId,
+    UserId, UserName, session as sessions,
+};
 
 const SECOND: u64 = 1_000;
 
@@ -106,7 +104,7 @@ impl World {
 
     fn new_browser(&self, who: u128, id: u128, secret: u8) -> NewSession {
         let revision =
-            super::super::user::find_password(&self.rows, account(), user(who)).unwrap().unwrap().revision;
+            crate::user::find_password(&self.rows, account(), user(who)).unwrap().unwrap().revision;
         NewSession {
             id: session(id),
             proof: Proof::Password { user: user(who), revision },
@@ -437,7 +435,7 @@ fn an_address_that_its_user_wrote_is_not_verified() {
     let mut world = World::new(Vec::new());
     let settings = vec![OpenIdSetting::VouchesForEmails(true)];
     let is_verified = |world: &World, who| {
-        let user = super::super::user::find(&world.rows, account(), user(who)).unwrap().unwrap().value;
+        let user = crate::user::find(&world.rows, account(), user(who)).unwrap().unwrap().value;
         email::is_verified(&world.rows, account(), &user).unwrap()
     };
     assert!(!is_verified(&world, 2));

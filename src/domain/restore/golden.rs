@@ -30,13 +30,13 @@ fn each_table_keeps_its_tag_level_and_restore_rule() {
     for line in lines {
         writeln!(text, "{line}").unwrap();
     }
-    crate::golden::compare("tables.golden", &text);
+    crate::tests::golden::compare("tables.golden", &text);
 }
 
 /// `a` for a table of accounts or `g` for a global one, and the tag: from the key of the sample row.
 fn tag_of(table: &str) -> (char, u8) {
     let start = format!("row/{table} ");
-    let key = include_str!("../golden.txt").lines().find_map(|line| line.strip_prefix(&start));
+    let key = include_str!("../tests/golden/golden.txt").lines().find_map(|line| line.strip_prefix(&start));
     let key =
         key.unwrap_or_else(|| panic!("golden.txt has no row of {table}: write it, then run this again"));
     let (scope, rest) = key.strip_prefix("a/account/").map_or(('g', &key[2..]), |rest| ('a', rest));

@@ -3,20 +3,18 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use super::super::account::{self, Account, Owner};
-use super::super::factor::FactorKind;
-use super::super::holder::KeyHolder;
-use super::super::level::{self, HISTORY};
-use super::super::openid::client::Client;
-use super::super::rows::{prefix_of, tables};
-use super::super::service::{ApiKey, ServiceAccount};
-use super::super::session::TokenProfile;
-use super::super::subject_key::SubjectKey;
-use super::super::user::{self, User, UserStatus};
-use super::super::{
-    AccountId, Context, RawRow, Read, Rejection, Rows, SessionId, Stored, Timestamp, session,
-};
 use super::{DROPPED_TAGS, all, below, keys_below, tidy};
+use crate::account::{self, Account, Owner};
+use crate::factor::FactorKind;
+use crate::holder::KeyHolder;
+use crate::level::{self, HISTORY};
+use crate::openid::client::Client;
+use crate::rows::{prefix_of, tables};
+use crate::service::{ApiKey, ServiceAccount};
+use crate::session::{self, TokenProfile};
+use crate::subject_key::SubjectKey;
+use crate::user::{self, User, UserStatus};
+use crate::{AccountId, Context, RawRow, Read, Rejection, Rows, SessionId, Stored, Timestamp};
 
 /// The rows of one account by their complete keys.
 #[derive(Default)]
@@ -357,10 +355,10 @@ pub(super) const CLUSTER_TAGS: [u8; 16] = [
 
 #[cfg(test)]
 mod tests {
-    use super::super::super::account::AccountState;
-    use super::super::super::level::LEVEL;
-    use super::super::super::{SecretHash, UserId};
     use super::*;
+    use crate::account::AccountState;
+    use crate::level::LEVEL;
+    use crate::{SecretHash, UserId};
 
     #[test]
     fn an_account_is_known_by_its_root_user_or_key_when_its_time_was_moved() {

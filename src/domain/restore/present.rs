@@ -8,35 +8,32 @@ pub(super) mod times;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::super::account::{Account, AccountState};
-use super::super::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
-use super::super::console::deletions::Deletion;
-use super::super::console::webhooks::{DeadLetter, OldSecret, SendingError, Webhook, WebhookState};
-use super::super::factor::{Factor, FactorKind, FailedAttempts, TOTP_STEP, Totp};
-use super::super::group::Group;
-use super::super::key::{KeyState, SigningKey};
-use super::super::lockout::{Attempts, Count, Known};
-use super::super::mail::ConfirmedEmail;
-use super::super::membership::Membership;
-use super::super::openid::client::Client;
-use super::super::openid::consent::Consent;
-use super::super::openid::key::Key;
-use super::super::openid::secret::ClientSecret;
-use super::super::role::Role;
-use super::super::rows::{Table, next_account, tables};
-use super::super::service::{ApiKey, ServiceAccount};
-use super::super::sign_in::{Demand, SignInPolicy};
-use super::super::subject::Subject;
-use super::super::subject_key::SubjectKey;
-use super::super::user::{Password, User};
-use super::super::{AccountId, Rejection, Rows, Timestamp};
+use crate::account::{Account, AccountState};
+use crate::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
+use crate::factor::{Factor, FactorKind, FailedAttempts, TOTP_STEP, Totp};
+use crate::group::Group;
+use crate::key::{KeyState, SigningKey};
+use crate::lockout::{Attempts, Count, Known};
+use crate::mail::ConfirmedEmail;
+use crate::membership::Membership;
+use crate::openid::client::Client;
+use crate::openid::consent::Consent;
+use crate::openid::key::Key;
+use crate::openid::secret::ClientSecret;
+use crate::role::Role;
+use crate::rows::{Table, next_account, tables};
+use crate::service::{ApiKey, ServiceAccount};
+use crate::sign_in::{Demand, SignInPolicy};
+use crate::subject::Subject;
+use crate::subject_key::SubjectKey;
+use crate::user::deletion::Deletion;
+use crate::user::{Password, User};
+use crate::webhook::{DeadLetter, OldSecret, SendingError, Webhook, WebhookState};
+use crate::{AccountId, Rejection, Rows, Timestamp};
 use times::{TABLES, Times};
 
 /// Moves times back by the difference between `was`, which the cluster had reached, and `present`. Skips the rows that
 /// [`super::renew`] deletes.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn move_back(rows: &mut dyn Rows, was: Timestamp, present: Timestamp) -> Result<(), Rejection> {
     let back = Back { present, by_ms: was.0.saturating_sub(present.0) };
     if back.by_ms == 0 {
@@ -107,7 +104,6 @@ pub struct MovedTrail {
 
 impl MovedTrail {
     /// Starts before the first record. The times are the same as for [`move_back`].
-    #[must_use]
     pub fn new(chain: Chain, was: Timestamp, present: Timestamp) -> Self {
         Self::by(chain, Back { present, by_ms: was.0.saturating_sub(present.0) })
     }
@@ -117,7 +113,6 @@ impl MovedTrail {
     }
 
     /// The next record, with its new time and hashes.
-    #[must_use]
     pub fn moved(&mut self, mut record: AuditRecord) -> AuditRecord {
         if self.before.is_none() && record.at <= self.back.present {
             self.latest = record.at;
@@ -134,9 +129,6 @@ impl MovedTrail {
     }
 
     /// Continues with the records that are rows, and stores the new hashes.
-    ///
-    /// # Errors
-    /// [`Rejection::Damaged`] if a row does not decode.
     pub fn finish(mut self, rows: &mut dyn Rows) -> Result<(), Rejection> {
         let (account, path) = (self.chain.account, self.chain.trail.key());
         let released = tables::AUDIT_RELEASED.get(rows, account, &path)?;
@@ -273,12 +265,12 @@ impl HasTimes for KeyState {
 mod tests {
     use std::collections::BTreeSet;
 
-    use super::super::super::audit::{self, Observation};
-    use super::super::super::authority::Caller;
-    use super::super::super::testing::MemoryRows;
-    use super::super::super::{ApiKeyId, Context, Origin, SecretHash};
-    use super::super::{Renewal, renew};
     use super::*;
+    use crate::audit::{self, Observation};
+    use crate::authority::Caller;
+    use crate::restore::{Renewal, renew};
+    use crate::testing::MemoryRows;
+    use crate::{ApiKeyId, Context, Origin, SecretHash};
 
     const DAY: u64 = 86_400_000;
     const PRESENT: Timestamp = Timestamp(1_790_000_000_123 - 300 * DAY);
@@ -304,7 +296,7 @@ mod tests {
     fn no_time_stays_in_the_future() {
         let mut rows = MemoryRows::of_the_first_release();
         let mut samples = BTreeSet::new();
-        for (number, line) in include_str!("../golden.txt").lines().enumerate() {
+        for (number, line) in include_str!("../tests/golden/golden.txt").lines().enumerate() {
             let [name, key, value] = line.split(' ').collect::<Vec<_>>()[..] else { continue };
             // The test below checks the audit trails.
             let Some(name) = name.strip_prefix("row/").filter(|name| !name.starts_with("AUDIT")) else {

@@ -1,21 +1,21 @@
 mod applications;
 mod webhooks;
 
-use super::super::account::{Account, AccountState, Owner};
-use super::super::audit::in_files::Files;
-use super::super::audit::{Chain, Released};
-use super::super::factor::{self, Factor, Passkey, RecoveryCodes, Totp, TotpSecret};
-use super::super::key::{KeyAlgorithm, KeyState};
-use super::super::mail::ConfirmedEmail;
-use super::super::mail::link::IssuedLink;
-use super::super::service::{ApiKey, ServiceAccount};
-use super::super::subject_key::SubjectKey;
-use super::super::testing::MemoryRows;
-use super::super::user::{User, UserStatus};
-use super::super::{
+use super::*;
+use crate::account::{Account, AccountState, Owner};
+use crate::audit::in_files::Files;
+use crate::audit::{Chain, Released};
+use crate::factor::{self, Factor, Passkey, RecoveryCodes, Totp, TotpSecret};
+use crate::key::{KeyAlgorithm, KeyState};
+use crate::mail::ConfirmedEmail;
+use crate::mail::link::IssuedLink;
+use crate::service::{ApiKey, ServiceAccount};
+use crate::subject_key::SubjectKey;
+use crate::testing::MemoryRows;
+use crate::user::{User, UserStatus};
+use crate::{
     Action, ApiKeyId, Command, Email, FactorId, Label, SecretHash, ServiceId, SubjectId, UserId, UserName,
 };
-use super::*;
 
 const AT: Timestamp = Timestamp(1);
 

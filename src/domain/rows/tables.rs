@@ -1,54 +1,54 @@
 //! All tables with their tags. A tag must never be reused for another table.
 
-use super::super::account::Account;
-use super::super::audit::{AuditHead, AuditRecord, Released};
-use super::super::cluster::{ClusterSecrets, SetupOffer};
-use super::super::console::deletions::Deletion;
-use super::super::console::operators::Rights;
-use super::super::console::webhooks::{DeadLetter, Webhook, WebhookState};
-use super::super::factor::{Factor, FailedAttempts, RememberedDevice, TrustedEmail};
-use super::super::group::Group;
-use super::super::holder::KeyHolder;
-use super::super::hosted::WayBack;
-use super::super::key::SigningKey;
-use super::super::level::{
+use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, Table, from_bytes};
+use crate::account::Account;
+use crate::audit::{AuditHead, AuditRecord, Released};
+use crate::cluster::{ClusterSecrets, SetupOffer};
+use crate::factor::{Factor, FailedAttempts, RememberedDevice, TrustedEmail};
+use crate::group::Group;
+use crate::holder::KeyHolder;
+use crate::hosted::WayBack;
+use crate::key::SigningKey;
+use crate::level::{
     ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID, STEP_UP,
 };
-use super::super::lockout::Attempts;
-use super::super::mail::ConfirmedEmail;
-use super::super::mail::invitation::Invitation;
-use super::super::mail::link::IssuedLink;
-use super::super::mail::outbox::Mail;
-use super::super::mail::server::MailServer;
-use super::super::mail::text::MailText;
-use super::super::membership::Membership;
-use super::super::openid::Base;
-use super::super::openid::assertion::UsedAssertion;
-use super::super::openid::client::Client;
-use super::super::openid::consent::Consent;
-use super::super::openid::cutoff::Cutoff;
-use super::super::openid::device::DeviceRequest;
-use super::super::openid::key::Key;
-use super::super::openid::logout::{Sweep, Target};
-use super::super::openid::resource::ResourceOwner;
-use super::super::openid::secret::ClientSecret;
-use super::super::openid::session::{ClientSession, SessionProof};
-use super::super::openid::settings::OpenIdSettings;
-use super::super::restore::{Restore, RestorePart};
-use super::super::role::Role;
-use super::super::self_service::SelfService;
-use super::super::service::{ApiKey, ServiceAccount};
-use super::super::session::{RefreshPointer, Session};
-use super::super::settings::Settings;
-use super::super::sign_in::SignInPolicy;
-use super::super::subject::Subject;
-use super::super::subject_key::SubjectKey;
-use super::super::user::{Password, User};
-use super::super::{
+use crate::lockout::Attempts;
+use crate::mail::ConfirmedEmail;
+use crate::mail::invitation::Invitation;
+use crate::mail::link::IssuedLink;
+use crate::mail::outbox::Mail;
+use crate::mail::server::MailServer;
+use crate::mail::text::MailText;
+use crate::membership::Membership;
+use crate::openid::Base;
+use crate::openid::assertion::UsedAssertion;
+use crate::openid::client::Client;
+use crate::openid::consent::Consent;
+use crate::openid::cutoff::Cutoff;
+use crate::openid::device::DeviceRequest;
+use crate::openid::key::Key;
+use crate::openid::logout::{Sweep, Target};
+use crate::openid::resource::ResourceOwner;
+use crate::openid::secret::ClientSecret;
+use crate::openid::session::{ClientSession, SessionProof};
+use crate::openid::settings::OpenIdSettings;
+use crate::operator::Rights;
+use crate::restore::{Restore, RestorePart};
+use crate::role::Role;
+use crate::self_service::SelfService;
+use crate::service::{ApiKey, ServiceAccount};
+use crate::session::{RefreshPointer, Session};
+use crate::settings::Settings;
+use crate::sign_in::SignInPolicy;
+use crate::subject::Subject;
+use crate::subject_key::SubjectKey;
+use crate::user::deletion::Deletion;
+use crate::user::{Password, User};
+use crate::webhook::{DeadLetter, Webhook, WebhookState};
+use crate::{
     AccountId, ApiKeyId, Email, FactorId, GroupId, Principal, SecretHash, ServiceId, SubjectId, Timestamp,
     UserId,
 };
-use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, Table, from_bytes};
 
 pub(crate) const ACCOUNT: Table<Account> = Table::new(0x01);
 pub(crate) const HOLDER: Table<KeyHolder> = Table::new(0x02);
@@ -207,7 +207,7 @@ pub(crate) const MAIL_SERVER: GlobalTable<MailServer> = GlobalTable::new(0x0a);
 pub(crate) const MAIL_DUE: GlobalTable<Timestamp> = GlobalTable::new(0x0b);
 /// By the id of a user of the account `default`.
 pub(crate) const OPERATOR: GlobalTable<Rights> = GlobalTable::new(0x0c);
-/// By kind of work, as one byte, then account: see [`super::super::console::work`].
+/// By kind of work, as one byte, then account: see [`crate::leader_work`].
 pub(crate) const LEADER_WORK: GlobalTable<()> = GlobalTable::new(0x0d);
 /// By account: a restore that has not finished.
 pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
@@ -287,7 +287,7 @@ pub(crate) const OF_ACCOUNTS: [Kind; 70] = [
     LINK_WAY_BACK.kind().since(HOSTED_FLOWS),
     USER_WAY_BACK.kind().since(HOSTED_FLOWS),
 ];
-/// The cluster's level; see [`super::super::level`].
+/// The cluster's level; see [`crate::level`].
 pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 
 /// Sessions have new variants that nodes of an older release cannot decode.

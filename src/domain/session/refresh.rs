@@ -165,9 +165,6 @@ pub fn find_by_refresh(
 }
 
 /// The session of a refresh token, whether the token is valid or used.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn pointer(
     rows: &dyn Read,
     account: AccountId,

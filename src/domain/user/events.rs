@@ -9,12 +9,11 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use super::{User, UserStatus, find, find_password};
-use crate::audit;
-use crate::console::deletions;
 use crate::rows::tables;
+use crate::user::deletion;
 use crate::{
-    AccountId, Action, Context, PasswordHash, Principal, RawRow, Read, Rejection, Reply, Rows, UserId, level,
-    openid,
+    AccountId, Action, Context, PasswordHash, Principal, RawRow, Read, Rejection, Reply, Rows, UserId, audit,
+    level, openid,
 };
 
 /// The users that an action may have changed, as they were before it. `None` if they did not exist.
@@ -118,7 +117,7 @@ impl State {
         Ok(Some(Self {
             password: find_password(rows, account, id)?.map(|row| row.value.hash),
             is_verified: openid::email::is_verified(rows, account, &user)?,
-            is_leaving: deletions::find(rows, account, id)?.is_some(),
+            is_leaving: deletion::find(rows, account, id)?.is_some(),
             user,
         }))
     }

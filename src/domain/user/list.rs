@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 use std::str::FromStr;
 
 use super::{User, UserStatus, find};
-use crate::console::deletions::KEPT_FOR;
 use crate::rows::tables;
+use crate::user::deletion::KEPT_FOR;
 use crate::{AccountId, Email, Principal, Read, Rejection, Stored, UserId, membership};
 
 /// A position in the order: directly after this name or address, in lower case.
@@ -29,7 +29,6 @@ pub struct NoPlace;
 
 impl Place {
     /// The position of a user.
-    #[must_use]
     pub fn of(user: &User) -> Self {
         let email = || Self::Email(user.email.as_ref().map(Email::folded).unwrap_or_default());
         user.name.as_ref().map_or_else(email, |name| Self::Name(name.folded()))
@@ -59,9 +58,6 @@ impl FromStr for Place {
 }
 
 /// The next `most` positions after `after`. The address of a user who is listed under a name has a position without a user.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn by_login(
     rows: &dyn Read,
     account: AccountId,
@@ -109,7 +105,6 @@ pub fn search(
 
 /// The part of a stored user with the name, the email address, and the first and last name, between ASCII bytes that encode their
 /// lengths. `None` if one of them has more than 127 bytes.
-#[must_use]
 pub fn names_in(row: &[u8]) -> Option<&[u8]> {
     // The version of the row, the id with its length, and `is_root`.
     let names = row.get(19..)?;
@@ -129,16 +124,12 @@ fn text(key: Vec<u8>) -> Result<String, Rejection> {
 }
 
 /// Whether there are certainly more users than `most`. Users with a name and users with an address are counted separately.
-#[must_use]
 pub fn are_more_than(rows: &dyn Read, account: AccountId, most: usize) -> bool {
     let indexes = [&tables::USER_EMAIL, &tables::USER_NAME];
     indexes.into_iter().any(|index| index.count(rows, account, &[], most + 1) > most)
 }
 
 /// The revision at which the user was last changed or marked for deletion, or got the newest role.
-///
-/// # Errors
-/// As [`by_login`].
 pub fn changed_at(rows: &dyn Read, account: AccountId, id: UserId) -> Result<u64, Rejection> {
     let key = id.uuid().as_bytes();
     let own = tables::USER.revision(rows, account, key);
@@ -151,9 +142,6 @@ pub fn changed_at(rows: &dyn Read, account: AccountId, id: UserId) -> Result<u64
 
 /// Whether a user who is marked for deletion was disabled before. If not, one command wrote both rows. A user who was changed
 /// since counts as disabled, so that cancelling the deletion does not enable a user by mistake.
-///
-/// # Errors
-/// As [`by_login`].
 pub fn was_disabled(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
     let deletion = tables::DELETION.get(rows, account, id.uuid().as_bytes())?;
     // A restore of the account writes all rows together, but keeps the times in them.
@@ -167,11 +155,11 @@ pub fn was_disabled(rows: &dyn Read, account: AccountId, id: UserId) -> Result<b
 
 #[cfg(test)]
 mod tests {
-    use super::super::{claim, save};
     use super::*;
     use crate::authority::Caller;
-    use crate::console::deletions::Deletion;
     use crate::testing::MemoryRows;
+    use crate::user::deletion::Deletion;
+    use crate::user::{claim, save};
     use crate::{Context, Email, Origin, Timestamp, UserName};
 
     /// Users with a name, an address, or both.

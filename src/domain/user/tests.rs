@@ -1,5 +1,5 @@
-use super::super::testing::MemoryRows;
 use super::*;
+use crate::testing::MemoryRows;
 
 #[test]
 fn a_page_leaves_the_deleted_out_and_is_full_while_there_are_more() {
@@ -52,7 +52,7 @@ fn an_empty_name_takes_the_name_away_and_none_leaves_it() {
         updated_at: Timestamp(1),
     };
     save(&mut rows, account, &user).unwrap();
-    let (caller, origin) = (super::super::authority::Caller::System, super::super::Origin::default());
+    let (caller, origin) = (crate::authority::Caller::System, crate::Origin::default());
     let at = Timestamp(2);
     let mut context = Context {
         rows: &mut rows,

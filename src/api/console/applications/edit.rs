@@ -4,14 +4,14 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::forms::{Change, Errors, again, carry_out, fields_of, rule, undo_of};
-use super::super::frame::{Frame, Section, done, show};
-use super::super::members::quoted;
-use super::super::settings::rule_of;
-use super::super::signed_in::SignedIn;
-use super::super::undo::{must_hold, offered, rows_for};
 use super::{existing, page_of, secrets};
 use crate::api::call::{Call, bad_id};
+use crate::api::console::forms::{Change, Errors, again, execute, fields_of, rule, undo_of};
+use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::members::quoted;
+use crate::api::console::settings::rule_of;
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::undo::{must_hold, offered, rows_for};
 use crate::api::{Answer, Api};
 use crate::app::Failure;
 use crate::app::permit::ReadClients;
@@ -259,7 +259,7 @@ pub(super) async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer
     let before = existing(&permit, call)?.value;
     let resource = Resource::Client(before.id.clone());
     let expect = vec![Expectation { resource, revision: change.revision }];
-    carry_out(api, call, signed, expect, as_before(signed, &before)?).await?;
+    execute(api, call, signed, expect, as_before(signed, &before)?).await?;
     done(signed, &page_of(signed.account, &before.id), "The application is as it was before.", None)
 }
 

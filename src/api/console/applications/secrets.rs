@@ -4,15 +4,15 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::forms::{ask_first, by_api, carry_out, fields_of};
-use super::super::frame::{Frame, Section, done, show};
-use super::super::members::quoted;
-use super::super::settings::rule_of;
-use super::super::signed_in::SignedIn;
-use super::super::time::Moment;
-use super::super::undo::{must_hold, rows_for};
 use super::{existing, page_of};
 use crate::api::call::{Call, bad_id};
+use crate::api::console::forms::{ask_first, by_api, execute, fields_of};
+use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::members::quoted;
+use crate::api::console::settings::rule_of;
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::time::Moment;
+use crate::api::console::undo::{must_hold, rows_for};
 use crate::api::names::given;
 use crate::api::{Answer, Api};
 use crate::app::openid::clients::MintedSecret;
@@ -130,6 +130,6 @@ pub(super) async fn revoke(api: &Api, call: &Call, signed: &SignedIn) -> Answer 
     let secret = ClientSecretId(call.parameter("secret").parse().map_err(|_| bad_id())?);
     let page = page_of(signed.account, &client.id);
     let action = Action::OpenId(OpenIdCommand::RevokeSecret { client: client.id, secret });
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     done(signed, &page, "The secret is revoked, on all nodes.", None)
 }

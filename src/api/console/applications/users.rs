@@ -5,14 +5,14 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::forms::{carry_out, fields_of};
-use super::super::frame::{Frame, Section, done, show};
-use super::super::members::{Names, Somebody};
-use super::super::signed_in::SignedIn;
-use super::super::time::Moment;
-use super::super::undo::must_hold;
 use super::page_of;
 use crate::api::call::{Call, bad_id};
+use crate::api::console::forms::{execute, fields_of};
+use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::members::{Names, Somebody};
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::time::Moment;
+use crate::api::console::undo::must_hold;
 use crate::api::{Answer, Api};
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
@@ -150,7 +150,7 @@ pub(super) async fn withdraw(api: &Api, call: &Call, signed: &SignedIn) -> Answe
     let user = user.parse().map_err(|_| bad_id())?;
     let client = ClientId::parse(client).map_err(|_| bad_id())?;
     let action = Action::OpenId(OpenIdCommand::Withdraw { user, client });
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     let said = "The user is signed out of the application. It has to ask again for what it may have.";
     let path = call.path();
     done(signed, path.strip_suffix("/withdraw").unwrap_or(&path), said, None)

@@ -15,7 +15,7 @@ use crate::api::console::csv;
 use crate::api::console::signed_in::SignedIn;
 use crate::api::{Answer, Api};
 use crate::app::admit::reads::LongRead;
-use crate::app::console::feed::SLOWEST;
+use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{FORMAT, FirstLine, HeadView, Lost, LostLine, RecordView, TrailName};
 use crate::app::{App, Failure};

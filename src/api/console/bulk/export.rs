@@ -16,12 +16,11 @@ use crate::api::console::signed_in::SignedIn;
 use crate::api::console::users::Filters;
 use crate::api::reply::time;
 use crate::api::{Answer, Api};
-use crate::app::console::feed::SLOWEST;
+use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Wanted, locked_until};
 use crate::app::{App, Caller, Failure, Permit};
-use crate::domain::console::deletions;
-use crate::domain::user::{self, User, UserStatus};
+use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{Principal, Rejection, RoleName, Timestamp, factor, lockout, membership};
 use crate::http::stream;
 use crate::replica::Consistency;
@@ -122,7 +121,7 @@ fn line(permit: &Permit<ReadUsers>, user: &User, now: Timestamp) -> Result<Strin
     let roles = membership::roles_of(rows, account, &Principal::User(user.id))?;
     let text = |text: Option<String>| text.unwrap_or_default();
     let state = match user.status {
-        _ if deletions::find(rows, account, user.id)?.is_some() => "deleted",
+        _ if deletion::find(rows, account, user.id)?.is_some() => "deleted",
         UserStatus::Active if locked_until(rows, account, user.id, now)?.is_some() => "locked",
         UserStatus::Active => "active",
         UserStatus::Disabled => "disabled",

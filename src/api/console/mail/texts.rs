@@ -7,13 +7,13 @@ use warp::http::StatusCode;
 use warp::http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue};
 use warp::reply::Response;
 
-use super::super::forms::{Change, Errors, carry_out, fields_of, undo_of};
-use super::super::frame::{Frame, Section, done, show};
-use super::super::settings::rule_of;
-use super::super::signed_in::SignedIn;
-use super::super::undo::{must_hold, rows_for};
 use super::words;
 use crate::api::call::{Call, bad_id};
+use crate::api::console::forms::{Change, Errors, execute, fields_of, undo_of};
+use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::settings::rule_of;
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::undo::{must_hold, rows_for};
 use crate::api::{Answer, Api};
 use crate::app::mail::{built_in_text, languages};
 use crate::app::permit::ReadSettings;
@@ -234,7 +234,7 @@ fn said_anew(signed: &SignedIn, named: &Named, changed: &Done, said: &str) -> An
 pub(super) async fn reset(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let named = Named::read(call, signed)?;
     let command = MailCommand::ResetText { kind: named.kind, language: named.language.clone() };
-    let reset = carry_out(api, call, signed, Vec::new(), Action::Mail(command)).await?;
+    let reset = execute(api, call, signed, Vec::new(), Action::Mail(command)).await?;
     said_anew(signed, &named, &reset, "Mails say again what is built in.")
 }
 
@@ -253,7 +253,7 @@ pub(super) async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer
         Some(text) => MailCommand::SetText { kind, language, text },
         None => MailCommand::ResetText { kind, language },
     };
-    carry_out(api, call, signed, Vec::new(), Action::Mail(command)).await?;
+    execute(api, call, signed, Vec::new(), Action::Mail(command)).await?;
     done(signed, &named.page(), "Mails say what they said before.", None)
 }
 

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::super::cluster_words::grouped;
-use super::super::members::find_role;
-use super::super::signed_in::SignedIn;
 use super::list::{DAY_S, Input, Known, MINUTE_S, ON, Part};
+use crate::api::console::cluster_words::grouped;
+use crate::api::console::members::find_role;
+use crate::api::console::signed_in::SignedIn;
 use crate::api::names::domain;
 use crate::domain::lockout::Lockout;
 use crate::domain::policy::{CharacterClasses, PasswordPolicy};

@@ -2,18 +2,19 @@
 
 use conclave_cluster::state::View;
 
-use super::super::forms::{ask_first, by_api};
-use super::super::frame::{Frame, Section, done};
-use super::super::signed_in::SignedIn;
-use super::super::time::Moment;
-use super::super::undo::must_hold;
 use crate::api::call::Call;
+use crate::api::console::forms::{ask_first, by_api};
+use crate::api::console::frame::{Frame, Section, done};
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::time::Moment;
+use crate::api::console::undo::must_hold;
 use crate::api::{Answer, Api};
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::app::{Failure, Request};
 use crate::domain::authority::permission;
 use crate::domain::key::{self, KeyState};
-use crate::domain::openid::key::{self as openid_key, Algorithm};
+use crate::domain::openid::key as openid_key;
+use crate::domain::openid::key::Algorithm;
 use crate::domain::{AccountId, Lifetime, Rejection, Timestamp};
 
 pub(super) struct KeyRow {

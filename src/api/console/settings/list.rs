@@ -2,7 +2,7 @@
 
 use conclave_cluster::state::View;
 
-use super::super::cluster_words::grouped;
+use crate::api::console::cluster_words::grouped;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::self_service::{self, SelfService};
 use crate::domain::settings::{self, PasswordRule, Registration, Settings};

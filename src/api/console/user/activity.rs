@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::super::audit::words::done;
-use super::super::members::Names;
-use super::super::time::Moment;
 use super::About;
+use crate::api::console::audit::words::done;
+use crate::api::console::members::Names;
+use crate::api::console::time::Moment;
 use crate::app::Permit;
 use crate::app::permit::ReadAudit;
 use crate::domain::audit::search::{By, Found, NotHere, Order, Pattern, Records, Wanted, page};

@@ -1,16 +1,15 @@
 //! The buttons on the page of a user that act at once.
 
-use super::super::forms::carry_out;
-use super::super::frame::{Undo, done};
-use super::super::signed_in::SignedIn;
-use super::super::undo::{Reversible, must_hold, rows_for, seen};
 use super::{page_of, user_in};
 use crate::api::call::{Call, bad_id};
+use crate::api::console::forms::execute;
+use crate::api::console::frame::{Undo, done};
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::undo::{Reversible, must_hold, rows_for, seen};
 use crate::api::{Answer, Api};
 use crate::domain::authority::permission;
-use crate::domain::console::deletions;
 use crate::domain::factor::FactorCommand;
-use crate::domain::user::UserStatus;
+use crate::domain::user::{UserStatus, deletion};
 use crate::domain::{Action, Principal, Resource};
 use crate::http::problem::Problem;
 use crate::http::query;
@@ -25,7 +24,7 @@ pub(super) async fn enable(api: &Api, call: &Call, signed: &SignedIn) -> Answer 
     if seen(call)?.is_some() {
         must_hold(signed, permission::WRITE_USERS)?;
         let rows = rows_for(api, signed, &signed.request(call)?);
-        if deletions::find(&rows, signed.account, user_in(call)?)?.is_some() {
+        if deletion::find(&rows, signed.account, user_in(call)?)?.is_some() {
             return Err(Problem::precondition_failed("Somebody has deleted this user since."));
         }
     }
@@ -54,7 +53,7 @@ async fn set_status(
 
 pub(super) async fn unlock(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let user = user_in(call)?;
-    carry_out(api, call, signed, Vec::new(), Action::Unlock { user }).await?;
+    execute(api, call, signed, Vec::new(), Action::Unlock { user }).await?;
     done(signed, &page_of(signed, user), "Unlocked. Wrong passwords and codes are counted anew.", None)
 }
 
@@ -62,7 +61,7 @@ pub(super) async fn end_session(api: &Api, call: &Call, signed: &SignedIn) -> An
     let user = user_in(call)?;
     let (given, _) = query::split_off(call.form_text()?, "session");
     let session = given.first().and_then(|session| session.parse().ok()).ok_or_else(bad_id)?;
-    carry_out(api, call, signed, Vec::new(), Action::EndSession { session }).await?;
+    execute(api, call, signed, Vec::new(), Action::EndSession { session }).await?;
     done(signed, &page_of(signed, user), "The session has ended, on all nodes.", None)
 }
 
@@ -71,7 +70,7 @@ pub(super) async fn end_sessions(api: &Api, call: &Call, signed: &SignedIn) -> A
     let user = user_in(call)?;
     let principal = Principal::User(user);
     let except = (principal == signed.caller.principal()).then(|| signed.caller.session());
-    carry_out(api, call, signed, Vec::new(), Action::EndSessions { principal, except }).await?;
+    execute(api, call, signed, Vec::new(), Action::EndSessions { principal, except }).await?;
     let text = if except.is_some() {
         "Signed out everywhere else. No browser is remembered any more."
     } else {
@@ -86,6 +85,6 @@ pub(super) async fn forget_devices(api: &Api, call: &Call, signed: &SignedIn) ->
     let (given, _) = query::split_off(call.form_text()?, "device");
     let device = given.first().map(|device| device.parse().map_err(|_| bad_id())).transpose()?;
     let action = Action::Factor(FactorCommand::RemoveDevices { user, device });
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     done(signed, &page_of(signed, user), "The second factor is asked for there again.", None)
 }

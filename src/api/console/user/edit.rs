@@ -6,13 +6,13 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::forms::Errors;
-use super::super::frame::{Frame, Undo, done, show};
-use super::super::members::{called, quoted};
-use super::super::signed_in::SignedIn;
-use super::super::undo::offered;
 use super::{About, language};
 use crate::api::call::Call;
+use crate::api::console::forms::Errors;
+use crate::api::console::frame::{Frame, Undo, done, show};
+use crate::api::console::members::{called, quoted};
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::undo::offered;
 use crate::api::names::NamePatch;
 use crate::api::{Answer, Api};
 use crate::app::passwords::WantedPassword;

@@ -4,19 +4,18 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::forms::{carry_out, fields_of};
-use super::super::frame::{Frame, Section, done, show};
-use super::super::members::called;
-use super::super::signed_in::SignedIn;
-use super::super::time::Moment;
-use super::super::undo::must_hold;
 use super::{About, page_of, user_in};
 use crate::api::call::{Call, bad_id};
+use crate::api::console::forms::{execute, fields_of};
+use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::members::called;
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::time::Moment;
+use crate::api::console::undo::must_hold;
 use crate::api::{Answer, Api};
 use crate::domain::authority::permission;
-use crate::domain::mail::ItemId;
 use crate::domain::mail::link::LinkCommand;
-use crate::domain::mail::outbox;
+use crate::domain::mail::{ItemId, outbox};
 use crate::domain::{Action, UserId, openid, user};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
@@ -47,7 +46,7 @@ pub(super) async fn mail_password(api: &Api, call: &Call, signed: &SignedIn) -> 
     let login = about.user.email.as_ref().ok_or_else(no_address)?.to_string();
     let others = user::other_spellings(&login);
     let command = LinkCommand::AskNewPassword { login: login.clone(), others, language: None };
-    let changed = carry_out(api, call, signed, Vec::new(), Action::Link(command)).await?;
+    let changed = execute(api, call, signed, Vec::new(), Action::Link(command)).await?;
     // The id of the mail contains the revision of the command.
     let mail = ItemId { revision: changed.revision, number: 0 };
     let text = if outbox::find(&changed.view, signed.account, mail)?.is_some() {
@@ -62,7 +61,7 @@ pub(super) async fn mail_password(api: &Api, call: &Call, signed: &SignedIn) -> 
 pub(super) async fn show_password_link(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let user = user_in(call)?;
     let action = Action::Link(LinkCommand::CreatePasswordLink { user });
-    let changed = carry_out(api, call, signed, Vec::new(), action).await?;
+    let changed = execute(api, call, signed, Vec::new(), action).await?;
     let about = About::new(api, call, signed)?;
     let mail = ItemId { revision: changed.revision, number: 0 };
     let shown = api.app.shown_link(&changed.view, signed.account, mail)?.ok_or_else(bad_id)?;
@@ -82,7 +81,6 @@ pub(super) async fn verify_email(api: &Api, call: &Call, signed: &SignedIn) -> A
     let (user, seen) = (user_in(call)?, fields_of::<Seen>(call)?.email);
     let email = openid::email::as_stored(&signed.view, signed.account, user, &seen)?;
     let text = format!("Applications now get {seen} as a verified address.");
-    carry_out(api, call, signed, Vec::new(), Action::Link(LinkCommand::VerifyAddress { user, email }))
-        .await?;
+    execute(api, call, signed, Vec::new(), Action::Link(LinkCommand::VerifyAddress { user, email })).await?;
     done(signed, &page_of(signed, user), &text, None)
 }

@@ -1,11 +1,11 @@
 //! The roles and groups of a user, and the forms that change them.
 
-use super::super::frame::Undo;
-use super::super::members::{Adding, Typed, find_role, quoted, some_roles};
-use super::super::signed_in::SignedIn;
-use super::super::undo::{Reversible, must_hold, rows_for};
 use super::{About, Wrong, page_of, permit_for, show_user, user_in};
 use crate::api::call::{Call, bad_id};
+use crate::api::console::frame::Undo;
+use crate::api::console::members::{Adding, Typed, find_role, quoted, some_roles};
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::undo::{Reversible, must_hold, rows_for};
 use crate::api::{Answer, Api};
 use crate::app::permit::ReadGroups;
 use crate::domain::authority::permission;

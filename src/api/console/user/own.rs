@@ -5,22 +5,23 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::forms::carry_out;
-use super::super::frame::{Frame, Section, done, show};
-use super::super::leaving::schedule;
-use super::super::members::called;
-use super::super::signed_in::SignedIn;
 use super::activity::{self, Act};
 use super::parts::{Devices, Factors, Profile, Sessions};
 use super::removal::Leaving;
 use super::{About, edit};
 use crate::api::call::Call;
+use crate::api::console::forms::execute;
+use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::leaving::schedule;
+use crate::api::console::members::called;
+use crate::api::console::signed_in::SignedIn;
 use crate::api::{Answer, Api, Route, route};
 use crate::app::permit::ReadAudit;
 use crate::domain::mail::link::{self, Purpose};
+use crate::domain::mail::{self};
 use crate::domain::openid::consent;
 use crate::domain::sign_in::{self, Kind};
-use crate::domain::{Action, UserId, is_same_address, level, mail};
+use crate::domain::{Action, UserId, is_same_address, level};
 use crate::http::form;
 use crate::http::problem::Problem;
 
@@ -149,7 +150,7 @@ async fn end_others(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
 }
 
 async fn change(api: &Api, call: &Call, signed: &SignedIn, action: Action, said: &str) -> Answer {
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     done(signed, &format!("/me/{}", signed.account), said, None)
 }
 

@@ -4,8 +4,8 @@ use tokio::time::Instant;
 use warp::http::header::USER_AGENT;
 use warp::http::{HeaderMap, HeaderValue};
 
-use super::super::time::Moment;
 use super::{About, activity};
+use crate::api::console::time::Moment;
 use crate::api::openid::{named_languages, suggested_name};
 use crate::app::Permit;
 use crate::app::permit::{ReadAudit, ReadSessions};

@@ -4,23 +4,22 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::super::assets;
-use super::super::forms::{ask_first, by_api, carry_out};
-use super::super::frame::{Frame, Section, Undo, done, html, show};
-use super::super::leaving::schedule;
-use super::super::members::{called, quoted};
-use super::super::signed_in::SignedIn;
-use super::super::time::Moment;
-use super::super::undo::{Irreversible, Reversible, must_hold, rows_for};
 use super::{About, activity, page_of, user_in};
 use crate::api::call::{Call, bad_id};
+use crate::api::console::assets;
+use crate::api::console::forms::{ask_first, by_api, execute};
+use crate::api::console::frame::{Frame, Section, Undo, done, html, show};
+use crate::api::console::leaving::schedule;
+use crate::api::console::members::{called, quoted};
+use crate::api::console::signed_in::SignedIn;
+use crate::api::console::time::Moment;
+use crate::api::console::undo::{Irreversible, Reversible, must_hold, rows_for};
 use crate::api::{Answer, Api};
 use crate::app::console::bulk::restoring;
 use crate::domain::authority::permission;
-use crate::domain::console::deletions;
 use crate::domain::factor::{self, FactorCommand};
-use crate::domain::user::UserStatus;
-use crate::domain::{AccountId, Action, FactorId, Resource, UserId, user};
+use crate::domain::user::{self, UserStatus, deletion};
+use crate::domain::{AccountId, Action, FactorId, Resource, UserId};
 use crate::http::problem::Problem;
 use crate::http::{form, query};
 
@@ -101,7 +100,7 @@ pub(super) async fn remove_factor(api: &Api, call: &Call, signed: &SignedIn) -> 
     let user = user_in(call)?;
     let factor = form::parse::<OneFactor>(call.form_text()?.as_bytes())?.id()?;
     let action = Action::Factor(FactorCommand::Remove { user, factor });
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     done(signed, &page_of(signed, user), "The second factor was removed.", None)
 }
 
@@ -121,7 +120,7 @@ pub(super) async fn ask_about_factors(api: &Api, call: &Call, signed: &SignedIn)
 pub(super) async fn reset_factors(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let user = user_in(call)?;
     let action = Action::Factor(FactorCommand::Reset { user });
-    carry_out(api, call, signed, Vec::new(), action).await?;
+    execute(api, call, signed, Vec::new(), action).await?;
     let text = "All second factors were removed, and all sessions have ended.";
     done(signed, &page_of(signed, user), text, None)
 }
@@ -129,7 +128,7 @@ pub(super) async fn reset_factors(api: &Api, call: &Call, signed: &SignedIn) -> 
 impl Leaving {
     pub(super) fn new(about: &About<'_>) -> Result<Option<Self>, Problem> {
         let user = about.user.id;
-        let found = deletions::find(about.permit.rows(), about.permit.account(), user)?;
+        let found = deletion::find(about.permit.rows(), about.permit.account(), user)?;
         let Some(deletion) = found else { return Ok(None) };
         let by = match deletion.by {
             _ if deletion.is_own(user) => None,
@@ -163,7 +162,7 @@ pub(super) async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer
     let user = user_in(call)?;
     let page = page_of(signed, user);
     let rows = rows_for(api, signed, &signed.request(call)?);
-    if deletions::find(&rows, signed.account, user)?.is_none() {
+    if deletion::find(&rows, signed.account, user)?.is_none() {
         return done(signed, &page, "Nothing was changed: it was so already.", None);
     }
     let action = restoring(&rows, signed.account, user)?;
@@ -223,7 +222,7 @@ pub(super) async fn delete_now(api: &Api, call: &Call, signed: &SignedIn) -> Ans
     if typed.trim().to_lowercase() != found.login().to_lowercase() {
         return delete_page(api, call, signed, Some(typed));
     }
-    carry_out(api, call, signed, Vec::new(), Action::DeleteUser { user: id }).await?;
+    execute(api, call, signed, Vec::new(), Action::DeleteUser { user: id }).await?;
     if found.is_root {
         return html(StatusCode::OK, &Closed { style: assets::STYLE.path(), account: signed.account });
     }

@@ -1,8 +1,8 @@
 //! Explains in one sentence why a user cannot sign in, with the button that solves the problem.
 
-use super::super::time::Moment;
 use super::parts::{Button, password_button};
 use super::{About, activity};
+use crate::api::console::time::Moment;
 use crate::app::console::access::Obstacle;
 use crate::domain::user::UserStatus;
 use crate::domain::{Action, Timestamp};

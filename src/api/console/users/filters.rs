@@ -127,8 +127,8 @@ impl Filters {
 
 #[cfg(test)]
 mod tests {
-    use super::super::with;
     use super::*;
+    use crate::api::console::users::with;
 
     #[test]
     fn filters_are_named_and_each_can_be_left_out() {

@@ -8,8 +8,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http_body_util::BodyExt;
 
-use super::super::brand::style_of;
 use super::*;
+use crate::api::openid::brand::style_of;
 
 #[test]
 fn the_only_script_is_the_one_that_the_policy_allows() {

@@ -32,7 +32,6 @@ impl Aside {
     }
 
     /// The temporary path of the file.
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -84,7 +84,6 @@ impl App {
     }
 
     /// Statistics of the scheduled backups of this node.
-    #[must_use]
     pub fn backup_stats(&self) -> BackupStats {
         self.backups.stats.now()
     }

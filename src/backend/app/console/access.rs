@@ -100,9 +100,6 @@ const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl App {
     /// The reason why a user cannot sign in. With `log`, it includes the principal or the addresses.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub async fn obstacle(
         &self,
         permit: &Permit<ReadUsers>,

@@ -115,7 +115,6 @@ const FIRST: usize = 20;
 
 impl Change {
     /// The change that undoes this one, if there is one.
-    #[must_use]
     pub fn opposite(&self) -> Option<Self> {
         match self {
             Self::Enable => Some(Self::Disable),
@@ -161,7 +160,6 @@ impl Whom {
     }
 
     /// Whether no users are left.
-    #[must_use]
     pub fn is_nobody(&self) -> bool {
         matches!(self, Self::These(ids) if ids.is_empty())
     }
@@ -214,7 +212,6 @@ impl Preview {
 
 impl Run {
     /// A change that has not started yet.
-    #[must_use]
     pub fn new(change: Change, whom: Whom) -> Self {
         let (skipped, refused) = (BTreeMap::new(), Vec::new());
         Self { change, whom, done: 0, skipped, refused, may_undo: false }

@@ -13,7 +13,8 @@ use conclave_cluster::{MemberStatus, Unavailable};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::cluster_health::{self as judge, BEHIND, BEHIND_FOR, Health};
+use super::cluster_health as judge;
+use super::cluster_health::{BEHIND, BEHIND_FOR, Health};
 use crate::app::nodes::messages::{Report, Seen};
 use crate::app::nodes::report::Reported;
 use crate::app::openid::assurance::Assurance;
@@ -23,7 +24,7 @@ use crate::app::{App, Caller, Done, Failure, Request};
 use crate::domain::audit::search::{Order, Pattern, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Observation, Trail};
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::operators::{self, OperatorCommand, Rights};
+use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{AccountId, Action, Actor, Label, Lifetime, Origin, Rejection, Timestamp, factor, node};
 use crate::replica::Consistency;
 
@@ -141,7 +142,6 @@ impl Memory {
 
 impl MemberHealth {
     /// The worst of the figures.
-    #[must_use]
     pub fn worst(self) -> Health {
         let Self { log, disk, sync, clock, certificate } = self;
         log.max(disk).max(sync).max(clock).max(certificate)
@@ -358,7 +358,7 @@ impl App {
         request: &Request,
     ) -> Result<(), Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
-        if operators::rights(&view, caller.account(), &caller.principal())? != Some(Rights::Operate) {
+        if operator::rights(&view, caller.account(), &caller.principal())? != Some(Rights::Operate) {
             return Err(Rejection::Forbidden("an operator".to_owned()).into());
         }
         if browser.within_reach == Assurance::Password {

@@ -19,7 +19,6 @@ pub(super) const BEHIND: u64 = 1_000;
 pub(super) const BEHIND_FOR: Duration = Duration::from_secs(10);
 
 /// Rates how many voters may fail before the cluster stops; `None` without a leader.
-#[must_use]
 pub fn of_tolerance(tolerance: Option<u64>) -> Health {
     match tolerance {
         Some(1..) => Health::Good,
@@ -29,7 +28,6 @@ pub fn of_tolerance(tolerance: Option<u64>) -> Health {
 }
 
 /// Rates how long a node has been behind, and how long it has been silent.
-#[must_use]
 pub fn of_log(behind: Duration, silent: Duration) -> Health {
     if silent >= Duration::from_secs(5) {
         return Health::Bad;
@@ -38,7 +36,6 @@ pub fn of_log(behind: Duration, silent: Duration) -> Health {
 }
 
 /// Rates the free bytes. The leader hands over when there is too little space for another snapshot and a reserve.
-#[must_use]
 pub fn of_disk(free: u64, snapshot: u64) -> Health {
     if free < snapshot.saturating_add(64 << 20) {
         Health::Bad
@@ -50,19 +47,16 @@ pub fn of_disk(free: u64, snapshot: u64) -> Health {
 }
 
 /// Rates the duration of the last sync of the log.
-#[must_use]
 pub fn of_sync(took: Duration) -> Health {
     rising(took, Duration::from_millis(20), Duration::from_millis(200))
 }
 
 /// Rates how far a clock is off, in either direction.
-#[must_use]
 pub fn of_clock(off: Duration) -> Health {
     rising(off, Duration::from_millis(100), Duration::from_secs(1))
 }
 
 /// Rates how long a certificate is still valid. It is renewed when 30 of its 90 days are left.
-#[must_use]
 pub fn of_certificate(left: Duration) -> Health {
     if left < Duration::from_hours(3 * 24) {
         Health::Bad
@@ -74,13 +68,11 @@ pub fn of_certificate(left: Duration) -> Health {
 }
 
 /// Rates the age of the newest backup, compared to the interval of the backups.
-#[must_use]
 pub fn of_backup(newest: Option<(Duration, Duration)>) -> Health {
     newest.map_or(Health::Bad, |(age, every)| rising(age, every * 3 / 2, every * 3))
 }
 
 /// Compares the digests that nodes report, each with its revision: at the same revision, they must be equal.
-#[must_use]
 pub fn of_states(told: &[(u64, &str)]) -> Health {
     let differs = |(revision, digest): &(u64, &str)| {
         told.iter().any(|(other, another)| other == revision && another != digest)

@@ -40,7 +40,6 @@ const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl RecordsOf {
     /// Starts with the oldest record.
-    #[must_use]
     pub fn new(account: AccountId, user: UserId, trail: Trail) -> Self {
         let (own, id) = (Principal::User(user), user.to_string());
         Self { account, own, id, trail, after: None, last: None, is_over: false }

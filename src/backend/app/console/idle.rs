@@ -28,7 +28,6 @@ impl App {
     }
 
     /// The last time at which the user of a browser used the console, by this cookie, or signed in.
-    #[must_use]
     pub fn last_use(&self, view: &View, account: AccountId, browser: &Browser, cookie: &str) -> Timestamp {
         // A node that has had no leader since its start has no key. Operators can still see what it knows.
         let Some(key) = self.mint_key.get() else { return self.now(view) };

@@ -75,9 +75,6 @@ impl App {
     }
 
     /// The unconfirmed app that the caller's own session has added, with its name. No other session gets to see its key.
-    ///
-    /// # Errors
-    /// If a row does not decode.
     pub fn waiting_totp(&self, view: &View, caller: &Caller) -> Result<Option<(NewTotp, Label)>, Failure> {
         let account = caller.account();
         let Some(added) = factor::added_in(view, account, person(caller)?, caller.session())? else {

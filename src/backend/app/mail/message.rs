@@ -120,11 +120,11 @@ impl App {
         mail: &Mail,
         tried: Option<&MailText>,
     ) -> Result<RenderedMail, Failure> {
-        let place = self.openid_place(rows, account)?.ok_or(Rejection::NoMail)?;
+        let issuer = self.openid_place(rows, account)?.ok_or(Rejection::NoMail)?;
         let settings = settings::of(rows, account)?;
         let texts = texts::choose(&[mail.language.as_ref(), settings.language.as_ref()]);
         let name = settings.brand.map(|brand| brand.name.to_string());
-        let (kind, site) = (mail.content.text_kind(), site(name, &place.endpoints));
+        let (kind, site) = (mail.content.text_kind(), site(name, &issuer.endpoints));
         let own = match tried {
             Some(text) => Some(text.clone()),
             None => text::find(rows, account, kind, texts.tag)?,
@@ -134,7 +134,7 @@ impl App {
         let (when, (named, value)) = (texts.moment(mail.created_at), detail(texts, &mail.content));
         let to = crate::domain::readable(mail.to.as_str());
         let values: [(&str, &str); 4] = [("site", &site), ("when", &when), ("address", &to), (named, &value)];
-        let mut own_links = vec![host_of(&place.endpoints), to.as_str()];
+        let mut own_links = vec![host_of(&issuer.endpoints), to.as_str()];
         if let Content::Notice(Notice::NewSignIn { address: Some(address), .. }) = &mail.content {
             own_links.push(address.as_str());
         }
@@ -149,7 +149,7 @@ impl App {
             if !is_code_only {
                 button = Some(Button {
                     label: words.button,
-                    address: self.address_of(rows, &place, account, name)?,
+                    address: self.address_of(rows, &issuer, account, name)?,
                     until: fill(texts.until, &[("until", &texts.moment(mail.expires_at))]),
                     hint: texts.no_button,
                 });
@@ -162,7 +162,7 @@ impl App {
             }
         } else if !words.button.is_empty() {
             let way_back = mail.user.map(|user| hosted::of_user(rows, account, user)).transpose()?.flatten();
-            button = Some(own_page(&place, mail, way_back.as_ref(), words, texts));
+            button = Some(own_page(&issuer, mail, way_back.as_ref(), words, texts));
         }
         if mail.content.purpose() == Some(Purpose::NewPassword) {
             after.extend(self.factors_of(rows, account, mail, texts, &site)?);
@@ -260,25 +260,25 @@ const LAST_DATE_MS: u64 = 253_402_214_400_000;
 
 /// The button of a notice. It leads to a page that requires a sign-in.
 fn own_page(
-    place: &IssuerUrls,
+    issuer: &IssuerUrls,
     mail: &Mail,
     way_back: Option<&WayBack>,
     words: &Words,
     texts: &Texts,
 ) -> Button {
     let address = if mail.content == Content::Notice(Notice::WebhookFails) {
-        format!("{}/webhooks", place.endpoints.replacen("/oidc/", "/console/", 1))
+        format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::ApprovalRequested) {
-        format!("{}/users?state=waiting", place.endpoints.replacen("/oidc/", "/console/", 1))
+        format!("{}/users?state=waiting", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) && way_back.is_some() {
         let language = mail.language.as_ref().map_or("", Label::as_str);
-        format!("{}/sign-in?ui_locales={language}{}", place.endpoints, crate::app::hosted::query(way_back))
+        format!("{}/sign-in?ui_locales={language}{}", issuer.endpoints, crate::app::hosted::query(way_back))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) {
-        place.endpoints.replacen("/oidc/", "/me/", 1)
+        issuer.endpoints.replacen("/oidc/", "/me/", 1)
     } else if mail.content == Content::Notice(Notice::FactorsReset) {
-        format!("{}/factors", place.endpoints)
+        format!("{}/factors", issuer.endpoints)
     } else {
-        format!("{}/password", place.endpoints)
+        format!("{}/password", issuer.endpoints)
     };
     Button { label: words.button, address: Secret::new(address), until: String::new(), hint: texts.no_button }
 }

@@ -23,7 +23,6 @@ pub fn languages() -> impl Iterator<Item = &'static str> {
 }
 
 /// The text of such mails in an account without a text of its own.
-#[must_use]
 pub fn built_in_text(kind: TextKind, language: &Label) -> MailText {
     texts::choose(&[Some(language)]).text(kind)
 }

@@ -89,9 +89,6 @@ impl App {
     }
 
     /// Removes the mail server. After that, the cluster writes no mails.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn remove_mail_server(&self, request: &Request) -> Result<Done, Failure> {
         self.change_mail_server(None, request).await
     }

@@ -28,9 +28,6 @@ const DAY: Lifetime = Lifetime::from_secs(86_400);
 
 impl App {
     /// The delivery status of mails, as far as these rows show.
-    ///
-    /// # Errors
-    /// If a row does not decode.
     pub fn mail_status(&self, rows: &View) -> Result<MailStatus, Failure> {
         let now = self.now(rows);
         let mut status = MailStatus::default();
@@ -66,7 +63,6 @@ impl App {
     }
 
     /// Number of mails that this node has sent, and that it has given up, since its start.
-    #[must_use]
     pub fn mail_counts(&self) -> (u64, u64) {
         (self.mails.sent.load(Ordering::Relaxed), self.mails.failed.load(Ordering::Relaxed))
     }

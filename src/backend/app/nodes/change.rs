@@ -95,9 +95,6 @@ impl App {
     }
 
     /// The stored join tokens, including used and expired ones.
-    ///
-    /// # Errors
-    /// If the cluster cannot be read.
     pub async fn join_tokens(
         &self,
         consistency: Consistency,
@@ -236,7 +233,7 @@ impl App {
     }
 
     /// Executes a change, on the leader.
-    pub(super) async fn carry_out(&self, change: Change, request: &Request) -> Result<Changed, Failure> {
+    pub(super) async fn execute_change(&self, change: Change, request: &Request) -> Result<Changed, Failure> {
         // One change at a time, so that the result of a check is still true when the change is made.
         let _only_one = self.changing.lock().await;
         let is_changed = match change {

@@ -88,9 +88,6 @@ struct Seeker {
 const FILE: &str = "seeking.toml";
 
 /// Searches until this node can join a cluster or must found one. Fails only for errors that waiting cannot correct.
-///
-/// # Errors
-/// See [`NotDiscovered`].
 pub async fn discover(search: Search<'_>, authority: &Authority) -> Result<Found, NotDiscovered> {
     let seeker = Arc::new(Seeker::open(search.data)?);
     let listening = Listener::bind(search.listen, authority, Arc::<Seeker>::clone(&seeker)).await;

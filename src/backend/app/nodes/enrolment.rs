@@ -69,9 +69,6 @@ pub enum NotEnrolled {
 }
 
 /// Makes the data folder that of a member of the cluster, unless it already is; returns the identity of the node.
-///
-/// # Errors
-/// See [`NotEnrolled`].
 pub async fn enrol(
     data: &Path,
     keys: &KeySource,

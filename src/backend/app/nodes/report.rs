@@ -108,7 +108,6 @@ fn ahead(there_ms: u64, here_ms: u64) -> i64 {
 }
 
 /// The maximum number of files and connections that this process may have open; `None` without a limit.
-#[must_use]
 pub fn open_files() -> Option<u64> {
     rustix::process::getrlimit(rustix::process::Resource::Nofile).current
 }

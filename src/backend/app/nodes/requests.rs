@@ -65,7 +65,9 @@ impl App {
     ) -> NodeResponse {
         let request = Request::once(deadline, Origin::default());
         let done = match asked {
-            NodeRequest::Change(change) => self.carry_out(change, &request).await.map(NodeResponse::Changed),
+            NodeRequest::Change(change) => {
+                self.execute_change(change, &request).await.map(NodeResponse::Changed)
+            }
             NodeRequest::Sign { certificate_request } => {
                 let signed = self.sign_certificate(NodeNumber(from.0), &certificate_request, &request).await;
                 signed.map(|signed| NodeResponse::Signed {

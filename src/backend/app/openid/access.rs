@@ -182,9 +182,6 @@ impl App {
 
     /// Revokes a token of the client (RFC 7009). A refresh token ends its session; an access token becomes invalid, with all
     /// earlier ones of its session. An invalid token, or one of another client, is no error.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn revoke_openid(
         &self,
         view: &View,

@@ -21,7 +21,6 @@ impl Assurance {
     pub const ALL: [Self; 3] = [Self::Password, Self::TwoFactors, Self::Passkey];
 
     /// The value of `acr`: the first two follow the levels of NIST SP 800-63B, the third follows `OpenID` EAP.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Password => "aal1",

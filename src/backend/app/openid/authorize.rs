@@ -69,7 +69,6 @@ pub(super) const REQUEST_LIFETIME_MS: u64 = 3_600_000;
 
 /// The next step for a browser with that session, if any. `is_allowed` says whether its user allows everything that is
 /// requested.
-#[must_use]
 pub fn decide(
     authorization: &AuthorizationRequest,
     browser: Option<&Browser>,
@@ -101,9 +100,6 @@ pub fn decide(
 
 impl App {
     /// The session of a browser, found by the secret of its cookie.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn browser(&self, view: &View, account: AccountId, cookie: &str) -> Result<Option<Browser>, Failure> {
         match session::find_by_refresh(view, account, &token::refresh_hash(cookie), self.now(view)) {
             Ok(live) if live.session.grant.profile == TokenProfile::Browser => {
@@ -115,9 +111,6 @@ impl App {
     }
 
     /// A browser session, with the time and the assurance of its user's last authentication.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn browser_of(&self, view: &View, account: AccountId, session: Session) -> Result<Browser, Failure> {
         let authenticated_at = client_session::authenticated_at(view, account, &session)?;
         let assurance = Assurance::of(&client_session::factors(view, account, session.id)?);
@@ -132,9 +125,6 @@ impl App {
     }
 
     /// Whether the user does not have to be asked for consent.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn is_allowed(
         &self,
         view: &View,
@@ -154,9 +144,6 @@ impl App {
     }
 
     /// Stores the consent of a browser's user to the request of an application.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn give_consent(
         &self,
         account: AccountId,
@@ -270,9 +257,6 @@ impl App {
     }
 
     /// Whether the question was shown to this browser session, and for that code.
-    ///
-    /// # Errors
-    /// As [`App::seal_question`].
     pub fn was_asked(
         &self,
         account: AccountId,
@@ -289,8 +273,8 @@ impl App {
 
 #[cfg(test)]
 mod tests {
-    use super::super::request::{ResponseMode, Return};
     use super::*;
+    use crate::app::openid::request::{ResponseMode, Return};
     use crate::domain::session::{Grant, Method, Refresh};
     use crate::domain::{Lifetime, UserId};
 

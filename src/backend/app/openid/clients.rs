@@ -31,7 +31,6 @@ pub struct KnownClient {
 
 impl KnownClient {
     /// Whether the client was created without an administrator.
-    #[must_use]
     pub fn is_self_made(&self) -> bool {
         self.name != self.row.id.as_str()
     }
@@ -48,7 +47,6 @@ impl KnownClient {
     }
 
     /// What is wrong with a redirect URI, if it is not registered.
-    #[must_use]
     pub fn unregistered(&self, uri: &str) -> Option<Fault> {
         if self.row.redirect_uris.iter().any(|registered| registered.matches(uri)) {
             return None;
@@ -113,9 +111,6 @@ impl App {
     }
 
     /// The client with this `client_id`, if it is enabled.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn find_client(
         &self,
         view: &View,
@@ -135,9 +130,6 @@ impl App {
     }
 
     /// Authenticates a client: with one of its secrets or keys, or without any if it is public.
-    ///
-    /// # Errors
-    /// [`Rejection::BadCredentials`] for any reason.
     pub async fn prove_client(
         &self,
         view: &View,

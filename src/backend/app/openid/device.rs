@@ -205,7 +205,6 @@ fn draw_code() -> Result<String, Failure> {
 }
 
 /// A code as devices show it.
-#[must_use]
 pub fn shown_code(typed: &str) -> String {
     let code = plain(typed);
     match code.split_at_checked(CODE_LENGTH / 2) {

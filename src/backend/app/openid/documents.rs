@@ -34,16 +34,16 @@ use crate::domain::{AccountId, Label, Rejection};
 /// Documents or key sets by account and address, for as long as they may be cached, and when each was last requested.
 #[derive(Default)]
 pub(super) struct Documents {
-    known: RwLock<BTreeMap<Place, (String, Instant)>>,
-    asked: Mutex<BTreeMap<Place, Asked>>,
+    known: RwLock<BTreeMap<DocumentKey, (String, Instant)>>,
+    asked: Mutex<BTreeMap<DocumentKey, Fetch>>,
     /// Notifies waiting tasks when a request to an address has ended.
     answered: Notify,
 }
 
 /// By account, so that no account uses up the share of another.
-type Place = (AccountId, String);
+type DocumentKey = (AccountId, String);
 
-struct Asked {
+struct Fetch {
     at: Instant,
     is_answered: bool,
 }
@@ -104,22 +104,22 @@ const KEPT_LONGER: Duration = Duration::from_hours(1);
 const LONGEST_ANSWER: Duration = Duration::from_secs(5);
 
 impl Documents {
-    fn get(&self, place: &Place) -> Option<String> {
+    fn get(&self, place: &DocumentKey) -> Option<String> {
         self.kept(place, Duration::ZERO)
     }
 
     /// Like `get`, but includes what expired recently: an address that does not respond for a moment locks out no user.
-    fn lately(&self, place: &Place) -> Option<String> {
+    fn lately(&self, place: &DocumentKey) -> Option<String> {
         self.kept(place, KEPT_LONGER)
     }
 
-    fn kept(&self, place: &Place, longer: Duration) -> Option<String> {
+    fn kept(&self, place: &DocumentKey, longer: Duration) -> Option<String> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
         known.get(place).filter(|(_, until)| Instant::now() < *until + longer).map(|(text, _)| text.clone())
     }
 
     /// Whether an address may be requested now. If so, this counts as a request.
-    fn may_ask(&self, place: &Place) -> bool {
+    fn may_ask(&self, place: &DocumentKey) -> bool {
         let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
         if is_full(&asked, place) {
             asked.retain(|_, asked| asked.at.elapsed() < ASK_AGAIN);
@@ -127,11 +127,11 @@ impl Documents {
         if is_full(&asked, place) || asked.get(place).is_some_and(|asked| asked.at.elapsed() < ASK_AGAIN) {
             return false;
         }
-        asked.insert(place.clone(), Asked { at: Instant::now(), is_answered: false });
+        asked.insert(place.clone(), Fetch { at: Instant::now(), is_answered: false });
         true
     }
 
-    fn has_answered(&self, place: &Place) {
+    fn has_answered(&self, place: &DocumentKey) {
         if let Some(asked) = self.asked.lock().unwrap_or_else(PoisonError::into_inner).get_mut(place) {
             asked.is_answered = true;
         }
@@ -139,7 +139,7 @@ impl Documents {
     }
 
     /// Waits for another task's request to this address, and returns what is cached then.
-    async fn awaited(&self, place: &Place) -> Option<String> {
+    async fn awaited(&self, place: &DocumentKey) -> Option<String> {
         let is_answered = || {
             let asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
             asked.get(place).is_none_or(|asked| asked.is_answered)
@@ -157,7 +157,7 @@ impl Documents {
         self.lately(place)
     }
 
-    fn keep(&self, place: Place, text: String, max_age: Option<Duration>) {
+    fn keep(&self, place: DocumentKey, text: String, max_age: Option<Duration>) {
         let until = Instant::now() + max_age.unwrap_or(SHORTEST).clamp(SHORTEST, LONGEST);
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
         if is_full(&known, &place) {
@@ -175,20 +175,17 @@ impl Documents {
     }
 }
 
-fn of_account<V>(places: &BTreeMap<Place, V>, place: &Place) -> usize {
+fn of_account<V>(places: &BTreeMap<DocumentKey, V>, place: &DocumentKey) -> usize {
     places.range((place.0, String::new())..).take_while(|((account, _), _)| *account == place.0).count()
 }
 
 /// An account may exceed its share while half of the total is free for others.
-fn is_full<V>(places: &BTreeMap<Place, V>, place: &Place) -> bool {
+fn is_full<V>(places: &BTreeMap<DocumentKey, V>, place: &DocumentKey) -> bool {
     places.len() >= MOST || (places.len() >= MOST / 2 && of_account(places, place) >= MAX_OF_ACCOUNT)
 }
 
 impl App {
     /// Whether a client id is the address of a document that this node has not read yet.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn wants_document(&self, view: &View, account: AccountId, id: &str) -> Result<bool, Failure> {
         let Some(host) = host_of(id) else { return Ok(false) };
         let is_allowed = settings::of(view, account)?.takes_documents_of(host);
@@ -196,9 +193,6 @@ impl App {
     }
 
     /// Reads such a document. The error text is for the developer of the application.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub async fn read_document(
         &self,
         view: &View,
@@ -224,9 +218,6 @@ impl App {
 
     /// Reads the document of a client, if this node has not, and if the presented code or token is valid only with a signature
     /// of the client: only the document contains the keys. A client without such a code or token cannot cause a request.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub async fn read_document_of(
         &self,
         view: &View,
@@ -274,7 +265,7 @@ impl App {
         Ok(good.is_some_and(|good| good.live.session.refresh == Refresh::Fixed))
     }
 
-    async fn read_as(&self, place: &Place, by: NamedBy) -> Result<(), String> {
+    async fn read_as(&self, place: &DocumentKey, by: NamedBy) -> Result<(), String> {
         let (_, id) = place;
         let answer = match self.outbound.get(id, by, MAX_DOCUMENT_BYTES).await {
             Ok(answer) if answer.status == 200 => answer,

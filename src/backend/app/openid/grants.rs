@@ -10,7 +10,7 @@ use super::clients::{ClientProof, KnownClient};
 use super::device::{Allowed, Polled};
 use super::refresh_token::session_of_refresh;
 use super::request::OAuthError;
-use super::token::{ACCESS_LIFETIME, Given, OpenIdTokens, s256};
+use super::token::{ACCESS_LIFETIME, OpenIdTokens, TokenInput, s256};
 use crate::app::refresh::successor;
 use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
@@ -158,7 +158,7 @@ impl App {
         }
         match *grant {
             Grant::Code { code, verifier, redirect_uri } => {
-                let shown = Shown { code, verifier, redirect_uri };
+                let shown = CodeGrant { code, verifier, redirect_uri };
                 self.redeem_code(view, account, client, shown, sought, request).await
             }
             Grant::Refresh { token } => {
@@ -185,7 +185,7 @@ impl App {
         view: &View,
         account: AccountId,
         client: &KnownClient,
-        shown: Shown<'_>,
+        shown: CodeGrant<'_>,
         sought: Sought<'_>,
         request: &Request,
     ) -> Outcome {
@@ -275,7 +275,8 @@ impl App {
             Err(failure) => return Err(failure),
         };
         let refresh = token;
-        let given = Given { client, session: &session, nonce, refresh, narrower, scopes_omitted: false, key };
+        let given =
+            TokenInput { client, session: &session, nonce, refresh, narrower, scopes_omitted: false, key };
         self.openid_tokens(&done.view, account, given, done.at).map(Ok)
     }
 
@@ -315,7 +316,7 @@ impl App {
                 Err(rejection) => return Err(rejection.into()),
             };
             let refresh = Some(Secret::new(token.to_owned()));
-            let given = Given {
+            let given = TokenInput {
                 client,
                 session: &live,
                 nonce: None,
@@ -339,7 +340,7 @@ impl App {
             Err(Failure::Rejected(Rejection::BadRefreshToken)) => return Ok(Err(BAD_REFRESH)),
             Err(failure) => return Err(failure),
         };
-        let given = Given {
+        let given = TokenInput {
             client,
             session: &session,
             nonce: None,
@@ -385,7 +386,7 @@ impl App {
 }
 
 #[derive(Clone, Copy)]
-struct Shown<'r> {
+struct CodeGrant<'r> {
     code: &'r str,
     verifier: Option<&'r str>,
     redirect_uri: Option<&'r str>,

@@ -83,9 +83,6 @@ impl App {
 
     /// Creates the account's keys if it has none. An RSA key takes a while, so it is created with the first client, and never
     /// by a read.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn make_openid_keys(&self, account: AccountId, request: &Request) -> Result<(), Failure> {
         if !key::list(&self.cluster.view(), account)?.is_empty() {
             return Ok(());
@@ -134,9 +131,6 @@ impl App {
     }
 
     /// The public keys of the account, as a key set (RFC 7517).
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn openid_jwks(&self, view: &View, account: AccountId) -> Result<Value, Failure> {
         let (keys, now) = (key::list(view, account)?, self.now(view));
         let mut published: Vec<&Key> = keys.iter().filter(|key| is_published(&keys, key, now)).collect();

@@ -86,9 +86,6 @@ impl IssuerUrls {
 impl App {
     /// The URLs of an account's OpenID Provider; `None` if the cluster has no address for it, or if there is no such open
     /// account.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn openid_place(&self, view: &View, id: AccountId) -> Result<Option<IssuerUrls>, Failure> {
         let Some(base) = openid::base(view)? else { return Ok(None) };
         if account::open_account(view, id).is_err() {
@@ -98,40 +95,27 @@ impl App {
     }
 
     /// The issuer of an account's tokens for applications.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn openid_issuer(&self, view: &View, id: AccountId) -> Result<Option<String>, Failure> {
         Ok(self.openid_place(view, id)?.map(|place| place.issuer))
     }
 
     /// The address where applications and browsers reach the cluster.
-    ///
-    /// # Errors
-    /// When a row does not decode.
     pub fn openid_base(&self, view: &View) -> Result<Option<Base>, Failure> {
         Ok(openid::base(view)?)
     }
 
     /// That address as a text, as far as this node knows it.
-    #[must_use]
     pub fn openid_address(&self) -> Option<String> {
         openid::base(&self.cluster.view()).ok().flatten().map(|base| base.address.to_string())
     }
 
     /// Sets that address, or removes it.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn set_openid_base(&self, base: Option<Base>, request: &Request) -> Result<Done, Failure> {
         let action = Action::OpenId(OpenIdCommand::SetBase { base });
         self.execute(&by_system(AccountId::CLUSTER, action, request), request).await
     }
 
     /// Signs out a browser, and with it all applications that it is signed in to.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn end_browser_session(
         &self,
         account: AccountId,
@@ -147,9 +131,6 @@ impl App {
     }
 
     /// Signs out the browser session that an ID token names. Returns whether that session was live.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn end_hinted_session(
         &self,
         view: &View,
@@ -175,9 +156,6 @@ impl App {
     }
 
     /// Ends the sessions and the consent of a browser's user at an application.
-    ///
-    /// # Errors
-    /// If the cluster cannot be written.
     pub async fn disconnect(
         &self,
         account: AccountId,

@@ -17,7 +17,7 @@ use crate::app::outbound::NamedBy;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
 use crate::domain::audit::{Observation, Trail};
-use crate::domain::console::work::{self, Work};
+use crate::domain::leader_work::{self, Work};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId};
 use crate::domain::openid::logout::{self, Logout, TargetKey};
@@ -221,7 +221,7 @@ impl App {
 /// The round for the accounts that have queued tokens or sweeps.
 fn queued(view: &View, memory: &mut Memory) -> Round {
     let mut round = Round::default();
-    let busy = work::accounts_with(view, Work::Logouts).unwrap_or_default();
+    let busy = leader_work::accounts_with(view, Work::Logouts).unwrap_or_default();
     for account in busy.iter().copied() {
         // Failed tokens stay at the front of the queue, and must not hide the others.
         let queue = logout::due(view, account, MAX_OF_ACCOUNT + memory.failed.len()).unwrap_or_default();

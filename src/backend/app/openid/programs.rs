@@ -8,7 +8,7 @@ use super::by_system;
 use super::clients::KnownClient;
 use super::grants::{Outcome, Sought, narrower};
 use super::request::{OAuthError, SCOPES, TOO_LONG, are_known, fit_into_token};
-use super::token::{ACCESS_LIFETIME, Given};
+use super::token::{ACCESS_LIFETIME, TokenInput};
 use crate::app::terms::scopes_as_given;
 use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
@@ -108,7 +108,7 @@ impl App {
             done => done?,
         };
         let session = opened(&done, account)?;
-        let given = Given {
+        let given = TokenInput {
             client,
             session: &session,
             nonce: None,

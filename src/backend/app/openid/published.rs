@@ -39,7 +39,6 @@ const KEPT: Lifetime = Lifetime::from_secs(60);
 
 impl App {
     /// The cached document, if nothing has changed since it was created.
-    #[must_use]
     pub fn published(&self, view: &View, account: AccountId, document: Document) -> Option<Arc<Published>> {
         let known = self.openid.published.0.read().unwrap_or_else(PoisonError::into_inner);
         let found = known.get(&(account, document))?;

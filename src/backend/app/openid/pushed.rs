@@ -109,9 +109,6 @@ impl App {
     }
 
     /// Another `request_uri` for a request that a browser has brought in time. It is valid as long as pages are.
-    ///
-    /// # Errors
-    /// As [`App::pushed_request`].
     pub fn keep_pushed(
         &self,
         account: AccountId,

@@ -117,7 +117,6 @@ pub enum Audience {
 
 impl Audience {
     /// Whether the audience contains one of these.
-    #[must_use]
     pub fn is_for(&self, resources: &[Label]) -> bool {
         let is_named = |one: &String| resources.iter().any(|own| own.as_str() == one);
         match self {
@@ -128,7 +127,7 @@ impl Audience {
 }
 
 /// The data from which tokens are created.
-pub(super) struct Given<'g> {
+pub(super) struct TokenInput<'g> {
     pub(super) client: &'g KnownClient,
     pub(super) session: &'g Session,
     pub(super) nonce: Option<String>,
@@ -149,10 +148,10 @@ impl App {
         &self,
         view: &View,
         account: AccountId,
-        given: Given<'_>,
+        given: TokenInput<'_>,
         at: Timestamp,
     ) -> Result<OpenIdTokens, Failure> {
-        let Given { client, session, nonce, refresh, narrower, scopes_omitted, key } = given;
+        let TokenInput { client, session, nonce, refresh, narrower, scopes_omitted, key } = given;
         let own = client_session::find(view, account, session.id)?.ok_or(Rejection::Unauthenticated)?;
         let issuer = self.openid_issuer(view, account)?.ok_or(Failure::NotReady)?;
         let (scopes, resources) = narrower.unwrap_or_else(|| (own.scopes.clone(), own.resources.clone()));

@@ -102,7 +102,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Outbound {
     /// Allows these destinations of the operator in addition to public ones.
-    #[must_use]
     pub(super) fn new(allowed: Vec<Destination>) -> Self {
         let resolve: Resolve = |host, port| {
             Box::pin(async move { Ok(tokio::net::lookup_host((host.as_str(), port)).await?.collect()) })
@@ -111,17 +110,11 @@ impl Outbound {
     }
 
     /// Reads a URL. The response may have at most `most` bytes.
-    ///
-    /// # Errors
-    /// See [`NotFetched`].
     pub(super) async fn get(&self, url: &str, by: NamedBy, most: usize) -> Result<Fetched, NotFetched> {
         self.ask(Method::GET, url, Bytes::new(), by, most).await
     }
 
     /// Sends a form.
-    ///
-    /// # Errors
-    /// See [`NotFetched`].
     pub(super) async fn post_form(
         &self,
         url: &str,

@@ -37,9 +37,6 @@ const MOST: usize = 64 * 1024;
 
 impl Outbound {
     /// Sends a message. Of a long response, only the beginning is read.
-    ///
-    /// # Errors
-    /// See [`NotFetched`].
     pub(in crate::app) async fn post_json(
         &self,
         line: &mut Line,

@@ -300,9 +300,9 @@ mod tests {
     use conclave_cluster::Blobs;
     use conclave_cluster::testing::files_in_memory;
 
-    use super::super::files::Stored;
-    use super::super::files::tests::{CHAIN, apply, trail};
     use super::*;
+    use crate::app::trails::files::Stored;
+    use crate::app::trails::files::tests::{CHAIN, apply, trail};
     use crate::domain::AccountId;
     use crate::domain::audit::block::name_of;
     use crate::domain::audit::{AuditHead, Observation, Trail};

@@ -310,9 +310,9 @@ mod tests {
     use conclave_cluster::testing::files_in_memory;
     use tokio::time::advance;
 
-    use super::super::files::mark;
-    use super::super::files::tests::{CHAIN, apply, at, release, trail};
     use super::*;
+    use crate::app::trails::files::mark;
+    use crate::app::trails::files::tests::{CHAIN, apply, at, release, trail};
     use crate::domain::audit::block::name_of;
     use crate::domain::audit::{self, Observation, TrailCommand};
     use crate::domain::testing::MemoryRows;

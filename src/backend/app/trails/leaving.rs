@@ -66,9 +66,6 @@ impl App {
 
     /// Refuses the removal of a node that has a block which no majority of the remaining voters has. `joining` is a node that
     /// is about to vote. A silent node that `may_return` is assumed to have all blocks.
-    ///
-    /// # Errors
-    /// [`Failure::Endangers`].
     pub(in crate::app) async fn must_not_take_files(
         &self,
         leaving: u64,

@@ -106,7 +106,6 @@ impl App {
 
     /// The state of this node's files; `None` before the first check of all trails, and in a cluster without such files. The
     /// last check was some seconds ago.
-    #[must_use]
     pub fn trail_status(&self) -> Option<TrailStatus> {
         let is_known = self.has_history() && self.trails.is_complete.load(Ordering::Relaxed);
         is_known.then(|| self.trails.status())
@@ -144,7 +143,6 @@ impl App {
     }
 
     /// On the leader: number of trails with records that should have left the rows, but that no majority has stored.
-    #[must_use]
     pub fn waiting_trails(&self) -> u64 {
         self.trails.waiting.load(Ordering::Relaxed)
     }

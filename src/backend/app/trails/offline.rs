@@ -23,9 +23,6 @@ pub struct Lacking {
 
 /// Counts what a node with these rows and files lacks. A file that cannot be read counts as missing: a broken disk must not
 /// stop an operator from continuing with the rows.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn lacking(rows: &dyn Read, blobs: &Blobs) -> Result<Lacking, Rejection> {
     let (mut all, mut last) = (Lacking::default(), None);
     while let Some(account) = account::next(rows, last) {

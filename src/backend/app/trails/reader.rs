@@ -88,9 +88,6 @@ impl App {
 
     /// Like [`App::read_trail`], for both trails of an account, acts first. If a record is not available, `read` returns its
     /// trail too. It runs on a thread of its own, so it may read many records.
-    ///
-    /// # Errors
-    /// As [`App::read_trail`].
     pub async fn read_trails<T: Send + 'static>(
         &self,
         view: &View,
@@ -326,9 +323,9 @@ mod tests {
     use conclave_cluster::state::{Limits, State};
     use conclave_cluster::testing::files_in_memory;
 
-    use super::super::files::mark;
-    use super::super::files::tests::CHAIN;
     use super::*;
+    use crate::app::trails::files::mark;
+    use crate::app::trails::files::tests::CHAIN;
     use crate::domain::Action;
     use crate::domain::audit::block::name_of;
     use crate::domain::audit::{Observation, TrailCommand};

@@ -1,9 +1,9 @@
 use super::*;
 use crate::domain::account::NewAccount;
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::deletions::DeletionCommand;
 use crate::domain::key::{KeyAlgorithm, NewSigningKey};
 use crate::domain::testing::MemoryRows;
+use crate::domain::user::deletion::DeletionCommand;
 use crate::domain::user::list::{changed_at, was_disabled};
 use crate::domain::user::{NewUser, UserStatus};
 use crate::domain::{Action, Actor, Command, Label, Origin, PasswordHash, Sealed, UserName};

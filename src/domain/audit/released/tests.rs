@@ -1,6 +1,6 @@
-use super::super::in_files::command;
-use super::super::{Observation, list};
 use super::*;
+use crate::audit::in_files::command;
+use crate::audit::{Observation, list};
 use crate::node::{MemberRole, NodeCommand, NodeNumber};
 use crate::settings::{Retention, Settings};
 use crate::testing::MemoryRows;

@@ -1,6 +1,6 @@
-use super::super::in_files::Files;
-use super::super::{Chain, Observation, head};
 use super::*;
+use crate::audit::in_files::Files;
+use crate::audit::{Chain, Observation, head};
 use crate::testing::MemoryRows;
 use crate::{Action, Command, Origin, UserId};
 

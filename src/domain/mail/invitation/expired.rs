@@ -11,9 +11,6 @@ use crate::{AccountId, Context, Lifetime, Read, Rejection, Timestamp, level, use
 pub const KEPT_FOR: Lifetime = Lifetime::from_secs(30 * 86_400);
 
 /// The invitation, if it has expired.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -27,9 +24,6 @@ pub fn find(
 }
 
 /// At most `limit` expired invitations that follow `after`, the oldest first.
-///
-/// # Errors
-/// As [`find`].
 pub fn list(
     rows: &dyn Read,
     account: AccountId,

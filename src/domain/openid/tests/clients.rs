@@ -1,8 +1,8 @@
 //! Tests clients, their resources and keys.
 
-use super::super::super::RoleName;
-use super::super::super::role::NewRole;
 use super::*;
+use crate::RoleName;
+use crate::role::NewRole;
 
 fn other(settings: Vec<ClientSetting>) -> NewClient {
     NewClient { id: ClientId::parse("other").unwrap(), ..new_client(settings) }

@@ -1,11 +1,11 @@
 //! Tests second factors in browser sessions, and what applications learn about them.
 
-use super::super::super::FactorId;
-use super::super::super::factor::{FactorCommand, Passkey, TotpSecret};
-use super::super::super::rows::is_row;
-use super::super::super::session::{Factors, First, NewFactor, NewKind, Second, UsedPasskey};
-use super::super::session::Factor::{self, Password, Totp};
 use super::*;
+use crate::FactorId;
+use crate::factor::{FactorCommand, Passkey, TotpSecret};
+use crate::openid::session::Factor::{self, Password, Totp};
+use crate::rows::is_row;
+use crate::session::{Factors, First, NewFactor, NewKind, Second, UsedPasskey};
 
 fn phone() -> FactorId {
     FactorId::new(Uuid::from_u128(1))

@@ -1,7 +1,7 @@
 //! Tests which applications get logout tokens, and when.
 
 use super::*;
-use crate::console::work::{Work, accounts_with};
+use crate::leader_work::{Work, accounts_with};
 use crate::openid::logout::{self, TargetKey};
 use crate::openid::notice;
 use crate::restore::{NewPart, RestoredRow, WholeRestore};

@@ -1,14 +1,14 @@
 //! Defines for each table how its times are moved back.
 
-use super::super::super::rows::tables;
-use super::super::super::{AccountId, Rejection, Rows};
 use super::{Back, move_trails};
+use crate::rows::tables;
+use crate::{AccountId, Rejection, Rows};
 
 /// The treatment of the times in a table.
 pub(in crate::restore) enum Times {
     /// The table contains no times.
     None,
-    /// [`super::super::renew`] deletes these rows in a new cluster.
+    /// [`crate::restore::renew`] deletes these rows in a new cluster.
     Dropped,
     Move(fn(&mut dyn Rows, AccountId, Back) -> Result<(), Rejection>),
 }

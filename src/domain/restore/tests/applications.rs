@@ -1,11 +1,11 @@
 //! Tests the clients and their sessions in a restored account.
 
-use super::super::super::SessionId;
-use super::super::super::openid::client::{Client, ClientId, ClientKeys, ClientType};
-use super::super::super::openid::key::{Algorithm, Key};
-use super::super::super::openid::session::ClientSession;
-use super::super::super::session::{self, Grant, Method, Refresh, Session, TokenProfile};
 use super::*;
+use crate::SessionId;
+use crate::openid::client::{Client, ClientId, ClientKeys, ClientType};
+use crate::openid::key::{Algorithm, Key};
+use crate::openid::session::ClientSession;
+use crate::session::{self, Grant, Method, Refresh, Session, TokenProfile};
 
 fn put_client(rows: &mut MemoryRows, account: AccountId, id: &str, keys: &str, is_enabled: bool) {
     let (known, name) = (ClientId::parse(id).unwrap(), Label::parse("Orders").unwrap());

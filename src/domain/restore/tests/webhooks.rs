@@ -1,9 +1,9 @@
 //! Tests the webhooks in a new cluster.
 
-use super::super::super::WebhookId;
-use super::super::super::console::webhooks::{WebhookState, WebhookStatus, WebhookUrl, state};
-use super::super::super::console::work::{Work, accounts_with};
 use super::*;
+use crate::WebhookId;
+use crate::leader_work::{Work, accounts_with};
+use crate::webhook::{WebhookState, WebhookStatus, WebhookUrl, state};
 
 fn put_webhook(rows: &mut MemoryRows, account: AccountId, id: WebhookId, status: WebhookStatus) {
     let webhook = Webhook {

@@ -6,7 +6,7 @@ use super::{Change, Why};
 use crate::app::permit::ReadUsers;
 use crate::app::{Caller, Permit};
 use crate::domain::console::ConsoleCommand;
-use crate::domain::console::deletions::{self, DeletionCommand};
+use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::user::list::was_disabled;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{
@@ -74,7 +74,7 @@ impl<'r> Judge<'r> {
             return Ok(Some(Why::Root));
         }
         let is_so = match change {
-            Change::Enable if deletions::find(rows, account, user.id)?.is_some() => {
+            Change::Enable if deletion::find(rows, account, user.id)?.is_some() => {
                 return Ok(Some(Why::Deleted));
             }
             Change::Enable => user.is_active(),
@@ -85,8 +85,8 @@ impl<'r> Judge<'r> {
             Change::NewPassword if user.email.is_none() || !user.is_active() => return Ok(Some(Why::NoMail)),
             Change::NewPassword => false,
             // Users who delete themselves stay enabled. An administrator can still schedule their deletion, which disables them.
-            Change::Delete => !user.is_active() && deletions::find(rows, account, user.id)?.is_some(),
-            Change::Restore => deletions::find(rows, account, user.id)?.is_none(),
+            Change::Delete => !user.is_active() && deletion::find(rows, account, user.id)?.is_some(),
+            Change::Restore => deletion::find(rows, account, user.id)?.is_none(),
         };
         if is_so {
             return Ok(Some(Why::AlreadySo));
@@ -102,9 +102,6 @@ impl<'r> Judge<'r> {
 
 /// The action that cancels a scheduled deletion. Only enabling does that, so a user who was disabled before is disabled again at
 /// once.
-///
-/// # Errors
-/// [`Rejection::Damaged`] if a row does not decode.
 pub fn restoring(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Action, Rejection> {
     let enable = Action::SetUserStatus { user, status: UserStatus::Active };
     if !was_disabled(rows, account, user)? {

@@ -1,0 +1,61 @@
+//! Deletes users whose scheduled deletion is due, on the leader. Until then, they can be kept: see
+//! [`crate::domain::user::deletion`].
+
+use tokio::time::{Duration, Instant};
+
+use crate::app::{App, Failure, Request};
+use crate::domain::console::ConsoleCommand;
+use crate::domain::leader_work::{self, Work};
+use crate::domain::user::deletion::{self, DeletionCommand};
+use crate::domain::{AccountId, Action, Actor, Command, MAX_TRANSACTION, Origin, UserId};
+
+const ORDER_TIMEOUT: Duration = Duration::from_secs(5);
+
+impl App {
+    /// Deletes all users whose deletion is due, as long as this node is the leader.
+    ///
+    /// # Errors
+    /// If the accounts cannot be read, or a command cannot be committed now.
+    pub async fn delete_due_users(&self) -> Result<(), Failure> {
+        let accounts = leader_work::accounts_with(&self.cluster.view(), Work::Deletions)?;
+        for account in accounts {
+            match self.delete_due_users_of(account).await {
+                // An error in one account does not stop the others.
+                Err(Failure::Rejected(rejection)) => {
+                    tracing::error!(%account, %rejection, "users whose deletion is due cannot be deleted");
+                }
+                done => done?,
+            }
+        }
+        Ok(())
+    }
+
+    async fn delete_due_users_of(&self, account: AccountId) -> Result<(), Failure> {
+        let rows = self.cluster.view();
+        let due = deletion::due(&rows, account, self.now(&rows))?;
+        drop(rows);
+        for users in due.chunks(MAX_TRANSACTION) {
+            if !self.cluster.is_leader() {
+                return Ok(());
+            }
+            self.finish_deletions(account, users).await?;
+        }
+        Ok(())
+    }
+
+    async fn finish_deletions(&self, account: AccountId, users: &[UserId]) -> Result<(), Failure> {
+        let finish = |user: &UserId| {
+            let command = DeletionCommand::Finish { user: *user };
+            Action::Console(ConsoleCommand::Deletions(command))
+        };
+        let command = Command {
+            account,
+            by: Actor::System,
+            origin: Origin::default(),
+            expect: Vec::new(),
+            action: Action::Transaction(users.iter().map(finish).collect()),
+        };
+        let request = Request::once(Instant::now() + ORDER_TIMEOUT, Origin::default());
+        self.execute(&command, &request).await.map(drop)
+    }
+}

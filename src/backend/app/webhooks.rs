@@ -1,0 +1,162 @@
+//! Creates and tests webhooks for the API and the console. The module `sending` sends the events.
+
+mod endpoint;
+mod event;
+mod lead;
+mod sending;
+
+use conclave_cluster::state::View;
+use tokio::time::{Duration, Instant};
+
+use crate::app::outbound::Line;
+use crate::app::{App, Caller, Done, Failure, Request};
+use crate::auth::mint::Mint;
+use crate::auth::seal::AssociatedData;
+use crate::domain::audit::search::{Order, Wanted, page};
+use crate::domain::audit::{self, Trail};
+use crate::domain::console::ConsoleCommand;
+use crate::domain::webhook::{self, NewWebhook, Webhook, WebhookCommand, WebhookUrl};
+use crate::domain::{AccountId, Action, Label, Noun, Rejection, Sealed, WebhookId};
+use crate::secret::Secret;
+use endpoint::Answer;
+use event::Event;
+pub(in crate::app) use lead::Sending;
+
+/// The result of a webhook test.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tried {
+    pub is_taken: bool,
+    /// The receiver's response, or why there is none.
+    pub answer: Label,
+}
+
+/// How many events the receiver has not accepted yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Behind {
+    pub events: usize,
+    /// Whether there may be more events.
+    pub may_be_more: bool,
+}
+
+/// How long a receiver may take to respond.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
+/// The part of the request's time that is kept for the response to the caller of a test.
+const REST: Duration = Duration::from_millis(500);
+/// The maximum number of records that are searched for events.
+const MAX_COUNTED: usize = 1_000;
+
+impl App {
+    /// Creates a webhook. Its secret is shown only once.
+    pub async fn create_webhook(
+        &self,
+        caller: &Caller,
+        url: WebhookUrl,
+        types: Vec<Label>,
+        request: &Request,
+    ) -> Result<(WebhookId, Secret<String>, Done), Failure> {
+        let mut mint = self.mint(request)?;
+        let id = WebhookId::new(mint.uuid()?);
+        let (shown, secret) = self.new_webhook_secret(&mut mint, caller.account(), id)?;
+        let command = WebhookCommand::Create(NewWebhook { id, url, types, secret });
+        Ok((id, shown, self.order_webhook(caller, command, request).await?))
+    }
+
+    /// Replaces the secret of a webhook. The old secret stays valid for a day.
+    pub async fn replace_webhook_secret(
+        &self,
+        caller: &Caller,
+        webhook: WebhookId,
+        request: &Request,
+    ) -> Result<(Secret<String>, Done), Failure> {
+        let (shown, secret) = self.new_webhook_secret(&mut self.mint(request)?, caller.account(), webhook)?;
+        let command = WebhookCommand::ReplaceSecret { webhook, secret };
+        Ok((shown, self.order_webhook(caller, command, request).await?))
+    }
+
+    /// Sends a test event from this node at once, and returns the receiver's response.
+    pub async fn try_webhook(
+        &self,
+        caller: &Caller,
+        webhook: WebhookId,
+        request: &Request,
+    ) -> Result<(Tried, Done), Failure> {
+        let done = self.order_webhook(caller, WebhookCommand::Test { webhook }, request).await?;
+        let (rows, account) = (&done.view, caller.account());
+        let found = webhook::find(rows, account, webhook)?.ok_or(Rejection::NotFound(Noun::Webhook))?;
+        let last = audit::head(rows, account, Trail::Acts)?.sequence;
+        let record = audit::get(rows, account, Trail::Acts, last)?;
+        let record = record.filter(|record| record.revision == done.revision);
+        let record = record.ok_or(Failure::Internal("a command has left no record"))?;
+        let event = Event::of_record(account, record);
+        let message = self.webhook_message(rows, account, &found.value, &event)?;
+        let within = request.deadline.saturating_duration_since(Instant::now() + REST).min(ANSWER_TIMEOUT);
+        let answer = self.outbound.post_json(&mut Line::default(), message, within).await;
+        let (is_taken, answer) = match Answer::of(answer)? {
+            Answer::Taken(answer) => (true, answer),
+            Answer::Gone(answer) | Answer::Away { answer, .. } | Answer::Refused { answer, .. } => {
+                (false, answer)
+            }
+        };
+        Ok((Tried { is_taken, answer }, done))
+    }
+
+    /// How many events the receiver has not accepted yet, by the stored position.
+    ///
+    /// # Errors
+    /// When the audit log cannot be read now.
+    pub async fn webhook_is_behind(
+        &self,
+        rows: &View,
+        account: AccountId,
+        webhook: &Webhook,
+        deadline: Instant,
+    ) -> Result<Behind, Failure> {
+        let Some(state) = webhook::state(rows, account, webhook.id)? else {
+            return Ok(Behind { events: 0, may_be_more: false });
+        };
+        let (head, webhook) = (audit::head(rows, account, Trail::Acts)?, webhook.clone());
+        let behind = (Order::OldestFirst, Some(state.position));
+        let counting = self.read_trail(rows, account, Trail::Acts, deadline, move |records| {
+            let found = page(records, &head, &Wanted::default(), behind, MAX_COUNTED)?;
+            let events = found.records.iter().filter(|record| webhook.takes(&record.action)).count();
+            Ok(Behind { events, may_be_more: found.next.is_some() })
+        });
+        match counting.await {
+            Err(Failure::RecordsLost { .. }) => Ok(Behind { events: 0, may_be_more: true }),
+            counted => counted,
+        }
+    }
+
+    /// How many events receivers have accepted from this node since its start, and how many attempts failed.
+    pub fn webhook_counts(&self) -> (u64, u64) {
+        self.webhooks.counts()
+    }
+
+    async fn order_webhook(
+        &self,
+        caller: &Caller,
+        command: WebhookCommand,
+        request: &Request,
+    ) -> Result<Done, Failure> {
+        let action = Action::Console(ConsoleCommand::Webhooks(command));
+        self.execute(&caller.command(request, Vec::new(), action), request).await
+    }
+
+    /// A new secret, as the user sees it and as it is stored.
+    fn new_webhook_secret(
+        &self,
+        mint: &mut Mint,
+        account: AccountId,
+        webhook: WebhookId,
+    ) -> Result<(Secret<String>, Sealed), Failure> {
+        let (secret, name) = (mint.webhook_secret()?, webhook.to_string());
+        let sealed = self.keyring.sealer().seal(&associated_data(&account, &name), secret.expose());
+        let sealed = sealed.map_err(|_| Failure::Internal("no randomness"))?;
+        Ok((event::shown(&secret), Sealed::new(sealed)))
+    }
+}
+
+/// The associated data of a webhook's secrets. It is the same for new and old secrets, because each old one was once the new one.
+pub(in crate::app) fn associated_data<'p>(account: &'p AccountId, webhook: &'p str) -> AssociatedData<'p> {
+    AssociatedData { account: account.as_str(), record: webhook, purpose: "webhook secret" }
+}

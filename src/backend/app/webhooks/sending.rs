@@ -1,0 +1,331 @@
+//! Sends events on the leader: to each receiver one after the other, in the order of the audit log, and to all receivers in
+//! parallel. Only committed records are in the rows, so no event reports a change that did not happen.
+//!
+//! # Why progress is stored rarely
+//! The leader keeps the position of each webhook in memory. A command for each event would cost a sync on a majority each time.
+//! So one command stores the positions of all webhooks of an account, at most every 30 s. If a leader fails, the next one sends
+//! the later events again, with the same ids. A leader that hands over stores all positions first.
+//!
+//! # Why the leader asks a majority
+//! A leader that has lost contact does not know at once that there is a new one, and both would send. See [`crate::app::mail`].
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use conclave_cluster::Role;
+use conclave_cluster::state::View;
+use futures_util::{StreamExt, stream};
+use tokio::sync::Semaphore;
+use tokio::task::{JoinSet, spawn_blocking};
+use tokio::time::{Duration, Instant, sleep, timeout, timeout_at};
+
+use super::ANSWER_TIMEOUT;
+use super::endpoint::{Answer, Cursor, Endpoint, Next, Source};
+use super::event::Event;
+use super::lead::{Busy, Key, Lead};
+use crate::app::mail::one_line;
+use crate::app::outbound::Line;
+use crate::app::{App, Failure, Request};
+use crate::domain::audit::search::{Order, Wanted, page};
+use crate::domain::audit::{self, AuditRecord, Trail};
+use crate::domain::console::ConsoleCommand;
+use crate::domain::webhook::{self, Webhook, WebhookCommand, WebhookState, WebhookStatus};
+use crate::domain::{AccountId, Action, Actor, Command, Origin, level};
+
+/// The state of one run that sends events to a receiver.
+struct Run {
+    receiver: Busy,
+    line: Line,
+    /// The records that were read ahead: new ones, and replayed ones.
+    new: VecDeque<AuditRecord>,
+    again: VecDeque<AuditRecord>,
+    /// The last time at which a majority confirmed that this node is the leader.
+    confirmed_at: Option<Instant>,
+}
+
+/// The result of reading the next record of the audit log.
+enum NextRecord {
+    Record(Box<AuditRecord>),
+    /// The log no longer has the records before this one.
+    Gap {
+        oldest: u64,
+    },
+    End,
+}
+
+/// The maximum number of receivers to which events are sent at the same time.
+const AT_ONCE: usize = 256;
+/// After this time, a receiver makes room for others, even if it has more events.
+const TURN: Duration = Duration::from_secs(5);
+/// The minimum pause between two searches for events.
+const PAUSE: Duration = Duration::from_millis(100);
+/// The maximum pause between two searches if no entries are applied: the pause of a receiver may be over.
+const IDLE: Duration = Duration::from_secs(1);
+/// A search is followed by a pause of at least 20 times its duration.
+const SHARE: u32 = 20;
+/// The maximum number of records in one read.
+const RECORDS: usize = 100;
+/// The timeout of one command, one read, one search for the next event, or one confirmation by the majority.
+const STEP: Duration = Duration::from_secs(5);
+const CONFIRMED_FOR: Duration = Duration::from_secs(2);
+/// After this time, either another node is the leader, or this one continues.
+const HELD_FOR: Duration = Duration::from_secs(3);
+
+impl App {
+    /// Sends events while this node is the leader, until the node stops. Waits for the events that are being sent then.
+    pub async fn send_webhooks(self: Arc<Self>) {
+        tokio::join!(Arc::clone(&self).find_receivers(), self.write_down_regularly());
+    }
+
+    async fn find_receivers(self: Arc<Self>) {
+        let (mut progress, mut running) = (self.cluster.progress(), JoinSet::new());
+        let places = Arc::new(Semaphore::new(AT_ONCE));
+        while !self.is_stopping.load(Ordering::Relaxed) {
+            let mut looked = Duration::ZERO;
+            while running.try_join_next().is_some() {}
+            if let Some(term) = self.lead_webhooks().await {
+                let (due, took) = self.look_for_receivers().await;
+                looked = took;
+                for key in due {
+                    let run = Run::new(Busy::new(&self.webhooks, term, key));
+                    running.spawn(Arc::clone(&self).send_to(run, Arc::clone(&places)));
+                }
+            }
+            sleep(PAUSE.max(looked * SHARE)).await;
+            // After an applied entry or the timeout, it searches again.
+            let _ = timeout(IDLE, progress.changed()).await;
+        }
+        while running.join_next().await.is_some() {}
+    }
+
+    /// The receivers that have events to send, and the duration of the search. It runs on a blocking thread, because there may be
+    /// thousands of accounts.
+    async fn look_for_receivers(&self) -> (Vec<Key>, Duration) {
+        let (webhooks, rows) = (self.webhooks.clone(), self.cluster.view());
+        let looking = spawn_blocking(move || {
+            let begun = Instant::now();
+            (webhooks.due(&rows), begun.elapsed())
+        });
+        looking.await.unwrap_or_else(|error| {
+            tracing::error!(%error, "the look for events of webhooks failed");
+            (Vec::new(), IDLE)
+        })
+    }
+
+    async fn write_down_regularly(&self) {
+        while !self.is_stopping.load(Ordering::Relaxed) {
+            sleep(IDLE).await;
+            self.write_webhooks_down(false, Instant::now() + STEP).await;
+        }
+    }
+
+    /// Before another node becomes the leader: stops sending, and stores the progress of the webhooks.
+    pub async fn hand_over_webhooks(&self, deadline: Instant) {
+        self.webhooks.lock().held_until = Some(Instant::now() + HELD_FOR);
+        let finished = Instant::now() + deadline.saturating_duration_since(Instant::now()) / 2;
+        while self.webhooks.lock().is_busy() && Instant::now() < finished {
+            sleep(Duration::from_millis(10)).await;
+        }
+        self.write_webhooks_down(true, deadline).await;
+    }
+
+    /// The term in which this node leads, once it has applied what the previous leader has stored.
+    async fn lead_webhooks(&self) -> Option<u64> {
+        let term = self.term_with_webhooks();
+        if self.webhooks.lock().term == term {
+            return term;
+        }
+        *self.webhooks.lock() = Lead::default();
+        term?;
+        self.cluster.read_barrier(Instant::now() + STEP).await.ok()?;
+        if self.term_with_webhooks() != term {
+            return None;
+        }
+        self.webhooks.lock().term = term;
+        term
+    }
+
+    fn term_with_webhooks(&self) -> Option<u64> {
+        let is_ready = self.is_open() && self.level().is_ok_and(|level| level >= level::CONSOLE);
+        if !is_ready || !self.cluster.is_leader() {
+            return None;
+        }
+        let status = self.cluster.status();
+        (status.role == Role::Leader).then_some(status.term)
+    }
+
+    /// Sends events to a receiver until it has all of them, a pause is due, or other receivers wait for a permit.
+    async fn send_to(self: Arc<Self>, mut run: Run, places: Arc<Semaphore>) {
+        // The semaphore is fair: the receiver that has waited longest is next.
+        let Ok(_place) = places.acquire().await else { return };
+        let (begun, (account, webhook)) = (Instant::now(), run.receiver.key);
+        loop {
+            // Boxed, because thousands of these futures may wait for a permit.
+            let goes_on = match Box::pin(self.send_next(&mut run)).await {
+                Ok(goes_on) => goes_on,
+                Err(failure) => {
+                    tracing::info!(%account, %webhook, %failure, "the events of a webhook wait");
+                    run.receiver.with(Endpoint::wait);
+                    false
+                }
+            };
+            let is_over = begun.elapsed() > TURN && places.available_permits() == 0;
+            if !goes_on || is_over {
+                return;
+            }
+        }
+    }
+
+    /// Sends the next event. Returns whether another one may follow at once.
+    async fn send_next(&self, run: &mut Run) -> Result<bool, Failure> {
+        let (account, id) = run.receiver.key;
+        let rows = self.cluster.view();
+        let found = (webhook::find(&rows, account, id)?, webhook::state(&rows, account, id)?);
+        let (Some(webhook), Some(state)) = found else { return Ok(false) };
+        if state.status != WebhookStatus::Active {
+            return Ok(false);
+        }
+        let Some(next) = self.next_event(&rows, run, &webhook.value, &state).await? else {
+            return Ok(false);
+        };
+        let message = self.webhook_message(&rows, account, &webhook.value, &next.event)?;
+        // A slow receiver must not keep old rows in memory.
+        drop(rows);
+        if !self.may_send(run).await? {
+            return Ok(false);
+        }
+        let answer = Answer::of(self.outbound.post_json(&mut run.line, message, ANSWER_TIMEOUT).await)?;
+        self.webhooks.count(&answer);
+        let at = self.now(&self.cluster.view());
+        let noted = run.receiver.with(|endpoint| endpoint.note(&next, state.ordered, answer, at));
+        Ok(noted.unwrap_or(false))
+    }
+
+    /// Whether this node is still the leader, and a majority has confirmed that in the last 2 seconds.
+    async fn may_send(&self, run: &mut Run) -> Result<bool, Failure> {
+        if run.confirmed_at.is_none_or(|at| at.elapsed() > CONFIRMED_FOR) {
+            let asked_at = Instant::now();
+            self.cluster.read_barrier(asked_at + STEP).await?;
+            run.confirmed_at = Some(asked_at);
+        }
+        let is_stopping = self.is_stopping.load(Ordering::Relaxed);
+        let leads = self.term_with_webhooks() == Some(run.receiver.term);
+        Ok(leads && !is_stopping && !self.webhooks.lock().is_held())
+    }
+
+    /// Finds the next event: first that the cluster was restored or recovered, then new events, then replayed ones.
+    async fn next_event(
+        &self,
+        rows: &View,
+        run: &mut Run,
+        webhook: &Webhook,
+        state: &WebhookState,
+    ) -> Result<Option<Next>, Failure> {
+        let account = run.receiver.key.0;
+        let place = run.receiver.with(|endpoint| {
+            endpoint.obey(state);
+            endpoint.place(state)
+        });
+        let Some(Cursor { position, replay, renewed_at }) = place else { return Ok(None) };
+        if let Some(at) = renewed_at {
+            let event = Event::reset(account, position, at);
+            let letter = ([0; 32], one_line("reset")?);
+            return Ok(Some(Next { event, source: Source::Renewal(at), upto: position, letter }));
+        }
+        let new = (Source::Trail, position, u64::MAX);
+        let again = replay.map(|part| (Source::Replay(part.ordered), part.next.saturating_sub(1), part.to));
+        let begun = Instant::now();
+        for (source, mut after, last) in [Some(new), again].into_iter().flatten() {
+            while after < last {
+                let ahead = if source == Source::Trail { &mut run.new } else { &mut run.again };
+                match self.next_record(rows, account, ahead, after).await? {
+                    NextRecord::Record(record) if record.sequence > last => break,
+                    NextRecord::Record(record) if webhook.takes(&record.action) => {
+                        return Next::of_record(account, source, *record).map(Some);
+                    }
+                    NextRecord::Record(record) => after = record.sequence,
+                    NextRecord::Gap { oldest } => {
+                        let event = Event::gap(account, after, oldest, self.now(rows));
+                        let letter = ([0; 32], one_line("gap")?);
+                        return Ok(Some(Next { event, source, upto: oldest - 1, letter }));
+                    }
+                    NextRecord::End => break,
+                }
+                run.receiver.with(|endpoint| endpoint.pass(source, after));
+                // There may be years of records that the webhook does not receive. The next run continues from here with newer
+                // rows, so that old rows do not stay in memory for so long.
+                if begun.elapsed() > STEP {
+                    return Ok(None);
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// The record after the record `after`.
+    async fn next_record(
+        &self,
+        rows: &View,
+        account: AccountId,
+        ahead: &mut VecDeque<AuditRecord>,
+        after: u64,
+    ) -> Result<NextRecord, Failure> {
+        if ahead.front().is_none_or(|record| record.sequence != after + 1) {
+            let head = audit::head(rows, account, Trail::Acts)?;
+            if head.sequence <= after {
+                return Ok(NextRecord::End);
+            }
+            if after + 1 < head.first {
+                return Ok(NextRecord::Gap { oldest: head.first });
+            }
+            let (deadline, behind) = (Instant::now() + STEP, (Order::OldestFirst, Some(after)));
+            let reading = self.read_trail(rows, account, Trail::Acts, deadline, move |records| {
+                page(records, &head, &Wanted::default(), behind, RECORDS)
+            });
+            *ahead = match reading.await {
+                Ok(found) => found.records.into(),
+                Err(Failure::RecordsLost { last, .. }) => return Ok(NextRecord::Gap { oldest: last + 1 }),
+                Err(failure) => return Err(failure),
+            };
+        }
+        Ok(ahead.pop_front().map_or(NextRecord::End, |record| NextRecord::Record(Box::new(record))))
+    }
+
+    /// Stores the progress of the webhooks for which it is time, or of all.
+    async fn write_webhooks_down(&self, is_last: bool, deadline: Instant) {
+        // A leader that hands over waits here for a command in progress. If that command fails, the progress is stored again.
+        let _writing = timeout_at(deadline, self.webhooks.writing.lock()).await;
+        let due = self.webhooks.lock().take_progress(is_last);
+        let writing = stream::iter(due).map(|(account, progress)| async move {
+            let command = WebhookCommand::Settle(progress.clone());
+            let command = Command {
+                account,
+                by: Actor::System,
+                origin: Origin::default(),
+                expect: Vec::new(),
+                action: Action::Console(ConsoleCommand::Webhooks(command)),
+            };
+            let done = self.execute(&command, &Request::once(deadline, Origin::default())).await;
+            if let Err(failure) = &done {
+                tracing::info!(%account, %failure, "how far the webhooks have come is not written down yet");
+            }
+            self.webhooks.lock().written(account, &progress, done.is_ok());
+        });
+        writing.buffer_unordered(AT_ONCE).collect::<()>().await;
+    }
+}
+
+impl Run {
+    fn new(receiver: Busy) -> Self {
+        let (new, again) = (VecDeque::new(), VecDeque::new());
+        Self { receiver, line: Line::default(), new, again, confirmed_at: None }
+    }
+}
+
+impl Next {
+    fn of_record(account: AccountId, source: Source, record: AuditRecord) -> Result<Self, Failure> {
+        let (upto, letter) = (record.sequence, (record.hash, one_line(&record.action)?));
+        Ok(Self { event: Event::of_record(account, record), source, upto, letter })
+    }
+}

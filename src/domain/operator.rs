@@ -1,0 +1,193 @@
+//! Operators: users of the account `default` who may see or operate the cluster. Only the users listed here are operators.
+//!
+//! # Why this is not a permission
+//! The administrator role of that account holds `*`, which matches every permission. Clients of other programs create such
+//! administrators, and an upgrade would give them control of the cluster.
+//!
+//! # Why a change by another user can remove an operator's rights
+//! Administrators of `default` set the passwords of all users there. An administrator who is not an operator could set an
+//! operator's password, sign in as that operator, and get the rights. To refuse the change would take away what administrators
+//! could do before there were operators.
+
+use serde::{Deserialize, Serialize};
+
+use crate::address::is_same;
+use crate::audit::{self, Observation, Trail};
+use crate::authority::Me;
+use crate::factor::FactorCommand;
+use crate::mail::link::LinkCommand;
+use crate::rows::tables;
+use crate::user::{self, UserStatus};
+use crate::{AccountId, Action, Actor, Context, Principal, Read, Rejection, Reply, UserId, level};
+
+/// What an operator may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Rights {
+    /// See the cluster.
+    Read,
+    /// Change its nodes and its operators too.
+    Operate,
+}
+
+/// Add new variants only at the end: the log stores variants by index.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OperatorCommand {
+    /// Makes a user an operator, or changes the rights of an operator.
+    Set {
+        user: UserId,
+        rights: Rights,
+    },
+    Remove {
+        user: UserId,
+    },
+}
+
+impl Rights {
+    pub const ALL: [Self; 2] = [Self::Read, Self::Operate];
+
+    /// The name that people and programs write.
+    pub const fn text(self) -> &'static str {
+        match self {
+            Self::Read => "read",
+            Self::Operate => "operate",
+        }
+    }
+}
+
+impl OperatorCommand {
+    pub(crate) fn level(&self) -> u32 {
+        match self {
+            Self::Set { .. } | Self::Remove { .. } => level::CONSOLE,
+        }
+    }
+
+    pub(crate) fn is_sensitive(&self) -> bool {
+        match self {
+            Self::Set { .. } => true,
+            Self::Remove { .. } => false,
+        }
+    }
+
+    /// Another operator may do this, and so may the holder of the key file, who acts as the system.
+    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+        match self {
+            Self::Set { .. } | Self::Remove { .. } => {
+                if rights(me.rows(), me.account(), me.principal())? == Some(Rights::Operate) {
+                    Ok(())
+                } else {
+                    Err(Rejection::Forbidden("an operator".to_owned()))
+                }
+            }
+        }
+    }
+
+    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+        if context.account != AccountId::DEFAULT {
+            return Err(Rejection::Misplaced("operators are users of the account `default`".to_owned()));
+        }
+        match self {
+            Self::Set { user, rights } => set(context, *user, *rights),
+            Self::Remove { user } => {
+                let was_one = tables::OPERATOR.revision(context.rows, user.uuid().as_bytes()).is_some();
+                forget(context, *user);
+                Ok(Reply::Changed(was_one))
+            }
+        }
+    }
+
+    pub(crate) fn audit(&self) -> (&'static str, String) {
+        match self {
+            Self::Set { user, rights } => {
+                ("operator.set", format!("{} may {}", Principal::User(*user), rights.text()))
+            }
+            Self::Remove { user } => ("operator.remove", Principal::User(*user).to_string()),
+        }
+    }
+}
+
+/// The rights of a principal on the cluster, if any.
+pub fn rights(rows: &dyn Read, account: AccountId, of: &Principal) -> Result<Option<Rights>, Rejection> {
+    match of {
+        Principal::User(user) if account == AccountId::DEFAULT => {
+            Ok(tables::OPERATOR.get(rows, user.uuid().as_bytes())?.map(|row| row.value))
+        }
+        Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => Ok(None),
+    }
+}
+
+/// Whether the user has more rights than `by`. Such a user loses them when `by` takes the user over: by setting a new password or
+/// address, by removing a second factor, or by enabling the user again.
+pub fn yields_to(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    by: &Principal,
+) -> Result<bool, Rejection> {
+    Ok(rights(rows, account, &Principal::User(user))? > rights(rows, account, by)?)
+}
+
+/// The operator whom an action takes over, if the caller has fewer rights. Call it before the action is applied.
+pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Option<UserId>, Rejection> {
+    if context.account != AccountId::DEFAULT {
+        return Ok(None);
+    }
+    let Actor::SignedIn { principal, .. } = context.caller.actor() else { return Ok(None) };
+    let user = if let Action::SetPassword { user, .. }
+    | Action::SetUserStatus { user, status: UserStatus::Active }
+    | Action::Factor(FactorCommand::Remove { user, .. } | FactorCommand::Reset { user })
+    | Action::Link(
+        LinkCommand::AskAddress { user, .. } | LinkCommand::CreatePasswordLink { user },
+    ) = action
+    {
+        *user
+    } else if let Action::UpdateUser { user, changes } = action
+        && changes.email.is_some()
+        && user::find(context.rows, context.account, *user)?
+            .is_some_and(|row| !is_same(context.level, row.value.email.as_ref(), changes.email.as_ref()))
+    {
+        *user
+    } else {
+        return Ok(None);
+    };
+    Ok(yields_to(context.rows, context.account, user, &principal)?.then_some(user))
+}
+
+/// Removes the rights of an operator whom the caller has taken over, and records that in the audit log.
+pub(crate) fn revoke_rights(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    forget(context, user);
+    let seen = Observation {
+        trail: Trail::Acts,
+        by: context.caller.actor(),
+        origin: context.origin.clone(),
+        action: "operator.remove".to_owned(),
+        target: Principal::User(user).to_string(),
+        success: true,
+        detail: "changed by an administrator who is no operator".to_owned(),
+        count: 1,
+        used: None,
+    };
+    audit::observe(context, &[seen]).map(drop)
+}
+
+/// All operators, without pages: there are few.
+pub fn list(rows: &dyn Read) -> Result<Vec<(UserId, Rights)>, Rejection> {
+    let id = |key: &[u8]| uuid::Uuid::from_slice(key).map(UserId::new).map_err(|_| Rejection::Damaged);
+    tables::OPERATOR.scan(rows, &[])?.into_iter().map(|(key, row)| Ok((id(&key)?, row.value))).collect()
+}
+
+/// Makes the user an operator, or changes the user's rights.
+pub(crate) fn set(context: &mut Context<'_>, id: UserId, rights: Rights) -> Result<Reply, Rejection> {
+    user::existing(context.rows, context.account, id)?;
+    if tables::OPERATOR.get(context.rows, id.uuid().as_bytes())?.is_some_and(|row| row.value == rights) {
+        return Ok(Reply::Changed(false));
+    }
+    tables::OPERATOR.put(context.rows, id.uuid().as_bytes(), &rights)?;
+    Ok(Reply::Changed(true))
+}
+
+/// Removes the operator rights of a deleted user.
+pub(crate) fn forget(context: &mut Context<'_>, id: UserId) {
+    if context.account == AccountId::DEFAULT {
+        tables::OPERATOR.delete(context.rows, id.uuid().as_bytes());
+    }
+}

@@ -1,0 +1,307 @@
+//! Compares the decisions of this release with those of the last one, command by command.
+//!
+//! Nodes of two releases apply the same log. As long as the cluster has the feature level of the older release, the newer
+//! one must give the same replies and write exactly the same rows, or the nodes fence each other.
+//!
+//! `decisions/released.bin` contains histories of commands of every kind, and for each command a hash of the reply and the
+//! rows of the last release. Each release writes this file again: `CONCLAVE_GOLDEN=release cargo test --lib decisions`.
+//! `decisions/changed.txt` lists the intended differences from the next level on. After a change of a rule,
+//! `CONCLAVE_GOLDEN=write cargo test --lib decisions` writes it again, and its difference shows the effect on all other
+//! commands.
+
+pub(crate) mod recorder;
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::rows::tables;
+use crate::testing::{MemoryRow, MemoryRows};
+use crate::{Command, RawRow, Read, Rejection, Reply, Rows, Timestamp, level};
+
+/// The decisions of the last release.
+#[derive(Serialize, Deserialize)]
+struct Released {
+    /// The feature levels of the release before it, and its own. Clusters that run it have one of them.
+    levels: [u32; 2],
+    histories: Vec<History>,
+}
+
+/// A sequence of commands that starts with a new cluster.
+#[derive(Serialize, Deserialize)]
+struct History {
+    /// The name of the test that recorded the commands.
+    name: String,
+    commands: Vec<Recorded>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Recorded {
+    at: Timestamp,
+    /// The command as it is encoded in the log.
+    command: Vec<u8>,
+    /// A hash of the decision at each of the two levels.
+    decided: [u32; 2],
+}
+
+type Decision = Result<Reply, Rejection>;
+/// The rows that a command changed, with their previous values.
+type Before = BTreeMap<Vec<u8>, Option<MemoryRow>>;
+
+/// Rows that record the changes of a command, so that they can be hashed or undone.
+struct Journal<'r> {
+    rows: &'r mut MemoryRows,
+    before: Before,
+}
+
+impl Journal<'_> {
+    fn remember(&mut self, key: &[u8]) {
+        let rows = &self.rows.rows;
+        self.before.entry(key.to_vec()).or_insert_with(|| rows.get(key).cloned());
+    }
+}
+
+impl Read for Journal<'_> {
+    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
+        self.rows.get(key)
+    }
+
+    fn scan(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        self.rows.scan(prefix, after, visit);
+    }
+}
+
+impl Rows for Journal<'_> {
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        self.remember(key);
+        self.rows.put(key, value);
+    }
+
+    fn delete(&mut self, key: &[u8]) {
+        self.remember(key);
+        self.rows.delete(key);
+    }
+
+    fn forget(&mut self, key: &[u8]) {
+        self.delete(key);
+    }
+}
+
+/// Applies the next command. Undoes the changes of a rejected one.
+fn decide(rows: &mut MemoryRows, at: Timestamp, command: &Command) -> (Decision, Before) {
+    let revision = rows.revision;
+    let mut journal = Journal { rows, before: Before::new() };
+    let decision = crate::apply(&mut journal, at, revision, command);
+    let mut before = journal.before;
+    if decision.is_err() {
+        take_back(rows, std::mem::take(&mut before));
+    }
+    before.retain(|key, row| rows.rows.get(key) != row.as_ref());
+    (decision, before)
+}
+
+fn take_back(rows: &mut MemoryRows, before: Before) {
+    for (key, row) in before {
+        match row {
+            Some(row) => rows.rows.insert(key, row),
+            None => rows.rows.remove(&key),
+        };
+    }
+}
+
+fn hash(decision: &Decision, changed: &Before, rows: &MemoryRows) -> u32 {
+    let mut hash = Sha256::new();
+    hash.update(postcard::to_stdvec(decision).unwrap());
+    for key in changed.keys() {
+        let row = rows.rows.get(key).map(|row| (row.revision, &row.value));
+        hash.update(postcard::to_stdvec(&(key, row)).unwrap());
+    }
+    u32::from_be_bytes(hash.finalize()[..4].try_into().unwrap())
+}
+
+/// The rows of a new cluster at this feature level.
+fn rows_at(level: u32) -> MemoryRows {
+    let mut rows = MemoryRows::of_the_first_release();
+    if level > level::FIRST {
+        tables::LEVEL.put(&mut rows, &[], &level).unwrap();
+    }
+    rows
+}
+
+fn released() -> Released {
+    postcard::from_bytes(include_bytes!("decisions/released.bin")).unwrap()
+}
+
+fn command_of(history: &History, number: usize) -> Command {
+    postcard::from_bytes(&history.commands[number].command).unwrap_or_else(|error| {
+        panic!(
+            "command {number} of {} is in the logs of clusters, and does not decode: {error}",
+            history.name
+        )
+    })
+}
+
+#[test]
+fn old_and_new_nodes_of_one_cluster_decide_alike() {
+    let released = released();
+    for history in &released.histories {
+        for (place, level) in released.levels.into_iter().enumerate() {
+            let mut rows = rows_at(level);
+            for (number, recorded) in history.commands.iter().enumerate() {
+                let command = command_of(history, number);
+                rows.revision += 1;
+                let (decision, changed) = decide(&mut rows, recorded.at, &command);
+                assert_eq!(
+                    hash(&decision, &changed, &rows),
+                    recorded.decided[place],
+                    "at level {level} the released program decides command {number} of {} otherwise. A changed rule or \
+                     text takes effect from level {} on: see domain/level.rs.\n{command:?}\ngives {decision:?} and \
+                     writes {}",
+                    history.name,
+                    level::LEVEL,
+                    tables_of(changed.keys()),
+                );
+            }
+        }
+    }
+}
+
+/// Records the decisions of this release, if `CONCLAVE_GOLDEN` is `release`. Otherwise it only checks that recording
+/// works.
+#[test]
+fn a_release_records_its_decisions() {
+    let is_released = golden() == "release";
+    let mut histories = recorder::histories(if is_released { "" } else { "script::transactions" });
+    assert!(histories.iter().any(|history| history.name == "script-transactions"));
+    let last = released();
+    let [before, newest] = last.levels;
+    let levels = [if newest == level::LEVEL { before } else { newest }, level::LEVEL];
+    if is_released {
+        // Old logs may also contain commands that no test uses any more.
+        let is_gone = |old: &History| histories.iter().all(|history| history.name != old.name);
+        let gone: Vec<History> = last.histories.into_iter().filter(is_gone).collect();
+        histories.extend(gone);
+    }
+    for history in &mut histories {
+        for (place, level) in levels.into_iter().enumerate() {
+            let mut rows = rows_at(level);
+            for recorded in &mut history.commands {
+                let command = postcard::from_bytes(&recorded.command).unwrap();
+                rows.revision += 1;
+                let (decision, changed) = decide(&mut rows, recorded.at, &command);
+                recorded.decided[place] = hash(&decision, &changed, &rows);
+            }
+        }
+    }
+    if is_released {
+        write("released.bin", &postcard::to_stdvec(&Released { levels, histories }).unwrap());
+        write("changed.txt", heading(level::LEVEL).as_bytes());
+    }
+}
+
+/// The value of `CONCLAVE_GOLDEN`, which selects the file to write.
+fn golden() -> String {
+    std::env::var("CONCLAVE_GOLDEN").unwrap_or_default()
+}
+
+fn write(name: &str, bytes: &[u8]) {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/decisions");
+    std::fs::write(folder.join(name), bytes).unwrap();
+}
+
+/// The first line of `changed.txt`.
+fn heading(released: u32) -> String {
+    format!("The last release has feature level {released}, this program {}.\n", level::LEVEL)
+}
+
+/// Each command is applied at both levels to the same rows, so that one difference does not cause others.
+#[test]
+fn what_the_new_level_decides_otherwise_is_listed() {
+    let mut differences = BTreeMap::<String, usize>::new();
+    let Released { levels: [_, released], histories } = released();
+    for history in histories {
+        let mut rows = rows_at(released);
+        for (number, recorded) in history.commands.iter().enumerate() {
+            let command = command_of(&history, number);
+            rows.revision += 1;
+            let is_about_levels = format!("{:?}", command.action).contains("RaiseLevel");
+            let next = (!is_about_levels).then(|| decided_at(level::LEVEL, &mut rows, recorded.at, &command));
+            let (decision, before) = decide(&mut rows, recorded.at, &command);
+            let Some((next, written)) = next else { continue };
+            let now = written_by(&before, &rows);
+            if (&next, &written) != (&decision, &now) {
+                let others =
+                    written.iter().filter(|(key, row)| now.get(*key) != Some(row)).map(|(key, _)| key);
+                let gone = now.keys().filter(|key| !written.contains_key(*key));
+                let rows = if next.is_ok() { tables_of(others.chain(gone)) } else { String::new() };
+                *differences.entry(described(&command, &decision, &next, &rows)).or_default() += 1;
+            }
+        }
+    }
+    let actual: String =
+        differences.iter().fold(heading(released), |text, (line, count)| format!("{text}{count} x {line}\n"));
+    if golden() == "write" {
+        write("changed.txt", actual.as_bytes());
+        return;
+    }
+    assert_eq!(
+        include_str!("decisions/changed.txt"),
+        actual,
+        "level {} decides otherwise than the list says. If that is meant: CONCLAVE_GOLDEN=write cargo test --lib \
+         decisions",
+        level::LEVEL,
+    );
+}
+
+/// The decision and the changes of a cluster at this level. The rows stay unchanged.
+fn decided_at(level: u32, rows: &mut MemoryRows, at: Timestamp, command: &Command) -> (Decision, Before) {
+    let now = rows.rows.clone();
+    let revision = std::mem::take(&mut rows.revision);
+    tables::LEVEL.put(rows, &[], &level).unwrap();
+    rows.revision = revision;
+    let (decision, before) = decide(rows, at, command);
+    let written = written_by(&before, rows);
+    rows.rows = now;
+    (decision, written)
+}
+
+/// The current values of the rows that were changed.
+fn written_by(before: &Before, rows: &MemoryRows) -> Before {
+    before.keys().map(|key| (key.clone(), rows.rows.get(key).cloned())).collect()
+}
+
+fn described(command: &Command, then: &Decision, next: &Decision, rows: &str) -> String {
+    let action = format!("{:?}", command.action);
+    let words =
+        action.split(|c: char| !c.is_alphanumeric()).take(if action.starts_with("Node(") { 2 } else { 1 });
+    let name = words.collect::<Vec<_>>().join(" ");
+    let said = |decision: &Decision| match decision {
+        Ok(reply) => format!("{reply:?}").split([' ', '{']).next().unwrap_or_default().to_owned(),
+        Err(rejection) => format!("refused ({rejection})"),
+    };
+    match (said(then), said(next)) {
+        (then, next) if then == next => format!("{name}: {then}, and writes otherwise {rows}"),
+        (then, next) if rows.is_empty() => format!("{name}: {then} -> {next}"),
+        (then, next) => format!("{name}: {then} -> {next}, and writes otherwise {rows}"),
+    }
+}
+
+/// The tables of the keys, by their tags in `rows/tables.rs`.
+fn tables_of<'k>(keys: impl Iterator<Item = &'k Vec<u8>>) -> String {
+    let tags = keys.map(|key| match key.as_slice() {
+        [b'g', tag, ..] => format!("g{tag:02x}"),
+        [b'a', rest @ ..] => {
+            format!("a{:02x}", rest.get(crate::AccountId::DIGITS).copied().unwrap_or_default())
+        }
+        _ => "?".to_owned(),
+    });
+    tags.collect::<std::collections::BTreeSet<_>>().into_iter().collect::<Vec<_>>().join(" ")
+}

@@ -1,0 +1,399 @@
+//! Compares the encoding of all stored and transmitted types with `golden.txt`, with one sample for each
+//! variant.
+//!
+//! Log entries, rows and replies are read by later releases. So a variant may be added at the end of its enum,
+//! and a row type may change under a new version byte. All other changes are errors. If the test fails after
+//! such an addition, run `CONCLAVE_GOLDEN=write cargo test golden` and check the difference: it must contain new
+//! lines, but no changed ones.
+
+mod commands;
+mod console;
+mod factors;
+mod mails;
+mod openid;
+mod refusals;
+mod samples;
+mod sessions;
+mod stored;
+mod variants;
+mod webhooks;
+
+use std::fmt::Write as _;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::account::AccountState;
+use crate::audit::block::{Block, BlockHead};
+use crate::audit::{AuditRecord, Chain, Trail, described};
+use crate::cluster::SetupOffer;
+use crate::key::KeyState;
+use crate::level::LEVEL;
+use crate::mail::text::TextKind;
+use crate::membership::Membership;
+use crate::operator::Rights;
+use crate::restore::{Restore, RestorePart};
+use crate::rows::{is_row, prefix_of, tables};
+use crate::testing::MemoryRows;
+use crate::{Action, Rejection, Reply};
+use samples as sample;
+
+#[test]
+fn stored_bytes_stay_as_they_are() {
+    let actual = lines();
+    if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/golden.txt");
+        std::fs::write(path, actual).unwrap();
+        return;
+    }
+    let golden = include_str!("golden/golden.txt");
+    let mut wrong = Vec::new();
+    for line in golden.lines().filter(|line| !actual.lines().any(|other| other == *line)) {
+        let name = line.split(' ').next().unwrap_or_default();
+        let now = actual.lines().find(|other| other.split(' ').next() == Some(name)).unwrap_or("gone");
+        wrong.push(format!("changed: {line}\n    now: {now}"));
+    }
+    assert!(
+        wrong.is_empty(),
+        "bytes that disks and other nodes hold are read otherwise now. Put new variants at the end of their \
+         enum, and give a changed row type a new version:\n{}",
+        wrong.join("\n")
+    );
+    assert_eq!(golden, actual, "what is new is not written down: CONCLAVE_GOLDEN=write cargo test golden");
+}
+
+/// Later releases also read the files of audit records. The compression may change.
+#[test]
+fn blocks_are_read_as_they_were_written() {
+    let chain = Chain { account: sample::account(), trail: Trail::Acts };
+    let mut first = stored::audit_record();
+    first.hash = chain.hash_of(&first);
+    let mut second = AuditRecord { sequence: 301, success: false, previous: first.hash, ..first.clone() };
+    second.hash = chain.hash_of(&second);
+    let (block, golden) = (Block { records: vec![first, second] }, include_bytes!("golden/block.bin"));
+    assert_eq!(BlockHead::read(&block.encode()), BlockHead::read(golden));
+    assert_eq!(Block::decode(chain, golden), Some(block));
+}
+
+/// Readers of an audit trail look up the actions on that page.
+#[test]
+fn the_page_on_the_audit_log_lists_all_actions() {
+    let page = include_str!("../../../docs/operate/audit-log.md");
+    for action in all_actions() {
+        let (name, _) = described(&action, &Reply::Done);
+        // Names without a dot belong to actions that contain other actions with records of their own.
+        assert!(!name.contains('.') || page.contains(&format!("`{name}`")), "{name}");
+    }
+}
+
+/// The number of variants of enums that are part of a command and that `domain/level.rs` does not match one by
+/// one. If this test fails, give the new variant a level there, and then update the number here. Without a
+/// level, nodes that are not upgraded yet would decide the command differently.
+#[test]
+fn what_is_added_inside_a_command_is_given_a_level() {
+    let counts = [
+        ("Principal", variants::of::<crate::Principal>().len(), 3),
+        ("Proof", variants::of::<crate::session::Proof>().len(), 7),
+        ("Second", variants::of::<crate::session::Second>().len(), 4),
+        ("NewKind", variants::of::<crate::session::NewKind>().len(), 2),
+        ("NewRefresh", variants::of::<crate::session::NewRefresh>().len(), 4),
+        ("TokenProfile", variants::of::<crate::session::TokenProfile>().len(), 4),
+        ("ClientSetting", variants::of::<crate::openid::client::ClientSetting>().len(), 26),
+        ("KeyAlgorithm", variants::of::<crate::key::KeyAlgorithm>().len(), 1),
+        ("Login", variants::of::<crate::user::Login>().len(), 2),
+        ("UserStatus", variants::of::<crate::user::UserStatus>().len(), 3),
+        ("Registration", variants::of::<crate::settings::Registration>().len(), 2),
+        ("PasswordRule", variants::of::<crate::settings::PasswordRule>().len(), 2),
+        ("First", variants::of::<crate::session::First>().len(), 2),
+        ("Why", variants::of::<crate::lockout::Why>().len(), 7),
+        ("Trail", variants::of::<Trail>().len(), 2),
+        ("TextKind", variants::of::<TextKind>().len(), 26),
+    ];
+    for (name, now, then) in counts {
+        assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
+    }
+}
+
+/// A sample of each command, also of those inside an enum of their own.
+fn all_actions() -> Vec<Action> {
+    let actions = [
+        sample::actions(),
+        sample::node_commands().into_iter().map(Action::Node).collect(),
+        sample::group_commands().into_iter().map(Action::Group).collect(),
+        openid::commands().into_iter().map(Action::OpenId).collect(),
+        factors::commands().into_iter().map(Action::Factor).collect(),
+        mails::mail_commands().into_iter().map(Action::Mail).collect(),
+        mails::link_commands().into_iter().map(Action::Link).collect(),
+        console::actions(),
+    ];
+    actions.concat()
+}
+
+/// Compares `actual` with the file of this name, or writes the file if `CONCLAVE_GOLDEN` is set.
+pub(crate) fn compare(name: &str, actual: &str) {
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
+    if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
+        std::fs::write(path, actual).unwrap();
+        return;
+    }
+    let golden = std::fs::read_to_string(path).unwrap();
+    let only_in = |one: &str, other: &str| -> Vec<String> {
+        one.lines().filter(|line| !other.lines().any(|same| same == *line)).map(str::to_owned).collect()
+    };
+    assert!(
+        golden == actual,
+        "{name} differs. If that is intended: CONCLAVE_GOLDEN=write cargo test golden\nwas {:#?}\nis {:#?}",
+        only_in(&golden, actual),
+        only_in(actual, &golden),
+    );
+}
+
+fn lines() -> String {
+    let mut text = String::new();
+    variants_of("Action", &sample::actions(), &mut text);
+    variants_of("NodeCommand", &sample::node_commands(), &mut text);
+    variants_of("GroupCommand", &sample::group_commands(), &mut text);
+    variants_of("OpenIdCommand", &openid::commands(), &mut text);
+    variants_of("FactorCommand", &factors::commands(), &mut text);
+    variants_of("FactorKind", &factors::kinds(), &mut text);
+    variants_of("Second", &factors::seconds(), &mut text);
+    variants_of("NewKind", &factors::new_kinds(), &mut text);
+    variants_of("SignInSetting", &mails::sign_in_settings(), &mut text);
+    variants_of("MailCommand", &mails::mail_commands(), &mut text);
+    variants_of("TextKind", &TextKind::ALL, &mut text);
+    variants_of("Content", &mails::contents(), &mut text);
+    variants_of("Notice", &mails::notices(), &mut text);
+    variants_of("MailState", &mails::states(), &mut text);
+    variants_of("Outcome", &mails::outcomes(), &mut text);
+    variants_of("LinkCommand", &mails::link_commands(), &mut text);
+    variants_of("Purpose", &mails::purposes(), &mut text);
+    variants_of("ConsoleCommand", &console::commands(), &mut text);
+    variants_of("OperatorCommand", &console::operator_commands(), &mut text);
+    variants_of("WebhookCommand", &webhooks::commands(), &mut text);
+    variants_of("WebhookStatus", &webhooks::statuses(), &mut text);
+    variants_of("DeletionCommand", &console::deletion_commands(), &mut text);
+    variants_of("Rights", &Rights::ALL, &mut text);
+    variants_of("Algorithm", &openid::algorithms(), &mut text);
+    variants_of("ClientType", &openid::types(), &mut text);
+    variants_of("ClientSetting", &openid::settings(), &mut text);
+    variants_of("GroupsClaim", &openid::groups_claims(), &mut text);
+    variants_of("LogoutScope", &openid::logout_scopes(), &mut text);
+    one("Client/groups_claim", &openid::client_with_groups(), &mut text);
+    variants_of("GrantType", &openid::grants(), &mut text);
+    variants_of("ClientKeys", &openid::keys(), &mut text);
+    variants_of("DeviceAnswer", &openid::answers(), &mut text);
+    variants_of("Factor", &openid::factors(), &mut text);
+    variants_of("Admission", &sample::admissions(), &mut text);
+    variants_of("MemberRole", &sample::member_roles(), &mut text);
+    variants_of("NodeState", &sample::node_states(), &mut text);
+    variants_of("TokenFault", &refusals::token_faults(), &mut text);
+    variants_of("Actor", &sample::actors(), &mut text);
+    variants_of("Reply", &sample::replies(), &mut text);
+    variants_of("Rejection", &refusals::rejections(), &mut text);
+    variants_of("Noun", &refusals::nouns(), &mut text);
+    variants_of("Resource", &sample::resources(), &mut text);
+    variants_of("Principal", &sample::principals(), &mut text);
+    variants_of("Proof", &sessions::proofs(), &mut text);
+    variants_of("NewRefresh", &sessions::new_refreshes(), &mut text);
+    variants_of("Refresh", &sessions::refreshes(), &mut text);
+    variants_of("Method", &sessions::methods(), &mut text);
+    variants_of("UserStatus", &sample::statuses(), &mut text);
+    variants_of("AccountState", &sample::account_states(), &mut text);
+    variants_of("KeyAlgorithm", &sample::algorithms(), &mut text);
+    variants_of("SealedSecret", &sample::sealed_secrets(), &mut text);
+    variants_of("KeyState", &sample::key_states(), &mut text);
+    variants_of("Owner", &sample::owners(), &mut text);
+    variants_of("Registration", &sample::registrations(), &mut text);
+    variants_of("PasswordRule", &sample::password_rules(), &mut text);
+    variants_of("TokenProfile", &sessions::token_profiles(), &mut text);
+    variants_of("Trail", &sample::trails(), &mut text);
+    variants_of("TrailCommand", &sample::trail_commands(), &mut text);
+    variants_of("Why", &sample::reasons(), &mut text);
+    one("Command", &sample::command(), &mut text);
+    one("Verdict/Ok", &Ok::<_, Rejection>(sample::replies().remove(0)), &mut text);
+    one("Verdict/Err", &Err::<crate::Reply, _>(Rejection::Unauthenticated), &mut text);
+    rows(&mut text);
+    text
+}
+
+/// Writes one line for each variant. Fails if a variant has no sample, or if the order differs.
+fn variants_of<V>(name: &str, samples: &[V], text: &mut String)
+where
+    V: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug,
+{
+    let variants = variants::of::<V>();
+    assert_eq!(
+        variants.len(),
+        samples.len(),
+        "{name} needs a sample in golden/samples.rs for each of {variants:?}"
+    );
+    for (at, (variant, value)) in variants.iter().zip(samples).enumerate() {
+        let bytes = postcard::to_stdvec(value).unwrap();
+        assert_eq!(usize::from(bytes[0]), at, "the {at}th sample of {name} must be a {variant}");
+        one(&format!("{name}::{variant}"), value, text);
+    }
+}
+
+fn one<V: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(
+    name: &str,
+    value: &V,
+    text: &mut String,
+) {
+    let bytes = postcard::to_stdvec(value).unwrap();
+    assert_eq!(&postcard::from_bytes::<V>(&bytes).unwrap(), value, "{name} is not what it was");
+    writeln!(text, "{name} {}", hex(&bytes)).unwrap();
+}
+
+/// Writes a row of each table of an account, with its key.
+fn rows(text: &mut String) {
+    let rows = &mut MemoryRows::of_the_first_release();
+    let account = sample::account();
+    let closed = AccountState::Closed { at: sample::at() };
+    macro_rules! rows {
+        ($($table:ident ( $rest:expr ) = $value:expr;)*) => {$(
+            tables::$table.put(rows, account, $rest, &$value).unwrap();
+            put(stringify!($table), rows, text);
+        )*};
+    }
+    rows! {
+        ACCOUNT(&[]) = stored::stored_account(AccountState::Open);
+        ACCOUNT(&[]) = stored::stored_account(closed);
+        USER(b"id") = stored::stored_user();
+        USER_NAME(b"name") = sample::user();
+        USER_EMAIL(b"email") = sample::user();
+        PASSWORD(b"id") = stored::stored_password();
+        ATTEMPTS(b"id") = stored::attempts();
+        FACTOR(b"path") = factors::stored_factor();
+        FAILED_CODES(b"id") = factors::stored_attempts();
+        HOLDER(&[]) = stored::holder();
+        SETTINGS(&[]) = stored::settings();
+        SUBJECT(b"id") = stored::stored_subject();
+        SUBJECT_KEY(b"path") = stored::stored_subject_key();
+        SUBJECT_KEY_HASH(b"hash") = (sample::subject(), sample::api_key());
+        SERVICE(b"id") = stored::stored_service();
+        SERVICE_NAME(b"name") = sample::service();
+        API_KEY(b"path") = stored::stored_api_key();
+        API_KEY_HASH(b"hash") = (sample::service(), sample::api_key());
+        ROLE(b"name") = stored::stored_role();
+        PERMISSION_ROLE(b"key") = ();
+        MEMBERSHIP(b"key") = Membership { since: sample::at() };
+        ROLE_MEMBER(b"key") = ();
+        SESSION(b"id") = stored::stored_session();
+        PRINCIPAL_SESSION(b"key") = ();
+        REFRESH(b"hash") = stored::pointer();
+        SESSION_EXPIRY(b"key") = ();
+        SESSION_REFRESH(b"key") = sample::secret();
+        SIGNING_KEY(b"kid") = stored::stored_key(KeyState::Signing);
+        AUDIT_HEAD(b"trail") = stored::audit_head();
+        AUDIT(b"sequence") = stored::audit_record();
+        AUDIT_RELEASED(b"trail") = stored::released();
+        GROUP(b"id") = stored::stored_group();
+        GROUP_NAME(b"name") = sample::group();
+        GROUP_MEMBER(b"key") = Membership { since: sample::at() };
+        MEMBER_GROUP(b"key") = ();
+        WEBHOOK(b"id") = webhooks::stored_webhook();
+        WEBHOOK_STATE(b"id") = webhooks::stored_state();
+        DEAD_LETTER(b"path") = webhooks::stored_letter();
+        DELETION(sample::user().uuid().as_bytes()) = console::stored_deletion();
+        OPENID_KEY(b"kid") = openid::stored_key();
+        OPENID_CLIENT(b"id") = openid::stored_client();
+        CLIENT_SECRET(b"path") = openid::stored_secret();
+        CLIENT_SESSION(b"id") = openid::stored_session();
+        SESSION_PROOF(b"id") = openid::stored_proof();
+        OPENID_SETTINGS(b"") = openid::stored_settings();
+        CONSENT(b"key") = openid::stored_consent();
+        DEVICE(b"hash") = openid::stored_device();
+        RESOURCE(b"uri") = openid::stored_owner();
+        LOGOUT_NOTICE(b"key") = ();
+        LOGOUT_TARGET(b"key") = openid::stored_target();
+        LOGOUT_DUE(b"key") = ();
+        LOGOUT_SWEEP(b"scope") = openid::stored_sweep();
+        USED_ASSERTION(b"digest") = openid::stored_assertion();
+        CLIENT_CUTOFF(b"id") = openid::stored_cutoff();
+        OPENID_EXPIRY(b"key") = ();
+        OWN_EMAIL(b"id") = sample::email();
+        SIGN_IN(&[]) = mails::stored_policy();
+        MAIL_LINK(b"path") = mails::stored_link();
+        CONFIRMED_EMAIL(b"id") = mails::stored_confirmed();
+        SELF_SERVICE(&[]) = crate::self_service::SelfService { changes_names: false, changes_email: true };
+        LINK_AUTHOR(b"serial") = crate::Principal::User(sample::user());
+        VOUCHED_EMAIL(b"id") = sample::email();
+        REMEMBERED(b"path") = factors::stored_device();
+        ADDED_FACTOR(b"id") = factors::factor();
+        TRUSTED_EMAIL(b"id") = crate::factor::TrustedEmail::only(Some(sample::email()));
+        MAIL(b"serial") = mails::stored_mail();
+        INVITATION(b"serial") = mails::stored_invitation();
+        MAIL_TEXT(b"path") = mails::stored_text();
+        USER_LANGUAGE(b"id") = sample::label();
+        LINK_WAY_BACK(b"serial") = mails::way_back();
+        USER_WAY_BACK(b"id") = mails::way_back();
+    }
+    cluster_rows(rows, text);
+    let chain = Chain { account, trail: Trail::Acts };
+    let hash = chain.hash_of(&stored::audit_record());
+    writeln!(text, "audit-hash {}", hex(&hash)).unwrap();
+    for (name, principal) in ["user", "service", "subject"].iter().zip(sample::principals()) {
+        writeln!(text, "principal-key/{name} {}", hex(&principal.key())).unwrap();
+    }
+}
+
+/// The same for the tables of the whole cluster.
+fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
+    let account = sample::account();
+    tables::ROOT_EMAIL.put(rows, b"email", &account).unwrap();
+    put("ROOT_EMAIL", rows, text);
+    tables::CLUSTER_SECRETS.put(rows, &[], &sample::cluster_secrets()).unwrap();
+    put("CLUSTER_SECRETS", rows, text);
+    tables::HOLDER_KEY.put(rows, b"hash", &account).unwrap();
+    put("HOLDER_KEY", rows, text);
+    tables::HOLDER_RECOVERY.put(rows, b"hash", &account).unwrap();
+    put("HOLDER_RECOVERY", rows, text);
+    tables::NODE.put(rows, &300_u64.to_be_bytes(), &stored::node()).unwrap();
+    put("NODE", rows, text);
+    tables::JOIN_TOKEN.put(rows, b"id", &stored::join_token()).unwrap();
+    put("JOIN_TOKEN", rows, text);
+    tables::NODE_AUTHORITY.put(rows, &[], &sample::node_authority()).unwrap();
+    put("NODE_AUTHORITY", rows, text);
+    let offer = SetupOffer { secret: sample::secret(), expires_at: sample::at() };
+    tables::SETUP_OFFER.put(rows, &[], &offer).unwrap();
+    put("SETUP_OFFER", rows, text);
+    tables::OPENID_BASE.put(rows, &[], &openid::base()).unwrap();
+    put("OPENID_BASE", rows, text);
+    tables::MAIL_SERVER.put(rows, &[], &mails::stored_server()).unwrap();
+    put("MAIL_SERVER", rows, text);
+    tables::MAIL_DUE.put(rows, b"path", &sample::at()).unwrap();
+    put("MAIL_DUE", rows, text);
+    tables::OPERATOR.put(rows, b"id", &Rights::Operate).unwrap();
+    put("OPERATOR", rows, text);
+    tables::LEADER_WORK.put(rows, b"key", &()).unwrap();
+    put("LEADER_WORK", rows, text);
+    let restore = Restore { id: sample::restore(), begun_at: sample::at(), parts: 300, rows: 301 };
+    tables::RESTORE.put(rows, account.as_bytes(), &restore).unwrap();
+    put("RESTORE", rows, text);
+    let part = RestorePart { rows: vec![sample::restored_row()] };
+    tables::RESTORE_PART.put(rows, b"path", &part).unwrap();
+    put("RESTORE_PART", rows, text);
+    tables::LEVEL.put(rows, &[], &300).unwrap();
+    put("LEVEL", rows, text);
+}
+
+/// Removes the only row and writes it to the text.
+fn put(table: &str, rows: &mut MemoryRows, text: &mut String) {
+    let (key, row) = rows.rows.pop_first().unwrap();
+    assert!(rows.rows.is_empty());
+    let key = match key.strip_prefix(&prefix_of(sample::account())[..]) {
+        Some(rest) => {
+            assert!(is_row(rest, &row.value, LEVEL), "{table} is not among the tables that are restored");
+            format!("a/account/{}", hex(rest))
+        }
+        None => hex(&key),
+    };
+    writeln!(text, "row/{table} {key} {}", hex(&row.value)).unwrap();
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().fold(String::new(), |mut text, byte| {
+        write!(text, "{byte:02x}").unwrap();
+        text
+    })
+}

@@ -1,0 +1,201 @@
+//! Samples of mails, their links, and the sign-in policy.
+
+use super::samples::{at, email, label, new_user, password, role, sealed, session, user};
+use crate::mail::invitation::Invitation;
+use crate::mail::link::{IssuedLink, LinkCommand, Purpose};
+use crate::mail::outbox::{Content, Mail, MailCommand, MailState, Notice, Outcome};
+use crate::mail::server::MailServer;
+use crate::mail::text::{MailText, TextKind};
+use crate::mail::{ConfirmedEmail, ItemId};
+use crate::sign_in::{Demand, Kind, SignInPolicy, SignInSetting};
+use crate::{Lifetime, Principal};
+
+pub(super) fn serial() -> ItemId {
+    ItemId { revision: 300, number: 7 }
+}
+
+pub(super) fn sign_in_settings() -> Vec<SignInSetting> {
+    vec![
+        SignInSetting::Demand { roles: vec![role()], grace: Lifetime(300) },
+        SignInSetting::DemandNothing,
+        SignInSetting::Domains(vec![label()]),
+        SignInSetting::NeedsApproval(true),
+        SignInSetting::ByMail(true),
+        SignInSetting::RememberDays(90),
+        SignInSetting::Kinds([Kind::Passkey].into()),
+        SignInSetting::UsersLeave(true),
+        SignInSetting::UsersChangeNames(false),
+        SignInSetting::UsersChangeEmail(false),
+    ]
+}
+
+pub(super) fn mail_commands() -> Vec<MailCommand> {
+    vec![
+        MailCommand::SetServer(Some(stored_server())),
+        MailCommand::RecordResults(vec![(serial(), Outcome::Expired)]),
+        MailCommand::Retry { mail: serial() },
+        MailCommand::Test { language: Some(label()) },
+        MailCommand::SetText { kind: TextKind::Invitation, language: label(), text: stored_text() },
+        MailCommand::ResetText { kind: TextKind::Invitation, language: label() },
+        MailCommand::TryText { kind: TextKind::Invitation, language: label(), text: stored_text() },
+    ]
+}
+
+pub(super) fn link_commands() -> Vec<LinkCommand> {
+    let (user, link, language) = (user(), serial(), Some(label()));
+    vec![
+        LinkCommand::AskNewPassword {
+            login: "alice".to_owned(),
+            others: vec!["a".to_owned()],
+            language: language.clone(),
+        },
+        LinkCommand::SetPassword { user, link, password: password(), history: 5 },
+        LinkCommand::AskAddress { user, email: email(), language: language.clone() },
+        LinkCommand::ConfirmAddress { user, link },
+        LinkCommand::RefuseCode { user, link },
+        LinkCommand::UndoAddress { user, link },
+        LinkCommand::Invite { emails: vec![email()], roles: vec![role()], language: language.clone() },
+        LinkCommand::Uninvite { invitation: link },
+        LinkCommand::AskRegistration { email: email(), language: language.clone() },
+        LinkCommand::AcceptInvitation { invitation: link, user: new_user() },
+        LinkCommand::AskSignIn {
+            login: "alice".to_owned(),
+            others: vec!["a".to_owned()],
+            language: language.clone(),
+        },
+        LinkCommand::AskFactorCode { user, language },
+        LinkCommand::CreatePasswordLink { user },
+        LinkCommand::VerifyAddress { user, email: email() },
+        LinkCommand::AskStepUpCode { user, language: Some(label()) },
+        LinkCommand::DemandPassword { user },
+    ]
+}
+
+pub(super) fn contents() -> Vec<Content> {
+    vec![
+        Content::NewPassword,
+        Content::AddressRestored,
+        Content::ConfirmAddress,
+        Content::Invitation,
+        Content::Registration,
+        Content::SignIn,
+        Content::AddressChanged { now: Some(email()) },
+        Content::AddressReplaced,
+        Content::Notice(Notice::PasswordChanged),
+        Content::Test,
+        Content::Sample { kind: TextKind::Invitation, text: stored_text() },
+        Content::StepUpCode,
+        Content::PasswordDemanded,
+    ]
+}
+
+pub(super) fn notices() -> Vec<Notice> {
+    vec![
+        Notice::PasswordChanged,
+        Notice::FactorAdded(label()),
+        Notice::FactorRemoved(label()),
+        Notice::FactorsReset,
+        Notice::NewRecoveryCodes,
+        Notice::RecoveryCodeUsed { left: 3 },
+        Notice::CodesLocked,
+        Notice::SignInLocked,
+        Notice::NewSignIn { agent: Some(label()), address: None },
+        Notice::WebhookFails,
+        Notice::ApprovalRequested,
+        Notice::ApprovalPending,
+        Notice::ApprovalGranted,
+        Notice::ApprovalDenied,
+        Notice::UnconfirmedAddressChanged,
+    ]
+}
+
+pub(super) fn states() -> Vec<MailState> {
+    vec![
+        MailState::Queued { next: at() },
+        MailState::Sent { at: at() },
+        MailState::Failed { at: at() },
+        MailState::Expired { at: at() },
+        MailState::Shown { at: at() },
+    ]
+}
+
+pub(super) fn outcomes() -> Vec<Outcome> {
+    vec![
+        Outcome::Sent { answer: label() },
+        Outcome::Refused { answer: label() },
+        Outcome::Delayed { answer: label() },
+        Outcome::Expired,
+    ]
+}
+
+pub(super) fn purposes() -> Vec<Purpose> {
+    vec![Purpose::NewPassword, Purpose::Address, Purpose::Undo, Purpose::Invitation, Purpose::SignIn]
+}
+
+pub(super) fn stored_policy() -> SignInPolicy {
+    let demand = Demand { roles: vec![role()], since: at(), grace: Lifetime(300) };
+    SignInPolicy {
+        demand: Some(demand),
+        kinds: Kind::ALL.into(),
+        domains: vec![label()],
+        needs_approval: true,
+        by_mail: true,
+        remember_days: 7,
+        devices_void_until: at(),
+        users_leave: true,
+    }
+}
+
+pub(super) fn stored_link() -> IssuedLink {
+    IssuedLink { issued_at: at(), expires_at: at(), email: email(), wrong_codes: 4, is_confirmed: true }
+}
+
+pub(super) fn stored_confirmed() -> ConfirmedEmail {
+    ConfirmedEmail { email: email(), at: at(), session: Some(session()) }
+}
+
+pub(super) fn stored_mail() -> Mail {
+    Mail {
+        id: serial(),
+        user: Some(user()),
+        to: email(),
+        language: Some(label()),
+        content: contents().remove(0),
+        created_at: at(),
+        expires_at: at(),
+        attempts: 300,
+        state: states().remove(0),
+        answer: Some(label()),
+    }
+}
+
+pub(super) fn stored_invitation() -> Invitation {
+    Invitation {
+        id: serial(),
+        email: email(),
+        roles: vec![role()],
+        by: Some(Principal::User(user())),
+        language: None,
+        created_at: at(),
+        expires_at: at(),
+    }
+}
+
+pub(super) fn stored_text() -> MailText {
+    MailText { subject: "text".to_owned(), text: "{{link}}".to_owned() }
+}
+
+pub(super) fn stored_server() -> MailServer {
+    MailServer {
+        url: label(),
+        user: Some(label()),
+        password: Some(sealed()),
+        from: label(),
+        reply_to: None,
+        rate: 300,
+    }
+}
+
+pub(super) fn way_back() -> crate::hosted::WayBack {
+    crate::hosted::WayBack { client: super::openid::client_id(), site: Some(label()) }
+}

@@ -1,0 +1,63 @@
+//! Samples of rejections and nouns.
+
+use super::samples::at;
+use crate::node::TokenFault;
+use crate::{Noun, Rejection};
+
+pub(super) fn rejections() -> Vec<Rejection> {
+    vec![
+        Rejection::Invalid { field: "f".to_owned(), rule: "r".to_owned() },
+        Rejection::Unauthenticated,
+        Rejection::BadCredentials,
+        Rejection::BadRefreshToken,
+        Rejection::Forbidden("p".to_owned()),
+        Rejection::NotFound(Noun::Role),
+        Rejection::AccountIdTaken,
+        Rejection::EmailTaken,
+        Rejection::NameTaken,
+        Rejection::RoleExists,
+        Rejection::IdTaken,
+        Rejection::PreconditionFailed { resource: "user/x".to_owned(), expected: 300, actual: 1 },
+        Rejection::LimitReached { what: "w".to_owned(), limit: 300 },
+        Rejection::Misplaced("m".to_owned()),
+        Rejection::Damaged,
+        Rejection::UnknownCommand,
+        Rejection::KeyTaken,
+        Rejection::RecoveryIssued,
+        Rejection::NotKeyBacked,
+        Rejection::RegistrationClosed,
+        Rejection::JoinToken(TokenFault::Used),
+        Rejection::NodeRemoved,
+        Rejection::ProofTooOld,
+        Rejection::LinkExpired,
+        Rejection::NoMail,
+        Rejection::AddressUnproven,
+        Rejection::AddressChanged { until: at() },
+    ]
+}
+
+pub(super) fn nouns() -> Vec<Noun> {
+    vec![
+        Noun::Account,
+        Noun::User,
+        Noun::ServiceAccount,
+        Noun::ApiKey,
+        Noun::Role,
+        Noun::Session,
+        Noun::SigningKey,
+        Noun::Node,
+        Noun::JoinToken,
+        Noun::Group,
+        Noun::Client,
+        Noun::DeviceRequest,
+        Noun::Factor,
+        Noun::Mail,
+        Noun::Invitation,
+        Noun::Device,
+        Noun::Webhook,
+    ]
+}
+
+pub(super) fn token_faults() -> Vec<TokenFault> {
+    vec![TokenFault::Unknown, TokenFault::Used, TokenFault::Expired]
+}

@@ -1,0 +1,6 @@
+//! Tests that concern all rules: stored bytes, the last release's decisions, properties, and scripts.
+
+pub(crate) mod decisions;
+pub(crate) mod golden;
+mod properties;
+pub(crate) mod script;

@@ -1,0 +1,92 @@
+//! Runs the scripts in `scripts/`. They test the domain rules with one command or query per line.
+//!
+//! ```text
+//! in acme                                           use this account from here on
+//! [root r1] create-user alice email=a@x  -> Done    the caller: a principal and its session
+//! [system] disable-user alice            -> Changed the cluster itself; `[-]` or nothing is an anonymous caller
+//! at +5s                                            moves the time forward
+//! note before user/alice                            stores a revision, for `expect=` and `seen=`
+//! begin ... commit -> Done                          a transaction; its lines have no result
+//! repeat 25 add-key robot k%  -> Done               repeats the line with % from 1 to 25
+//! ```
+//!
+//! A label (`alice`, `svc:robot`, `s1`, `token`) always stands for the same id or hash. [`Words::action`]
+//! defines the commands and their arguments, and [`Runner::answer`] the queries. Further verbs are defined in
+//! [`group_verbs`] for groups, [`factor_verbs`] for second factors, [`mail_verbs`] for mails, [`webhook_verbs`]
+//! for webhooks, and [`console_verbs`] for the rest of the console.
+
+mod console_verbs;
+mod factor_verbs;
+mod group_verbs;
+mod hosted_verbs;
+mod mail_verbs;
+mod runner;
+mod webhook_verbs;
+mod words;
+
+use runner::Runner;
+
+/// Runs the script and reports the lines whose result differs from the expected one.
+fn check(name: &str, text: &str) {
+    let mut runner = Runner::default();
+    let mut wrong = Vec::new();
+    for (number, line) in (1..).zip(text.lines()) {
+        let line = line.split_once('#').map_or(line, |(code, _)| code).trim();
+        if line.is_empty() {
+            continue;
+        }
+        let (command, expected) = match line.split_once("->") {
+            Some((command, expected)) => (command.trim(), Some(expected.trim())),
+            None => (line, None),
+        };
+        for actual in runner.run(command) {
+            if actual.as_deref() != expected {
+                let (expected, actual) =
+                    (expected.unwrap_or("nothing"), actual.as_deref().unwrap_or("nothing"));
+                wrong.push(format!("{name}.txt:{number}: {command}: expected {expected}, got {actual}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+macro_rules! scripts {
+    ($($name:ident),* $(,)?) => {$(
+        #[test]
+        fn $name() {
+            check(stringify!($name), include_str!(concat!("script/", stringify!($name), ".txt")));
+        }
+    )*};
+}
+
+scripts!(
+    accounts,
+    addresses,
+    authority,
+    cluster,
+    defaults,
+    deletions,
+    devices,
+    expectations,
+    factors,
+    families,
+    first_factors,
+    groups,
+    hosted,
+    invitations,
+    keys,
+    link_authors,
+    lockout,
+    mail_codes,
+    mails,
+    operators,
+    roles,
+    self_service,
+    services,
+    sessions,
+    step_up,
+    subjects,
+    transactions,
+    users,
+    webhooks
+);
