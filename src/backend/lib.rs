@@ -6,7 +6,6 @@
 
 pub mod app;
 pub mod auth;
-pub mod clock;
 pub mod config;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
@@ -14,8 +13,8 @@ pub mod fuzzing;
 pub mod leader;
 pub mod rate;
 pub mod replica;
-pub mod secret;
 pub mod telemetry;
 pub mod tenants;
 
+pub use conclave_base::{clock, secret};
 use conclave_domain as domain;

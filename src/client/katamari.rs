@@ -4,9 +4,8 @@
 //! callers can create the same name at the same time, and [`Katamari::revoke_token`] works.
 //!
 //! ```no_run
-//! # mod conclave { pub use conclave_client as client; }
-//! use conclave::client::katamari::Katamari;
-//! use conclave::client::{Client, Error, Session};
+//! use conclave_client::katamari::Katamari;
+//! use conclave_client::{Client, Error, Session};
 //!
 //! # async fn run() -> Result<(), Error> {
 //! let client = Client::new(["http://127.0.0.1:8080", "http://127.0.0.1:8081"])?;

@@ -1,7 +1,8 @@
-//! A client for Conclave: `conclave::client`, behind the feature `client`.
+//! A client for Conclave: the crate `conclave-client`. The server's crate exports it as `conclave::client`, behind the
+//! feature `client`.
 //!
-//! It knows only the HTTP API, and shares no types with the server. One [`Client`] holds the connections to all nodes of a
-//! cluster; its clones share them. It does these things automatically:
+//! It knows only the HTTP API, and shares only [`secret`] and [`clock`] with the server. One [`Client`] holds the
+//! connections to all nodes of a cluster; its clones share them. It does these things automatically:
 //!
 //! - **Failover.** A call begins with the node that answered last. If that node fails, or cannot answer now (429, 502, 503,
 //!   504, with its `Retry-After`), the call goes on to the next one, after random pauses that grow, until its deadline. A
@@ -16,11 +17,10 @@
 //! validates access tokens offline. [`workflow`] checks periodically who can run a workflow.
 //!
 //! ```no_run
-//! # mod conclave { pub use conclave_client as client; }
 //! use std::time::Duration;
 //!
-//! use conclave::client::native::{NewRole, NewUser, Question};
-//! use conclave::client::{Client, Consistency, Error, Session};
+//! use conclave_client::native::{NewRole, NewUser, Question};
+//! use conclave_client::{Client, Consistency, Error, Session};
 //!
 //! # async fn run() -> Result<(), Error> {
 //! let client = Client::new(["http://127.0.0.1:8080", "http://127.0.0.1:8081", "http://127.0.0.1:8082"])?;
@@ -70,11 +70,11 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use conclave_backend::{clock, secret};
 use tokio::time::Instant;
 
 pub use builder::Builder;
 pub use call::{Answer, Call, Consistency, Read, Write};
+pub use conclave_base::{clock, secret};
 pub use error::{Error, Refusal};
 pub use session::Session;
 

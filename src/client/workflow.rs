@@ -1,13 +1,12 @@
 //! Checks periodically which users can run a workflow, like the scheduler of RODMENA `auth`.
 //!
 //! ```no_run
-//! # mod conclave { pub use conclave_client as client; }
 //! use std::time::Duration;
 //!
-//! use conclave::client::rodmena::AuthClient;
-//! use conclave::client::workflow::Watch;
+//! use conclave_client::rodmena::AuthClient;
+//! use conclave_client::workflow::Watch;
 //!
-//! # async fn run() -> Result<(), conclave::client::Error> {
+//! # async fn run() -> Result<(), conclave_client::Error> {
 //! let client = AuthClient::new("4b3f6b1e-6a1c-4b58-9f5c-8f1f3a1b2c3d", ["http://127.0.0.1:8080"])?;
 //! let watching = Watch::cron("*/5 * * * *")?.start(client, "deploy", async |checked| match checked {
 //!     Ok(rows) => rows.iter().for_each(|row| println!("{} can run {}", row.user, row.workflow)),

@@ -39,9 +39,10 @@ const BANNED: [(&str, Option<&str>, &str); 7] = [
 const PINNED: [&str; 4] = ["openraft", "openraft-rt", "openraft-rt-tokio", "sled"];
 
 /// The crates of this workspace. The last replaces one of the registry: see cluster/histogram.
-const OURS: [&str; 9] = [
+const OURS: [&str; 10] = [
     "conclave",
     "conclave-backend",
+    "conclave-base",
     "conclave-cli",
     "conclave-client",
     "conclave-cluster",

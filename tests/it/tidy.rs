@@ -22,7 +22,7 @@ const CLIENT_MAY: [&str; 2] = ["clock", "secret"];
 const LEAVES: [&str; 5] = ["config", "clock", "rate", "secret", "telemetry"];
 
 /// Who may name the crate that replicates.
-const CLUSTER_USERS: [&str; 8] = ["main", "node", "cli", "clock", "app", "leader", "tenants", "replica"];
+const CLUSTER_USERS: [&str; 7] = ["main", "node", "cli", "app", "leader", "tenants", "replica"];
 
 /// What of that crate is only read, and so may be named by whoever answers a caller: no command can be
 /// given with it.
@@ -72,7 +72,7 @@ const REPLICATION: [&str; 4] = ["openraft", "openraft_rt", "raft_log", "sled"];
 /// The modules of the crate that replicates, from the inside out: each knows only those before it. A machine is asked about
 /// rows of the state, and the state asks the machine: these two are one layer.
 const CLUSTER_LAYERS: &str = "\
-    clock files identity usage error seal pki fence machine state log wire reports config network raft time \
+    files identity usage error seal pki fence machine state log wire reports config network raft time \
     disk_space blobs core enrol folder call start_error membership barrier gossip timekeeper node status handle \
     certificates start archive offline";
 
@@ -91,6 +91,20 @@ fn arrows_point_inwards() {
     let sources = below("src");
     assert!(sources.len() > 20, "the sources were not found");
     report(sources.iter().flat_map(wrong_arrows).collect());
+}
+
+/// Applications compile all that the client depends on.
+#[test]
+fn the_client_depends_on_no_crate_of_the_server() {
+    let workspace_dependencies = |folder: &str| {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder).join("Cargo.toml");
+        let manifest: toml::Table = fs::read_to_string(path).unwrap().parse().unwrap();
+        let tables = manifest.iter().filter(|(key, _)| key.ends_with("dependencies"));
+        let names = tables.flat_map(|(_, table)| table.as_table().unwrap().keys());
+        names.filter(|name| name.starts_with("conclave")).cloned().collect::<Vec<_>>()
+    };
+    assert_eq!(workspace_dependencies("src/client"), ["conclave-base"]);
+    assert_eq!(workspace_dependencies("src/base"), [""; 0]);
 }
 
 #[test]
@@ -159,10 +173,10 @@ fn wrong_arrows_are_seen() {
         ("src/node.rs", "use openraft::Raft;"),
         ("src/surprise.rs", "use crate::domain::UserId;"),
         ("src/client/native/users.rs", "use conclave_domain::UserId;"),
-        ("src/client/lib.rs", "use conclave_backend::{clock, config};"),
+        ("src/client/lib.rs", "use conclave_backend::clock;"),
         ("src/client/lib.rs", "use conclave_cluster::LogTime;"),
         ("src/cli/ask.rs", "use conclave_client::Client;"),
-        ("src/backend/secret.rs", "use crate::client::Error;"),
+        ("src/base/secret.rs", "use crate::client::Error;"),
     ] {
         assert_eq!(faults(path, text), 1, "{path}: {text}");
     }
@@ -171,6 +185,7 @@ fn wrong_arrows_are_seen() {
         ("src/domain/lib.rs", "mod user;\npub use user::User;\n// use tokio::time;"),
         ("src/backend/auth/mod.rs", "use conclave_cluster::LogTime;\nuse crate::secret::Secret;"),
         ("src/main.rs", "use conclave::cli;"),
+        ("src/client/lib.rs", "pub use conclave_base::{clock, secret};"),
         ("src/cli/dev/mod.rs", "use crate::Stop;"),
         (
             "src/client/verify.rs",
@@ -225,7 +240,8 @@ fn refusal(top: &str, path: &str) -> Option<String> {
     }
     let other = match root {
         "crate" if CRATES.contains(&top) => return None,
-        "crate" | "conclave" | "conclave_backend" => second,
+        "conclave_backend" if top == CLIENT => "backend",
+        "crate" | "conclave" | "conclave_backend" | "conclave_base" => second,
         _ => root.strip_prefix("conclave_").filter(|name| CRATES.contains(name))?,
     };
     (!["", top].contains(&other) && !may_import(top, other)).then(|| format!("{top} must not import {other}"))
@@ -248,11 +264,11 @@ fn may_import(top: &str, other: &str) -> bool {
     }
 }
 
-/// `src/a/b.rs` is `a::b`, as are `src/a/b/mod.rs` and `src/backend/a/b.rs`.
+/// `src/a/b.rs` is `a::b`, as are `src/a/b/mod.rs`, `src/backend/a/b.rs` and `src/base/a/b.rs`.
 fn module_of(path: &Path) -> Vec<String> {
     let parts = path.with_extension("");
     let parts = parts.components().map(|part| part.as_os_str().to_string_lossy().into_owned());
-    parts.skip(1).filter(|part| !["mod", "lib", "backend"].contains(&part.as_str())).collect()
+    parts.skip(1).filter(|part| !["mod", "lib", "backend", "base"].contains(&part.as_str())).collect()
 }
 
 /// The text without comments and without a test module at its end.

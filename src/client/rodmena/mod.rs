@@ -4,10 +4,9 @@
 //! node has its own circuit breaker, which ignores 4xx answers; if a node fails, the client uses the next one.
 //!
 //! ```no_run
-//! # mod conclave { pub use conclave_client as client; }
-//! use conclave::client::rodmena::AuthClient;
+//! use conclave_client::rodmena::AuthClient;
 //!
-//! # async fn run() -> Result<(), conclave::client::Error> {
+//! # async fn run() -> Result<(), conclave_client::Error> {
 //! let key = uuid::Uuid::new_v4().to_string();
 //! let client = AuthClient::new(key, ["http://127.0.0.1:8080", "http://127.0.0.1:8081"])?;
 //! client.create_role("admin").await?;

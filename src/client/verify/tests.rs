@@ -1,13 +1,12 @@
 //! Verification of valid and forged tokens.
 
+use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use jsonwebtoken::EncodingKey;
 use serde_json::{Value, json};
 
 use super::*;
 use crate::Client;
 use crate::clock::LogTime;
-use conclave_backend::auth::keys::KeyAlgorithm;
-use conclave_backend::auth::signer::SigningKey;
 
 const NOW: u64 = 1_800_000_000;
 const ACCOUNT: &str = "123456789012";
@@ -23,9 +22,10 @@ impl Clock for FixedClock {
 
 /// A verifier that knows the key `k1` of the account, and the private key.
 fn setup() -> (Verifier, Secret<Vec<u8>>) {
-    let private = SigningKey::generate_ed25519().unwrap();
-    let key = SigningKey::new("k1", KeyAlgorithm::EdDsa, private.clone()).unwrap();
-    let jwk = serde_json::to_value(key.verifying().jwk().unwrap()).unwrap();
+    let pair = Ed25519KeyPair::generate().unwrap();
+    let private = Secret::new(pair.to_pkcs8().unwrap().as_ref().to_vec());
+    let x = URL_SAFE_NO_PAD.encode(pair.public_key());
+    let jwk = json!({"kty": "OKP", "crv": "Ed25519", "x": x, "kid": "k1", "alg": "EdDSA", "use": "sig"});
     let account = Client::new(["http://127.0.0.1:9"]).unwrap().account(ACCOUNT);
     let verifier = Verifier::new(&account, "urn:conclave:c:123456789012").clock(FixedClock(NOW));
     (Verifier { keys: Keys::published(&json!({"keys": [jwk]})), ..verifier }, private)

@@ -7,8 +7,8 @@ use zeroize::{Zeroize, ZeroizeOnDrop};
 /// Holds a secret. It is wiped from memory when dropped, and `Debug` shows no part of it.
 ///
 /// There is no `Display`, `Serialize` or `PartialEq` on purpose: the only way to the value is
-/// [`Secret::expose`], which is easy to search for. Compare secrets with
-/// [`crate::auth::token::SecretHash`], in constant time.
+/// [`Secret::expose`], which is easy to search for. Compare secrets in constant time; the server
+/// does so with `auth::token::SecretHash`.
 #[derive(Clone)]
 pub struct Secret<T: Zeroize>(T);
 
