@@ -6,18 +6,15 @@
 //! effect one step, so this check decides.
 
 use crate::authority::{self, Caller, administrators};
-use crate::mail::link::LinkCommand;
-use crate::operator;
+use crate::rule::WHOLE_COMMAND;
 use crate::{
     AccountId, Action, Command, Origin, Rejection, Reply, Resource, Rows, Timestamp, account, audit, cluster,
-    factor, holder, key, level, lockout, membership, node, reseal, restore, role, service, session, settings,
-    sign_in, subject, subject_key, user,
+    factor, holder, key, level, lockout, membership, operator, reseal, restore, role, service, session,
+    settings, sign_in, subject, subject_key, user,
 };
 
 /// The longest transaction, in actions.
 pub const MAX_TRANSACTION: usize = 100;
-
-const WHOLE_COMMAND: &str = "a hosted page sends a whole command";
 
 /// The input of one action.
 pub(crate) struct Context<'a> {
@@ -36,7 +33,7 @@ pub(crate) struct Context<'a> {
 /// `apply` must discard all rows that the command wrote.
 ///
 /// # Errors
-/// The [`Rejection`] names the rule that refused the command.
+/// The [`Rejection`] names the rule that rejected the command.
 pub fn apply(
     rows: &mut dyn Rows,
     at: Timestamp,
@@ -65,7 +62,9 @@ pub fn apply(
             return Err(Rejection::invalid("actions", "a transaction has 1 to 100 actions"));
         }
         for action in actions {
-            stands_in_transaction(action)?;
+            if let Some(why) = action.spec().standalone {
+                return Err(Rejection::Misplaced(why.to_owned()));
+            }
             perform(&mut context, action)?;
         }
         Reply::Done
@@ -92,94 +91,6 @@ fn guarded(command: &Command) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Whether a transaction may contain this action. A transaction would lose the reply that opens a session. And if a
-/// later action were refused, the transaction would undo that a reused token ended its session, or that a wrong password
-/// was counted.
-pub(super) fn stands_in_transaction(action: &Action) -> Result<(), Rejection> {
-    const SESSION: &str = "a session is opened or refreshed by a command of its own";
-    let why_not = match action {
-        Action::OpenSession(_)
-        | Action::RefreshSession(_)
-        | Action::ContinueSession(_)
-        | Action::RefuseSignIn(_)
-        | Action::ProvePassword { .. }
-        | Action::Observe(_) => SESSION,
-        Action::Factor(command) if !command.fits_transaction() => SESSION,
-        Action::OpenId(command) if command.opens_session() => SESSION,
-        Action::BeginRestore { .. }
-        | Action::RestoreRows(_)
-        | Action::FinishRestore(_)
-        | Action::AbandonRestore { .. } => "each step of a restore is a command of its own",
-        // The level of the whole command was checked before it was raised.
-        Action::RaiseLevel { .. } => "a level is raised by a command of its own",
-        Action::Hosted { .. } => WHOLE_COMMAND,
-        Action::Trail(_) => "records leave a trail by a command of their own",
-        Action::Console(command) if command.is_silent() => "it leaves no record, which others in it would",
-        Action::OpenId(command) if command.is_silent() => "it leaves no record, which others in it would",
-        // Their replies must not tell who has an account, and what they count must not be undone. An administrator's demand
-        // is the exception: it follows the action that replaces the password.
-        Action::Mail(_) | Action::Link(_)
-            if !matches!(action, Action::Link(LinkCommand::DemandPassword { .. })) =>
-        {
-            "mails and links have commands of their own"
-        }
-        // All variants are listed, so that a new one is not allowed by omission.
-        Action::InstallSecrets(_)
-        | Action::Mail(_)
-        | Action::Link(_)
-        | Action::CreateAccount(_)
-        | Action::CreateUser(_)
-        | Action::UpdateUser { .. }
-        | Action::RemoveLogin { .. }
-        | Action::SetLanguage { .. }
-        | Action::SetUserStatus { .. }
-        | Action::SetPassword { .. }
-        | Action::RehashPassword { .. }
-        | Action::DeleteUser { .. }
-        | Action::CreateServiceAccount(_)
-        | Action::DeleteServiceAccount { .. }
-        | Action::SetServiceStatus { .. }
-        | Action::AddApiKey { .. }
-        | Action::RevokeApiKey { .. }
-        | Action::CreateRole(_)
-        | Action::UpdateRole { .. }
-        | Action::DeleteRole { .. }
-        | Action::AssignRole { .. }
-        | Action::UnassignRole { .. }
-        | Action::SetRoles { .. }
-        | Action::EndSession { .. }
-        | Action::EndSessions { .. }
-        | Action::RotateSigningKey { .. }
-        | Action::Reseal(_)
-        | Action::Transaction(_)
-        | Action::OpenDefaultAccount(_)
-        | Action::CreateFirstAdmin(_)
-        | Action::Register(_)
-        | Action::OpenKeyAccount { .. }
-        | Action::RotateHolder { .. }
-        | Action::SetRecovery { .. }
-        | Action::Recover(_)
-        | Action::ChangeSettings(_)
-        | Action::AddMember { .. }
-        | Action::RemoveMember { .. }
-        | Action::AddSubjectKey { .. }
-        | Action::RevokeSubjectKey { .. }
-        | Action::ShortenSubjectKey { .. }
-        | Action::Unlock { .. }
-        | Action::SetClient { .. }
-        | Action::Node(_)
-        | Action::OfferSetup { .. }
-        | Action::ReopenAccount(_)
-        | Action::ClearUp(_)
-        | Action::ChangeSignIn(_)
-        | Action::Group(_)
-        | Action::Factor(_)
-        | Action::OpenId(_)
-        | Action::Console(_) => return Ok(()),
-    };
-    Err(Rejection::Misplaced(why_not.to_owned()))
-}
-
 fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
     authority::may(context.rows, context.account, context.caller, action)?;
     factor::check_proof(context, action)?;
@@ -187,7 +98,7 @@ fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejectio
     let before = audit::facts(context, action)?;
     let taken_over = operator::taken_over(context, action)?;
     let (reply, touched) = user::events::watch(context, action, dispatch)?;
-    if reply != Reply::Changed(false) && !is_silent(action) {
+    if reply != Reply::Changed(false) && action.spec().is_audited {
         audit::append_change(context, action, &reply, &before)?;
     }
     touched.record(context, action, &reply)?;
@@ -197,23 +108,7 @@ fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejectio
     Ok(reply)
 }
 
-/// Whether the action leaves no audit record. `Observe` writes its own records, a restore is recorded when it finishes, and
-/// a refresh records itself if it differs from the one before. Trail commands are not recorded, because that would only
-/// lengthen the trail; nor is the deletion of leftovers that ended long ago.
-pub(super) fn is_silent(action: &Action) -> bool {
-    matches!(
-        action,
-        Action::Observe(_)
-            | Action::ContinueSession(_)
-            | Action::BeginRestore { .. }
-            | Action::RestoreRows(_)
-            | Action::AbandonRestore { .. }
-            | Action::Trail(_)
-            | Action::ClearUp(_)
-    ) || matches!(action, Action::Console(command) if command.is_silent())
-        || matches!(action, Action::OpenId(command) if command.is_silent())
-}
-
+#[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
 fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
     match action {
         Action::InstallSecrets(secrets) => cluster::install(context, secrets),
@@ -264,7 +159,6 @@ fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejecti
         Action::SetClient { service, client } => service::set_client(context, *service, client),
         Action::Observe(seen) => audit::observe(context, seen),
         Action::ProvePassword { user, revision } => lockout::prove(context, *user, *revision),
-        Action::Node(command) => node::apply(context, command),
         Action::OfferSetup { secret, good_for } => cluster::offer_setup(context, *secret, *good_for),
         Action::BeginRestore { id } => restore::begin(context, *id),
         Action::RestoreRows(part) => restore::add_part(context, part),
@@ -272,16 +166,10 @@ fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejecti
         Action::AbandonRestore { id } => restore::abandon(context, *id),
         Action::RaiseLevel { to } => level::raise(context, *to),
         Action::ReopenAccount(new) => account::reopen(context, new),
-        Action::Group(command) => command.apply(context),
-        Action::OpenId(command) => command.apply(context),
-        Action::Factor(command) => command.apply(context),
         Action::ChangeSignIn(changes) => sign_in::change(context, changes),
-        Action::Mail(command) => command.apply(context),
-        Action::Link(command) => command.apply(context),
-        Action::Console(command) => command.apply(context),
-        Action::Trail(command) => command.apply(context),
         Action::ClearUp(leftovers) => leftovers.clear(context),
         Action::SetLanguage { user, language } => crate::language::set(context, *user, language.as_ref()),
         Action::Hosted { .. } => Err(Rejection::Misplaced(WHOLE_COMMAND.to_owned())),
+        _ => action.rule().ok_or(Rejection::UnknownCommand)?.apply(context),
     }
 }

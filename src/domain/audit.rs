@@ -46,7 +46,7 @@ use crate::settings::Retention;
 use crate::user::UserStatus;
 use crate::{
     AccountId, Action, Actor, ApiKeyId, Context, Origin, Principal, Read, Rejection, Reply, Resource,
-    SubjectId, Timestamp, UserName, level, node, settings, subject_key,
+    SubjectId, Timestamp, UserName, level, settings, subject_key,
 };
 
 /// One recorded event.
@@ -301,6 +301,7 @@ const FORGOTTEN_PER_RECORD: usize = 2;
 const NAMED_ROLES: usize = 20;
 
 /// The stable name of an action, and its target. Never contains a secret, because people read the records.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
 pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String) {
     let user = |id: &super::UserId| Principal::User(*id).to_string();
     let service = |id: &super::ServiceId| Principal::Service(*id).to_string();
@@ -360,10 +361,8 @@ pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String
         Action::RotateSigningKey { key, .. } => ("signing-key.rotate", format!("signing-key/{}", key.id)),
         Action::ChangeSettings(_) => ("settings.update", "settings".to_owned()),
         Action::Observe(_) => ("observe", String::new()),
-        Action::Trail(_) => ("trail", String::new()),
         Action::ClearUp(_) => ("account.clear-up", String::new()),
         Action::Reseal(new) => resealed(&new.secret),
-        Action::Node(command) => node::described(command),
         Action::OfferSetup { .. } => ("cluster.offer-setup", String::new()),
         Action::FinishRestore(whole) => ("account.restore", format!("backup/{}", whole.backup)),
         Action::BeginRestore { id } => ("account.begin-restore", format!("restore/{id}")),
@@ -371,13 +370,7 @@ pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String
         Action::AbandonRestore { id } => ("account.abandon-restore", format!("restore/{id}")),
         Action::RaiseLevel { to } => ("cluster.raise-level", format!("level/{to}")),
         Action::ReopenAccount(_) => ("account.reopen", String::new()),
-        Action::Group(command) => command.audit(),
-        Action::OpenId(command) => command.audit(reply),
-        Action::Factor(command) => command.audit(),
         Action::ChangeSignIn(_) => ("settings.update", "sign-in".to_owned()),
-        Action::Mail(command) => command.audit(),
-        Action::Link(command) => command.audit(),
-        Action::Console(command) => command.audit(),
         Action::Transaction(_) => ("transaction", String::new()),
         Action::Hosted { action, .. } => described(action, reply),
         Action::SetLanguage { user, .. } => ("user.set-language", Principal::User(*user).to_string()),
@@ -394,6 +387,7 @@ pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String
         Action::AddSubjectKey { user, key } => ("user-key.create", format!("{}/{}", named(user), key.id)),
         Action::RevokeSubjectKey { user, key } => ("user-key.revoke", format!("{}/{key}", named(user))),
         Action::ShortenSubjectKey { user, key, .. } => ("user-key.shorten", format!("{}/{key}", named(user))),
+        _ => action.rule().map(|rule| rule.audit(reply)).unwrap_or_default(),
     }
 }
 

@@ -12,6 +12,7 @@ pub(super) mod administrators;
 pub mod permission;
 
 use crate::rows::Read;
+use crate::rule::Callers;
 use crate::settings::{Registration, SettingsChanges};
 use crate::user::UserStatus;
 use crate::{
@@ -93,94 +94,32 @@ pub fn holds(
 /// [`Rejection::Forbidden`] with the missing permission, [`Rejection::Unauthenticated`] for an anonymous
 /// caller, or [`Rejection::NotFound`] if the target does not exist.
 pub fn may(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action) -> Result<(), Rejection> {
-    let me = match action {
-        Action::OpenId(command) if command.is_for_system() => return system(caller),
-        Action::OpenId(command) if command.proves_itself() => return Ok(()),
-        Action::Factor(command) if command.proves_itself() => return Ok(()),
-        Action::Mail(command) if command.is_for_system() => return system(caller),
-        Action::Link(command) if command.proves_itself() => return Ok(()),
-        Action::Console(command) if command.is_for_system() => return system(caller),
-        // These actions carry their own proof.
-        Action::CreateAccount(_)
-        | Action::OpenSession(_)
-        | Action::RefreshSession(_)
-        | Action::ContinueSession(_)
-        | Action::RefuseSignIn(_)
-        | Action::Register(_)
-        | Action::OpenKeyAccount { .. }
-        | Action::Recover(_) => return Ok(()),
-        Action::InstallSecrets(_)
-        | Action::RehashPassword { .. }
-        | Action::OpenDefaultAccount(_)
-        | Action::CreateFirstAdmin(_)
-        | Action::Reseal(_)
-        | Action::Node(_)
-        | Action::OfferSetup { .. }
-        | Action::BeginRestore { .. }
-        | Action::RestoreRows(_)
-        | Action::FinishRestore(_)
-        | Action::AbandonRestore { .. }
-        | Action::RaiseLevel { .. }
-        | Action::ReopenAccount(_)
-        | Action::Trail(_)
-        | Action::ClearUp(_) => return system(caller),
-        Action::Observe(_) => {
-            system(caller)?;
-            return if account == AccountId::CLUSTER { Ok(()) } else { existing_account(rows, account) };
-        }
-        Action::RotateHolder { .. }
-        | Action::SetRecovery { .. }
-        | Action::AddMember { .. }
-        | Action::RemoveMember { .. }
-        | Action::AddSubjectKey { .. }
-        | Action::RevokeSubjectKey { .. }
-        | Action::ShortenSubjectKey { .. } => return key_holder(caller),
-        Action::Transaction(actions) => {
-            return actions.iter().try_for_each(|action| may(rows, account, caller, action));
-        }
-        Action::Hosted { action, .. } => return may(rows, account, caller, action),
-        Action::CreateUser(_)
-        | Action::SetLanguage { .. }
-        | Action::UpdateUser { .. }
-        | Action::RemoveLogin { .. }
-        | Action::SetUserStatus { .. }
-        | Action::SetPassword { .. }
-        | Action::DeleteUser { .. }
-        | Action::CreateServiceAccount(_)
-        | Action::DeleteServiceAccount { .. }
-        | Action::SetServiceStatus { .. }
-        | Action::AddApiKey { .. }
-        | Action::RevokeApiKey { .. }
-        | Action::CreateRole(_)
-        | Action::UpdateRole { .. }
-        | Action::DeleteRole { .. }
-        | Action::AssignRole { .. }
-        | Action::UnassignRole { .. }
-        | Action::EndSession { .. }
-        | Action::EndSessions { .. }
-        | Action::RotateSigningKey { .. }
-        | Action::ChangeSettings(_)
-        | Action::Unlock { .. }
-        | Action::ProvePassword { .. }
-        | Action::SetRoles { .. }
-        | Action::SetClient { .. }
-        | Action::Group(_)
-        | Action::Factor(_)
-        | Action::ChangeSignIn(_)
-        | Action::Mail(_)
-        | Action::Link(_)
-        | Action::Console(_)
-        | Action::OpenId(_) => match caller {
-            Caller::Anonymous => return Err(Rejection::Unauthenticated),
-            Caller::System => return existing_account(rows, account),
-            Caller::KeyHolder(_) => return by_key(action),
-            Caller::SignedIn { principal, is_root, .. } => Me { rows, account, principal, is_root: *is_root },
+    if let Action::Transaction(actions) = action {
+        return actions.iter().try_for_each(|action| may(rows, account, caller, action));
+    }
+    if let Action::Hosted { action, .. } = action {
+        return may(rows, account, caller, action);
+    }
+    if let Action::Observe(_) = action {
+        system(caller)?;
+        return if account == AccountId::CLUSTER { Ok(()) } else { existing_account(rows, account) };
+    }
+    match action.spec().callers {
+        Callers::Anyone => Ok(()),
+        Callers::System => system(caller),
+        Callers::KeyHolder => key_holder(caller),
+        Callers::SignedIn => match caller {
+            Caller::Anonymous => Err(Rejection::Unauthenticated),
+            Caller::System => existing_account(rows, account),
+            Caller::KeyHolder(_) => by_key(action),
+            Caller::SignedIn { principal, is_root, .. } => {
+                Me { rows, account, principal, is_root: *is_root }.may(action)
+            }
         },
-    };
-    me.may(action)
+    }
 }
 
-/// Refuses like [`may`], but only if the caller lacks a permission. In a transaction, an earlier action may
+/// Rejects like [`may`], but only if the caller lacks a permission. In a transaction, an earlier action may
 /// create the target of a later one, so a missing target is not an error here.
 pub(super) fn refused(
     rows: &dyn Read,
@@ -206,12 +145,15 @@ fn existing_account(rows: &dyn Read, account: AccountId) -> Result<(), Rejection
     }
 }
 
+/// The rejection of any other caller for a command of the system.
+pub(super) fn system_only() -> Rejection {
+    Rejection::Forbidden("the cluster itself".to_owned())
+}
+
 fn system(caller: &Caller) -> Result<(), Rejection> {
     match caller {
         Caller::System => Ok(()),
-        Caller::Anonymous | Caller::SignedIn { .. } | Caller::KeyHolder(_) => {
-            Err(Rejection::Forbidden("the cluster itself".to_owned()))
-        }
+        Caller::Anonymous | Caller::SignedIn { .. } | Caller::KeyHolder(_) => Err(system_only()),
     }
 }
 
@@ -265,6 +207,7 @@ impl<'a> Me<'a> {
         self.principal
     }
 
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
     fn may(&self, action: &Action) -> Result<(), Rejection> {
         match action {
             Action::CreateUser(new) => {
@@ -324,47 +267,9 @@ impl<'a> Me<'a> {
             Action::RotateSigningKey { .. } => self.need(permission::WRITE_KEYS),
             Action::ChangeSettings(changes) => self.change_settings(changes),
             Action::Unlock { user } => self.manage_user(*user),
-            Action::Group(command) => command.may(self),
-            Action::OpenId(command) => command.may(self),
-            Action::Factor(command) => command.may(self),
             Action::ChangeSignIn(changes) => sign_in::may_change(self, changes),
-            Action::Mail(command) => command.may(self),
-            Action::Link(command) => command.may(self),
-            Action::Console(command) => command.may(self),
             Action::ProvePassword { user, .. } => self.must_be(*user),
-            Action::CreateAccount(_)
-            | Action::OpenSession(_)
-            | Action::RefreshSession(_)
-            | Action::ContinueSession(_)
-            | Action::InstallSecrets(_)
-            | Action::RehashPassword { .. }
-            | Action::RefuseSignIn(_)
-            | Action::Register(_)
-            | Action::OpenKeyAccount { .. }
-            | Action::Recover(_)
-            | Action::OpenDefaultAccount(_)
-            | Action::CreateFirstAdmin(_)
-            | Action::Observe(_)
-            | Action::RotateHolder { .. }
-            | Action::SetRecovery { .. }
-            | Action::AddMember { .. }
-            | Action::RemoveMember { .. }
-            | Action::AddSubjectKey { .. }
-            | Action::RevokeSubjectKey { .. }
-            | Action::ShortenSubjectKey { .. }
-            | Action::Reseal(_)
-            | Action::Node(_)
-            | Action::OfferSetup { .. }
-            | Action::BeginRestore { .. }
-            | Action::RestoreRows(_)
-            | Action::FinishRestore(_)
-            | Action::AbandonRestore { .. }
-            | Action::RaiseLevel { .. }
-            | Action::ReopenAccount(_)
-            | Action::Trail(_)
-            | Action::ClearUp(_)
-            | Action::Hosted { .. }
-            | Action::Transaction(_) => Err(Rejection::Misplaced("decided elsewhere".to_owned())),
+            _ => action.rule().ok_or_else(system_only)?.authorize(self),
         }
     }
 
@@ -372,7 +277,7 @@ impl<'a> Me<'a> {
         *self.principal == Principal::User(user)
     }
 
-    /// Refuses all callers except this user.
+    /// Rejects all callers except this user.
     pub(super) fn must_be(&self, user: UserId) -> Result<(), Rejection> {
         if self.is(user) { Ok(()) } else { Err(Rejection::Forbidden("the user itself".to_owned())) }
     }
@@ -381,7 +286,7 @@ impl<'a> Me<'a> {
         Ok(self.is_root || membership::give(self.rows, self.account, self.principal, permission)?)
     }
 
-    /// Refuses callers without this permission.
+    /// Rejects callers without this permission.
     pub(super) fn need(&self, permission: &str) -> Result<(), Rejection> {
         if self.holds(permission)? { Ok(()) } else { Err(Rejection::Forbidden(permission.to_owned())) }
     }

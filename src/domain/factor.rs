@@ -28,6 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::Me;
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, SESSION, Spec};
 use crate::sign_in::demanded_from;
 use crate::user::{self, User};
 use crate::{
@@ -46,6 +47,7 @@ pub(super) use recent::check_proof;
 pub use recent::{has_recent_factor, has_verified_factor};
 pub use recovery_codes::RecoveryCodes;
 pub(super) use removal::forget;
+pub(super) use sensitive::is_new_email;
 pub(super) use sign_in::{prove, prove_by_passkey};
 pub(super) use step_up::track_address;
 pub use step_up::{TrustedEmail, accepts_email_code, added_in, check_own_change};
@@ -169,9 +171,8 @@ impl Factor {
     }
 }
 
-impl FactorCommand {
-    /// The feature level that this command requires.
-    pub(super) fn level(&self) -> u32 {
+impl Rule for FactorCommand {
+    fn spec(&self) -> Spec {
         match self {
             Self::AddTotp { .. }
             | Self::ConfirmTotp { .. }
@@ -179,41 +180,15 @@ impl FactorCommand {
             | Self::Rename { .. }
             | Self::Remove { .. }
             | Self::Reset { .. }
-            | Self::Refuse { .. }
             | Self::AddPasskey { .. }
             | Self::RememberDevice { .. }
-            | Self::RemoveDevices { .. } => level::FACTORS,
+            | Self::RemoveDevices { .. } => Spec::new(level::FACTORS, Callers::SignedIn),
+            // A wrong code must count even if a later action is rejected.
+            Self::Refuse { .. } => Spec::new(level::FACTORS, Callers::Anyone).standalone(SESSION),
         }
     }
 
-    /// The user whose factors or devices the command is about.
-    const fn user(&self) -> UserId {
-        match self {
-            Self::AddTotp { user, .. }
-            | Self::ConfirmTotp { user, .. }
-            | Self::NewRecoveryCodes { user, .. }
-            | Self::Rename { user, .. }
-            | Self::Remove { user, .. }
-            | Self::Reset { user }
-            | Self::Refuse { user, .. }
-            | Self::AddPasskey { user, .. }
-            | Self::RememberDevice { user, .. }
-            | Self::RemoveDevices { user, .. } => *user,
-        }
-    }
-
-    /// Whether the command needs no signed-in caller.
-    pub(super) fn proves_itself(&self) -> bool {
-        matches!(self, Self::Refuse { .. })
-    }
-
-    /// Whether a transaction may contain the command. A wrong code must count even if a later action is refused.
-    pub(super) fn fits_transaction(&self) -> bool {
-        !matches!(self, Self::Refuse { .. })
-    }
-
-    /// Refuses the command if the signed-in caller may not run it.
-    pub(super) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             // Only the user may know these secrets or own the passkey.
             Self::AddTotp { user, .. }
@@ -233,7 +208,21 @@ impl FactorCommand {
         }
     }
 
-    pub(super) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            Self::AddTotp { .. } | Self::AddPasskey { .. } | Self::Remove { .. } | Self::Reset { .. } => true,
+            Self::NewRecoveryCodes { user, .. } => !recovery_codes::are_awaited(context, *user)?,
+            // The check when the app was added is enough, and its installation may take a while. `RememberDevice` has its own
+            // check.
+            Self::ConfirmTotp { .. }
+            | Self::Rename { .. }
+            | Self::Refuse { .. }
+            | Self::RememberDevice { .. }
+            | Self::RemoveDevices { .. } => false,
+        })
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::AddTotp { user, factor, label, secret } => {
                 apps::add(context, *user, *factor, label, secret)
@@ -254,8 +243,7 @@ impl FactorCommand {
         }
     }
 
-    /// The name of the command in the audit trail, and its target.
-    pub(super) fn audit(&self) -> (&'static str, String) {
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
         let of = |user: &UserId| Principal::User(*user).to_string();
         let target = |user: &UserId, factor: &FactorId| format!("{} factor/{factor}", of(user));
         match self {
@@ -275,6 +263,24 @@ impl FactorCommand {
                 ("device.remove", format!("{} device/{device}", of(user)))
             }
             Self::RemoveDevices { user, device: None } => ("device.remove", of(user)),
+        }
+    }
+}
+
+impl FactorCommand {
+    /// The user whose factors or devices the command is about.
+    const fn user(&self) -> UserId {
+        match self {
+            Self::AddTotp { user, .. }
+            | Self::ConfirmTotp { user, .. }
+            | Self::NewRecoveryCodes { user, .. }
+            | Self::Rename { user, .. }
+            | Self::Remove { user, .. }
+            | Self::Reset { user }
+            | Self::Refuse { user, .. }
+            | Self::AddPasskey { user, .. }
+            | Self::RememberDevice { user, .. }
+            | Self::RemoveDevices { user, .. } => *user,
         }
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::{Me, permission};
 use crate::membership::Membership;
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
     address, level,
@@ -71,21 +72,19 @@ pub const MAX_MEMBERS_AT_ONCE: usize = 1_000;
 /// The most members that an audit record names when they are set at once.
 const NAMED_MEMBERS: usize = 20;
 
-impl GroupCommand {
-    /// The feature level that this command requires.
-    pub(super) fn level(&self) -> u32 {
+impl Rule for GroupCommand {
+    fn spec(&self) -> Spec {
         match self {
             Self::Create(_)
             | Self::Update { .. }
             | Self::Delete { .. }
             | Self::AddMember { .. }
             | Self::RemoveMember { .. }
-            | Self::SetMembers { .. } => level::GROUPS,
+            | Self::SetMembers { .. } => Spec::new(level::GROUPS, Callers::SignedIn),
         }
     }
 
-    /// Refuses the command if the signed-in caller may not run it.
-    pub(super) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::Create(_)
             | Self::Update { .. }
@@ -96,7 +95,12 @@ impl GroupCommand {
         }
     }
 
-    pub(super) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    /// A group grants no permissions.
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(false)
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Create(new) => create(context, new),
             Self::Update { group, changes } => update(context, *group, changes),
@@ -107,8 +111,7 @@ impl GroupCommand {
         }
     }
 
-    /// The name of the command in the audit trail, and its target.
-    pub(super) fn audit(&self) -> (&'static str, String) {
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
         let target = |group: &GroupId| Resource::Group(*group).to_string();
         match self {
             Self::Create(new) => ("group.create", target(&new.id)),

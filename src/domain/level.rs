@@ -1,7 +1,7 @@
 //! Feature levels: one number for the kinds of commands and the row formats that a release supports.
 //!
 //! A release supports all levels up to [`LEVEL`]. The level of the cluster is stored in a row; without that row it
-//! is 1, the level of the first release. Every node refuses a command of a higher level. The level rises when all
+//! is 1, the level of the first release. Every node rejects a command of a higher level. The level rises when all
 //! members have confirmed that their release supports the next level, and that they will never start an older
 //! release again. It never falls.
 //!
@@ -15,16 +15,14 @@
 //! reply: the node that receives a request checks the level first, and names the nodes that are behind.
 //!
 //! # How a release adds something
-//! - Give each new kind of command, and each new variant inside one, its level below. Only such commands may store
+//! - Give each new kind of command, and each new variant inside one, its level in its `Spec`. Only such commands may store
 //!   anything new: a table, a version of a row, a [`Reply`] or a [`Rejection`]. Older commands must keep their old
 //!   replies until `of(rows)` confirms that all nodes know the new ones.
 //! - Do not add fields to a kind of command: an older release would misread the bytes after them.
 //! - Raise [`LEVEL`] by one in each release that adds anything.
 
-use crate::node::NodeCommand;
 use crate::reseal::SealedSecret;
 use crate::rows::tables;
-use crate::sign_in::SignInSetting;
 use crate::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
 
 /// The highest level that this release supports.
@@ -112,95 +110,12 @@ impl Action {
 
     /// The level that introduced this action.
     pub fn level(&self) -> u32 {
-        match self {
-            Self::InstallSecrets(_)
-            | Self::CreateAccount(_)
-            | Self::CreateUser(_)
-            | Self::UpdateUser { .. }
-            | Self::SetUserStatus { .. }
-            | Self::SetPassword { .. }
-            | Self::RehashPassword { .. }
-            | Self::DeleteUser { .. }
-            | Self::CreateServiceAccount(_)
-            | Self::DeleteServiceAccount { .. }
-            | Self::AddApiKey { .. }
-            | Self::RevokeApiKey { .. }
-            | Self::CreateRole(_)
-            | Self::UpdateRole { .. }
-            | Self::DeleteRole { .. }
-            | Self::AssignRole { .. }
-            | Self::UnassignRole { .. }
-            | Self::RefreshSession(_)
-            | Self::EndSession { .. }
-            | Self::EndSessions { .. }
-            | Self::RotateSigningKey { .. }
-            | Self::SetServiceStatus { .. }
-            | Self::OpenDefaultAccount(_)
-            | Self::CreateFirstAdmin(_)
-            | Self::Register(_)
-            | Self::OpenKeyAccount { .. }
-            | Self::RotateHolder { .. }
-            | Self::SetRecovery { .. }
-            | Self::Recover(_)
-            | Self::ChangeSettings(_)
-            | Self::AddMember { .. }
-            | Self::RemoveMember { .. }
-            | Self::AddSubjectKey { .. }
-            | Self::RevokeSubjectKey { .. }
-            | Self::ShortenSubjectKey { .. }
-            | Self::Unlock { .. }
-            | Self::SetClient { .. }
-            | Self::ProvePassword { .. }
-            | Self::SetRoles { .. }
-            // This action raises the level, so it must be allowed before. The leader proposes it only when all
-            // nodes support it.
-            | Self::RaiseLevel { .. } => FIRST,
-            Self::OpenSession(new) => new.level(),
-            Self::RefuseSignIn(refused) => refused.why.level(),
-            Self::ContinueSession(_) => FAMILIES,
-            Self::Observe(seen) => seen.iter().map(|one| one.by.level()).max().unwrap_or(FIRST),
-            Self::Reseal(new) => new.secret.level(),
-            Self::OfferSetup { .. }
-            | Self::BeginRestore { .. }
-            | Self::RestoreRows(_)
-            | Self::FinishRestore(_)
-            | Self::AbandonRestore { .. } => OPERATIONS,
-            Self::RemoveLogin { .. } | Self::ReopenAccount(_) => ORDINARY_LIFE,
-            Self::Node(command) => command.level(),
-            Self::Group(command) => command.level(),
-            Self::OpenId(command) => command.level(),
-            Self::Factor(command) => command.level(),
-            Self::ChangeSignIn(changes) => changes.iter().map(SignInSetting::level).fold(FACTORS, u32::max),
-            Self::Mail(command) => command.level(),
-            Self::Link(command) => command.level(),
-            Self::Console(command) => command.level(),
-            Self::Trail(command) => command.level(),
-            Self::ClearUp(_) => HISTORY,
-            Self::SetLanguage { .. } => HOSTED_FLOWS,
-            Self::Hosted { action, .. } => action.level().max(HOSTED_FLOWS),
-            Self::Transaction(actions) => actions.iter().map(Self::level).max().unwrap_or(FIRST),
-        }
-    }
-}
-
-impl NodeCommand {
-    fn level(&self) -> u32 {
-        match self {
-            Self::InstallAuthority(_)
-            | Self::CreateToken { .. }
-            | Self::RevokeToken { .. }
-            | Self::Admit { .. }
-            | Self::Register { .. }
-            | Self::SetRole { .. }
-            | Self::Remove { .. }
-            | Self::IssueCertificate { .. }
-            | Self::RevokeCertificates { .. } => OPERATIONS,
-        }
+        self.spec().level
     }
 }
 
 impl SealedSecret {
-    fn level(&self) -> u32 {
+    pub(crate) fn level(&self) -> u32 {
         match self {
             Self::MintKey | Self::SigningKey(_) => FIRST,
             Self::NodeAuthority => OPERATIONS,
@@ -212,7 +127,7 @@ impl SealedSecret {
 }
 
 impl Actor {
-    fn level(&self) -> u32 {
+    pub(crate) fn level(&self) -> u32 {
         match self {
             Self::Anonymous | Self::SignedIn { .. } | Self::System | Self::KeyHolder(_) => FIRST,
         }
@@ -241,7 +156,7 @@ impl Resource {
 mod tests {
     use super::*;
     use crate::expectation::Expectation;
-    use crate::node::NodeNumber;
+    use crate::node::{NodeCommand, NodeNumber};
     use crate::reseal::Resealed;
     use crate::testing::MemoryRows;
     use crate::{Origin, Sealed, Timestamp};

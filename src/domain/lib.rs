@@ -38,6 +38,7 @@ pub mod reseal;
 pub mod restore;
 pub mod role;
 pub mod rows;
+mod rule;
 pub mod search;
 mod secret;
 pub mod self_service;
@@ -132,7 +133,8 @@ pub struct Origin {
     pub agent: Option<String>,
 }
 
-/// The operation of a command. New variants go at the end: the log stores variants by their number.
+/// The operation of a command. The log stores variants by their index, so new ones go at the end. Each new variant holds an
+/// enum of commands that implements `Rule`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// Stores the cluster's own secrets, once.

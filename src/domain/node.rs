@@ -11,9 +11,12 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::authority::{Me, system_only};
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
 use crate::{
     AccountId, Context, Lifetime, Noun, Read, Rejection, Reply, Rows, Sealed, SecretHash, Stored, Timestamp,
+    level,
 };
 
 mod certificates;
@@ -223,63 +226,86 @@ pub fn authority(rows: &dyn Read) -> Result<Option<Stored<NodeAuthority>>, Rejec
     tables::NODE_AUTHORITY.get(rows, &[])
 }
 
-pub(super) fn apply(context: &mut Context<'_>, command: &NodeCommand) -> Result<Reply, Rejection> {
-    if context.account != AccountId::CLUSTER {
-        return Err(Rejection::Misplaced("nodes belong to the cluster".to_owned()));
-    }
-    match command {
-        NodeCommand::InstallAuthority(authority) => install_authority(context, authority),
-        NodeCommand::CreateToken { token, secret, good_for, role, replaces } => {
-            let new = JoinToken {
-                secret: *secret,
-                created_at: context.at,
-                expires_at: context.at.plus(*good_for),
-                role: *role,
-                replaces: *replaces,
-                used_by: None,
-            };
-            create_token(context, *token, *good_for, &new)
-        }
-        NodeCommand::RevokeToken { token } => {
-            if tables::JOIN_TOKEN.get(context.rows, token.0.as_bytes())?.is_none() {
-                return Err(Rejection::NotFound(Noun::JoinToken));
-            }
-            tables::JOIN_TOKEN.delete(context.rows, token.0.as_bytes());
-            Ok(Reply::Done)
-        }
-        NodeCommand::Admit { by, key } => admit(context, by, key),
-        NodeCommand::Register { node, role } => register(context, *node, *role),
-        NodeCommand::SetRole { node, role } => set_role(context, *node, *role),
-        NodeCommand::Remove { node } => remove(context, *node),
-        NodeCommand::IssueCertificate { node, serial, good_for } => {
-            let expires_at = context.at.plus(*good_for);
-            let new = IssuedCertificate { serial: serial.clone(), expires_at, revoked_at: None };
-            certificates::issue(context, *node, new)
-        }
-        NodeCommand::RevokeCertificates { node, except } => {
-            certificates::revoke(context, *node, except.as_deref())
+impl Rule for NodeCommand {
+    fn spec(&self) -> Spec {
+        match self {
+            Self::InstallAuthority(_)
+            | Self::CreateToken { .. }
+            | Self::RevokeToken { .. }
+            | Self::Admit { .. }
+            | Self::Register { .. }
+            | Self::SetRole { .. }
+            | Self::Remove { .. }
+            | Self::IssueCertificate { .. }
+            | Self::RevokeCertificates { .. } => Spec::new(level::OPERATIONS, Callers::System),
         }
     }
-}
 
-/// The stable name of a command in the audit trail, and its target.
-pub(super) fn described(command: &NodeCommand) -> (&'static str, String) {
-    let node = |node: &NodeNumber| format!("node/{}", node.0);
-    let token = |token: &JoinTokenId| format!("join-token/{}", token.0.as_hyphenated());
-    match command {
-        NodeCommand::InstallAuthority(_) => ("cluster.install-authority", String::new()),
-        NodeCommand::CreateToken { token: id, .. } => ("join-token.create", token(id)),
-        NodeCommand::RevokeToken { token: id } => ("join-token.revoke", token(id)),
-        NodeCommand::Admit { by: Admission::Token { token: id, .. }, .. } => ("node.admit", token(id)),
-        NodeCommand::Admit { by: Admission::Authority { .. }, .. } => ("node.admit", "authority".to_owned()),
-        NodeCommand::Register { node: id, .. } => ("node.register", node(id)),
-        NodeCommand::SetRole { node: id, role: MemberRole::Voter } => ("node.promote", node(id)),
-        NodeCommand::SetRole { node: id, role: MemberRole::Learner } => ("node.demote", node(id)),
-        NodeCommand::Remove { node: id } => ("node.remove", node(id)),
-        NodeCommand::IssueCertificate { node: id, serial, .. } => {
-            ("certificate.issue", format!("{} certificate/{serial}", node(id)))
+    fn authorize(&self, _: &Me<'_>) -> Result<(), Rejection> {
+        Err(system_only())
+    }
+
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(false)
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+        if context.account != AccountId::CLUSTER {
+            return Err(Rejection::Misplaced("nodes belong to the cluster".to_owned()));
         }
-        NodeCommand::RevokeCertificates { node: id, .. } => ("certificate.revoke", node(id)),
+        match self {
+            Self::InstallAuthority(authority) => install_authority(context, authority),
+            Self::CreateToken { token, secret, good_for, role, replaces } => {
+                let new = JoinToken {
+                    secret: *secret,
+                    created_at: context.at,
+                    expires_at: context.at.plus(*good_for),
+                    role: *role,
+                    replaces: *replaces,
+                    used_by: None,
+                };
+                create_token(context, *token, *good_for, &new)
+            }
+            Self::RevokeToken { token } => {
+                if tables::JOIN_TOKEN.get(context.rows, token.0.as_bytes())?.is_none() {
+                    return Err(Rejection::NotFound(Noun::JoinToken));
+                }
+                tables::JOIN_TOKEN.delete(context.rows, token.0.as_bytes());
+                Ok(Reply::Done)
+            }
+            Self::Admit { by, key } => admit(context, by, key),
+            Self::Register { node, role } => register(context, *node, *role),
+            Self::SetRole { node, role } => set_role(context, *node, *role),
+            Self::Remove { node } => remove(context, *node),
+            Self::IssueCertificate { node, serial, good_for } => {
+                let expires_at = context.at.plus(*good_for);
+                let new = IssuedCertificate { serial: serial.clone(), expires_at, revoked_at: None };
+                certificates::issue(context, *node, new)
+            }
+            Self::RevokeCertificates { node, except } => {
+                certificates::revoke(context, *node, except.as_deref())
+            }
+        }
+    }
+
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
+        let node = |node: &NodeNumber| format!("node/{}", node.0);
+        let token = |token: &JoinTokenId| format!("join-token/{}", token.0.as_hyphenated());
+        match self {
+            Self::InstallAuthority(_) => ("cluster.install-authority", String::new()),
+            Self::CreateToken { token: id, .. } => ("join-token.create", token(id)),
+            Self::RevokeToken { token: id } => ("join-token.revoke", token(id)),
+            Self::Admit { by: Admission::Token { token: id, .. }, .. } => ("node.admit", token(id)),
+            Self::Admit { by: Admission::Authority { .. }, .. } => ("node.admit", "authority".to_owned()),
+            Self::Register { node: id, .. } => ("node.register", node(id)),
+            Self::SetRole { node: id, role: MemberRole::Voter } => ("node.promote", node(id)),
+            Self::SetRole { node: id, role: MemberRole::Learner } => ("node.demote", node(id)),
+            Self::Remove { node: id } => ("node.remove", node(id)),
+            Self::IssueCertificate { node: id, serial, .. } => {
+                ("certificate.issue", format!("{} certificate/{serial}", node(id)))
+            }
+            Self::RevokeCertificates { node: id, .. } => ("certificate.revoke", node(id)),
+        }
     }
 }
 

@@ -17,6 +17,7 @@ use crate::authority::Me;
 use crate::factor::FactorCommand;
 use crate::mail::link::LinkCommand;
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
 use crate::user::{self, UserStatus};
 use crate::{AccountId, Action, Actor, Context, Principal, Read, Rejection, Reply, UserId, level};
 
@@ -54,22 +55,15 @@ impl Rights {
     }
 }
 
-impl OperatorCommand {
-    pub(crate) fn level(&self) -> u32 {
+impl Rule for OperatorCommand {
+    fn spec(&self) -> Spec {
         match self {
-            Self::Set { .. } | Self::Remove { .. } => level::CONSOLE,
-        }
-    }
-
-    pub(crate) fn is_sensitive(&self) -> bool {
-        match self {
-            Self::Set { .. } => true,
-            Self::Remove { .. } => false,
+            Self::Set { .. } | Self::Remove { .. } => Spec::new(level::CONSOLE, Callers::SignedIn),
         }
     }
 
     /// Another operator may do this, and so may the holder of the key file, who acts as the system.
-    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::Set { .. } | Self::Remove { .. } => {
                 if rights(me.rows(), me.account(), me.principal())? == Some(Rights::Operate) {
@@ -81,7 +75,14 @@ impl OperatorCommand {
         }
     }
 
-    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            Self::Set { .. } => true,
+            Self::Remove { .. } => false,
+        })
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         if context.account != AccountId::DEFAULT {
             return Err(Rejection::Misplaced("operators are users of the account `default`".to_owned()));
         }
@@ -95,7 +96,7 @@ impl OperatorCommand {
         }
     }
 
-    pub(crate) fn audit(&self) -> (&'static str, String) {
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
         match self {
             Self::Set { user, rights } => {
                 ("operator.set", format!("{} may {}", Principal::User(*user), rights.text()))

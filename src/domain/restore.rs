@@ -40,10 +40,8 @@
 //! - **One account arrives in parts and changes in one command.** The parts are staged under the account's id, outside its
 //!   tables, until all have arrived. The keys in them do not contain the account, so a part cannot change another account.
 
-#[cfg(test)]
-mod golden;
 mod merge;
-mod present;
+pub(crate) mod present;
 #[cfg(test)]
 mod tests;
 
@@ -58,7 +56,7 @@ use crate::holder::KeyHolder;
 use crate::key::SigningKey;
 use crate::leader_work::{self, Work};
 use crate::level::{self, LEVEL};
-use crate::rows::{Page, from_bytes, is_row, next_account, prefix_of, tables};
+use crate::rows::{Page, RestoreRule, from_bytes, is_row, next_account, prefix_of, tables};
 use crate::user::deletion;
 use crate::webhook::{self, Webhook};
 use crate::{
@@ -157,8 +155,10 @@ pub fn renew(
         after = Some(account);
         dropped.accounts += u64::from(account != AccountId::CLUSTER);
         dropped.sessions += clear(rows, account, tables::SESSION.tag());
-        for tag in DROPPED_TAGS {
-            clear(rows, account, tag);
+        for table in tables::OF_ACCOUNTS {
+            if matches!(table.restore, RestoreRule::Never | RestoreRule::OnlyCurrent) {
+                clear(rows, account, table.tag);
+            }
         }
         if !keep_api_keys {
             dropped.api_keys += clear(rows, account, tables::API_KEY.tag());
@@ -177,7 +177,10 @@ pub fn renew(
         leader_work::set(rows, account, Work::Logouts, false)?;
     }
     for (account, _) in tables::RESTORE.scan(rows, &[])? {
-        forget(rows, &account)?;
+        tables::RESTORE.delete(rows, &account);
+    }
+    for (path, _) in tables::RESTORE_PART.scan(rows, &[])? {
+        tables::RESTORE_PART.delete(rows, &path);
     }
     for (due, _) in tables::MAIL_DUE.scan(rows, &[])? {
         tables::MAIL_DUE.delete(rows, &due);
@@ -407,29 +410,3 @@ fn keys_below(rows: &dyn Read, prefix: &[u8]) -> Vec<Vec<u8>> {
 fn all<V>(page: Result<Page<V>, Rejection>) -> Result<Vec<(Vec<u8>, V)>, Rejection> {
     Ok(page?.into_iter().map(|(key, row)| (key, row.value)).collect())
 }
-
-/// Tables that are never restored: data of sessions, apart from the sessions themselves; mails, which were already sent and whose
-/// links may have been used; and remembered devices, which may have been removed since.
-const DROPPED_TAGS: [u8; 21] = [
-    tables::MAIL.tag(),
-    tables::LINK_WAY_BACK.tag(),
-    tables::MAIL_LINK.tag(),
-    tables::LINK_AUTHOR.tag(),
-    tables::INVITATION.tag(),
-    tables::REMEMBERED.tag(),
-    tables::LOGOUT_NOTICE.tag(),
-    tables::LOGOUT_TARGET.tag(),
-    tables::LOGOUT_DUE.tag(),
-    tables::LOGOUT_SWEEP.tag(),
-    tables::USED_ASSERTION.tag(),
-    tables::CLIENT_CUTOFF.tag(),
-    tables::OPENID_EXPIRY.tag(),
-    tables::CLIENT_SESSION.tag(),
-    tables::DEVICE.tag(),
-    tables::SESSION_PROOF.tag(),
-    tables::ADDED_FACTOR.tag(),
-    tables::PRINCIPAL_SESSION.tag(),
-    tables::REFRESH.tag(),
-    tables::SESSION_EXPIRY.tag(),
-    tables::SESSION_REFRESH.tag(),
-];

@@ -16,8 +16,8 @@ pub use conclave_rows::{RawRow, Read, Rows};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::level::FIRST;
 use crate::node::{JoinToken, Node, NodeAuthority};
+use crate::restore::present::Times;
 use crate::{AccountId, Rejection};
 
 /// A decoded row.
@@ -48,11 +48,6 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     /// The tag that identifies the table in keys.
     pub(super) const fn tag(&self) -> u8 {
         self.tag
-    }
-
-    /// The entry for [`tables::OF_ACCOUNTS`].
-    const fn kind(&self) -> Kind {
-        Kind { tag: self.tag, since: FIRST, decodes: |value, _| from_bytes::<V>(value).is_ok() }
     }
 
     /// The complete key of a row.
@@ -170,26 +165,34 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     }
 }
 
-/// A table without its value type.
+/// A table without its value type: one line of `tables!`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Kind {
+    #[cfg(test)]
+    pub(super) name: &'static str,
     pub(super) tag: u8,
     /// The feature level that introduced the table.
     pub(super) since: u32,
+    pub(super) restore: RestoreRule,
+    pub(super) times: Times,
     /// Whether a cluster of that feature level can read the value.
     decodes: fn(&[u8], u32) -> bool,
 }
 
-impl Kind {
-    const fn since(mut self, level: u32) -> Self {
-        self.since = level;
-        self
-    }
-
-    const fn read_by(mut self, decodes: fn(&[u8], u32) -> bool) -> Self {
-        self.decodes = decodes;
-        self
-    }
+/// Which rows a table has after a restore. "Current" rows are those that the account has in the running cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RestoreRule {
+    /// The rows of the backup. Never for credentials: revoked ones would be valid again.
+    FromBackup,
+    /// The current rows. If the cluster does not have the account, those of the backup.
+    KeepCurrent,
+    /// The current rows, and never those of a backup.
+    OnlyCurrent,
+    /// The rows that `restore/merge.rs` selects; none without code there. A new cluster keeps the rows of the backup, unless
+    /// `restore::renew` deletes them.
+    Merge,
+    /// None.
+    Never,
 }
 
 /// Whether a cluster of this feature level can store the row, judged by its value and the part of its key after the account:

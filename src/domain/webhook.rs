@@ -12,9 +12,10 @@ mod url;
 
 use serde::{Deserialize, Serialize};
 
-use crate::authority::{Me, permission};
+use crate::authority::{Me, permission, system_only};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec, UNAUDITED};
 use crate::{
     AccountId, Actor, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, Resource, Sealed,
     Stored, Timestamp, WebhookId, audit, level,
@@ -132,8 +133,8 @@ impl Webhook {
     }
 }
 
-impl WebhookCommand {
-    pub(crate) fn level(&self) -> u32 {
+impl Rule for WebhookCommand {
+    fn spec(&self) -> Spec {
         match self {
             Self::Create(_)
             | Self::Update { .. }
@@ -142,36 +143,14 @@ impl WebhookCommand {
             | Self::Resume { .. }
             | Self::ReplaceSecret { .. }
             | Self::Replay { .. }
-            | Self::Test { .. }
-            | Self::Settle(_) => level::CONSOLE,
-        }
-    }
-
-    pub(crate) fn is_for_system(&self) -> bool {
-        matches!(self, Self::Settle(_))
-    }
-
-    /// An audit record of sent events would be the next event.
-    pub(crate) fn is_silent(&self) -> bool {
-        matches!(self, Self::Settle(_))
-    }
-
-    /// With a stolen session, a thief could otherwise receive all later events, or forge events.
-    pub(crate) fn is_sensitive(&self) -> bool {
-        match self {
-            Self::Create(_) | Self::ReplaceSecret { .. } => true,
-            Self::Update { changes, .. } => changes.url.is_some(),
-            Self::Delete { .. }
-            | Self::Pause { .. }
-            | Self::Resume { .. }
-            | Self::Replay { .. }
-            | Self::Test { .. }
-            | Self::Settle(_) => false,
+            | Self::Test { .. } => Spec::new(level::CONSOLE, Callers::SignedIn),
+            // An audit record of delivered events would be the next event.
+            Self::Settle(_) => Spec::new(level::CONSOLE, Callers::System).standalone(UNAUDITED).unaudited(),
         }
     }
 
     /// A caller who makes the cluster send more records must also be allowed to read them.
-    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::Create(_) | Self::Update { .. } | Self::Replay { .. } => {
                 me.need(permission::WRITE_WEBHOOKS)?;
@@ -182,11 +161,25 @@ impl WebhookCommand {
             | Self::Resume { .. }
             | Self::ReplaceSecret { .. }
             | Self::Test { .. } => me.need(permission::WRITE_WEBHOOKS),
-            Self::Settle(_) => Err(Rejection::Forbidden("the cluster itself".to_owned())),
+            Self::Settle(_) => Err(system_only()),
         }
     }
 
-    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    /// With a stolen session, an attacker could otherwise receive all later events, or forge events.
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            Self::Create(_) | Self::ReplaceSecret { .. } => true,
+            Self::Update { changes, .. } => changes.url.is_some(),
+            Self::Delete { .. }
+            | Self::Pause { .. }
+            | Self::Resume { .. }
+            | Self::Replay { .. }
+            | Self::Test { .. }
+            | Self::Settle(_) => false,
+        })
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Create(new) => create(context, new),
             Self::Update { webhook, changes } => update(context, *webhook, changes),
@@ -200,8 +193,8 @@ impl WebhookCommand {
         }
     }
 
-    /// The target has only the host of the address: the rest may contain a secret.
-    pub(crate) fn audit(&self) -> (&'static str, String) {
+    /// The target has only the host of the URL: the rest may contain a secret.
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
         let of = |webhook: &WebhookId| Resource::Webhook(*webhook).to_string();
         match self {
             Self::Create(new) => ("webhook.create", format!("{} at {}", of(&new.id), new.url.host())),

@@ -14,7 +14,9 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{AuditHead, Trail, get, head, is_over};
+use crate::authority::{Me, system_only};
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
 use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, level, node, settings};
 
 /// The last record of a trail that was removed from the rows; zeros if there is none.
@@ -56,16 +58,26 @@ pub fn released(rows: &dyn Read, account: AccountId, trail: Trail) -> Result<Rel
     Ok(tables::AUDIT_RELEASED.get(rows, account, &trail.key())?.map(|row| row.value).unwrap_or_default())
 }
 
-impl TrailCommand {
-    /// The feature level that this command requires.
-    pub(crate) fn level(&self) -> u32 {
+impl Rule for TrailCommand {
+    fn spec(&self) -> Spec {
         match self {
-            Self::Release { .. } | Self::Forget { .. } => level::HISTORY,
+            // A record would only lengthen the trail.
+            Self::Release { .. } | Self::Forget { .. } => Spec::new(level::HISTORY, Callers::System)
+                .standalone("records leave a trail by a command of their own")
+                .unaudited(),
         }
     }
 
+    fn authorize(&self, _: &Me<'_>) -> Result<(), Rejection> {
+        Err(system_only())
+    }
+
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(false)
+    }
+
     /// Applies the command. If it is repeated because its reply was lost, it changes nothing.
-    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Release { trail, upto, hash, nodes } => {
                 release(context, *trail, Released { sequence: *upto, hash: *hash }, *nodes)
@@ -75,6 +87,10 @@ impl TrailCommand {
                 forget(context, *trail, last, *newest_at)
             }
         }
+    }
+
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
+        ("trail", String::new())
     }
 }
 

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{FactorKind, check_new, delete, has_any, list, put_new};
+use super::recent::RECENT_FOR;
+use super::{CONFIRM_WITHIN, Factor, FactorKind, added_in, check_new, delete, has_any, list, put_new};
 use crate::mail::outbox::{Notice, notify};
-use crate::{Context, FactorId, Label, Rejection, Reply, UserId};
+use crate::{Context, FactorId, Label, Rejection, Reply, UserId, level};
 
 /// A set of recovery codes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,4 +56,20 @@ pub(super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
         }
     }
     Ok(())
+}
+
+/// Whether the caller's session has just added a factor, and the user has no recovery codes yet. Both belong together, and the
+/// check for the factor is enough.
+pub(super) fn are_awaited(context: &Context<'_>, user: UserId) -> Result<bool, Rejection> {
+    let factors = list(context.rows, context.account, user)?;
+    let is_new = |factor: &Factor| context.at <= factor.created_at.plus(CONFIRM_WITHIN).plus(RECENT_FOR);
+    if factors.iter().any(Factor::is_recovery_codes) {
+        return Ok(false);
+    }
+    if context.level < level::STEP_UP {
+        return Ok(factors.iter().any(is_new));
+    }
+    let Some(own) = context.caller.session() else { return Ok(false) };
+    let added = added_in(context.rows, context.account, user, own)?;
+    Ok(added.is_some_and(|factor| !factor.is_waiting() && is_new(&factor)))
 }

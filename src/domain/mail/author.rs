@@ -7,6 +7,7 @@ use super::ItemId;
 use super::link::{LinkCommand, Purpose};
 use crate::authority::{Caller, Me};
 use crate::rows::tables;
+use crate::rule::Rule;
 use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, level, operator};
 
 /// Stores the caller as the author of a link.
@@ -37,7 +38,7 @@ pub(super) fn may_repeat(
     author: &Principal,
     command: &LinkCommand,
 ) -> Result<bool, Rejection> {
-    match Me::of(rows, account, author).and_then(|me| command.may(&me)) {
+    match Me::of(rows, account, author).and_then(|me| command.authorize(&me)) {
         Ok(()) => Ok(true),
         Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
         Err(other) => Err(other),

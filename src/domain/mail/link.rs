@@ -8,10 +8,11 @@ use super::{ItemId, address, author, invitation, password, sign_in};
 use crate::authority::{Me, permission};
 use crate::lockout::beginning_of_hash;
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
 use crate::user::NewUser;
 use crate::{
     AccountId, Context, Email, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply, RoleName,
-    Timestamp, UserId, account, level, openid, self_service,
+    Timestamp, UserId, account, factor, level, openid, self_service,
 };
 
 /// The purpose of a link. New variants go at the end.
@@ -118,32 +119,12 @@ impl IssuedLink {
     }
 }
 
-impl LinkCommand {
-    /// The feature level that this command requires.
-    pub(crate) fn level(&self) -> u32 {
+impl Rule for LinkCommand {
+    fn spec(&self) -> Spec {
+        // Responses must not reveal who has an account, and counted attempts must not be rolled back.
+        let standalone = |level, callers| Spec::new(level, callers).standalone(super::STANDALONE);
         match self {
-            Self::AskNewPassword { .. }
-            | Self::SetPassword { .. }
-            | Self::AskAddress { .. }
-            | Self::ConfirmAddress { .. }
-            | Self::RefuseCode { .. }
-            | Self::UndoAddress { .. }
-            | Self::Invite { .. }
-            | Self::Uninvite { .. }
-            | Self::AskRegistration { .. }
-            | Self::AcceptInvitation { .. }
-            | Self::AskSignIn { .. }
-            | Self::AskFactorCode { .. }
-            | Self::CreatePasswordLink { .. } => level::MAILS,
-            Self::VerifyAddress { .. } => level::ADDRESSES,
-            Self::AskStepUpCode { .. } | Self::DemandPassword { .. } => level::STEP_UP,
-        }
-    }
-
-    /// Whether the command needs no signed-in caller: either the node that received the request has checked the link, or
-    /// anyone may send the request.
-    pub(crate) fn proves_itself(&self) -> bool {
-        match self {
+            // The node that received the request has verified the link, or anyone may send the request.
             Self::AskNewPassword { .. }
             | Self::SetPassword { .. }
             | Self::ConfirmAddress { .. }
@@ -151,20 +132,20 @@ impl LinkCommand {
             | Self::AskRegistration { .. }
             | Self::AcceptInvitation { .. }
             | Self::AskSignIn { .. }
-            | Self::AskFactorCode { .. } => true,
+            | Self::AskFactorCode { .. } => standalone(level::MAILS, Callers::Anyone),
             Self::AskAddress { .. }
             | Self::RefuseCode { .. }
             | Self::Invite { .. }
             | Self::Uninvite { .. }
-            | Self::VerifyAddress { .. }
-            | Self::AskStepUpCode { .. }
-            | Self::DemandPassword { .. }
-            | Self::CreatePasswordLink { .. } => false,
+            | Self::CreatePasswordLink { .. } => standalone(level::MAILS, Callers::SignedIn),
+            Self::VerifyAddress { .. } => standalone(level::ADDRESSES, Callers::SignedIn),
+            Self::AskStepUpCode { .. } => standalone(level::STEP_UP, Callers::SignedIn),
+            // It follows the action that replaces the password.
+            Self::DemandPassword { .. } => Spec::new(level::STEP_UP, Callers::SignedIn),
         }
     }
 
-    /// Refuses the command if the signed-in caller may not run it.
-    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             // An attacker with an open session could take over the user through such a link.
             Self::CreatePasswordLink { user } if me.is(*user) => {
@@ -196,7 +177,28 @@ impl LinkCommand {
         }
     }
 
-    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            Self::AskAddress { user, email, .. } => factor::is_new_email(context, *user, email)?,
+            Self::Invite { roles, .. } => !roles.is_empty(),
+            Self::CreatePasswordLink { .. } | Self::VerifyAddress { .. } => true,
+            // The other commands need a link, or change no user.
+            Self::AskNewPassword { .. }
+            | Self::SetPassword { .. }
+            | Self::ConfirmAddress { .. }
+            | Self::RefuseCode { .. }
+            | Self::UndoAddress { .. }
+            | Self::Uninvite { .. }
+            | Self::AskRegistration { .. }
+            | Self::AcceptInvitation { .. }
+            | Self::AskSignIn { .. }
+            | Self::AskStepUpCode { .. }
+            | Self::DemandPassword { .. }
+            | Self::AskFactorCode { .. } => false,
+        })
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::AskNewPassword { login, others, language } => {
                 password::ask(context, login, others, language.as_ref())
@@ -231,9 +233,9 @@ impl LinkCommand {
         }
     }
 
-    /// The name of the command in the audit trail, and its target. For a login that an anonymous caller entered, the target is
+    /// For a login that an anonymous caller entered, the target is
     /// only the first bytes of its hash, and is the same whether the user exists or not.
-    pub(crate) fn audit(&self) -> (&'static str, String) {
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
         let of = |user: &UserId| Principal::User(*user).to_string();
         let typed = |login: &str| format!("login/{:016x}", u64::from_be_bytes(beginning_of_hash(login)));
         match self {

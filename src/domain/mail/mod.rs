@@ -35,6 +35,9 @@ pub(super) use queue::{forget_all, links_of_command};
 pub use sent::next_confirmation_at;
 pub(super) use sent::{revoke_all, revoke_all_but_undo};
 
+/// Why a transaction cannot hold a command about emails or links.
+const STANDALONE: &str = "mails and links have commands of their own";
+
 /// The id of a mail or invitation: the revision of the command that created it, and its number within the command. So
 /// `apply` can assign ids without randomness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

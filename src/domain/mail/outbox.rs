@@ -7,8 +7,9 @@ use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
 use super::text::{self, MailText, TextKind};
 use super::{ItemId, server};
-use crate::authority::{Caller, Me, permission};
+use crate::authority::{Caller, Me, permission, system_only};
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
 use crate::user::{self, UserStatus};
 use crate::{AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Timestamp, UserId, level};
 
@@ -290,30 +291,21 @@ impl Outcome {
     }
 }
 
-impl MailCommand {
-    /// The feature level that this command requires.
-    pub(crate) fn level(&self) -> u32 {
-        match self {
-            Self::SetServer(_) | Self::RecordResults(_) | Self::Retry { .. } | Self::Test { .. } => {
-                level::MAILS
-            }
+impl Rule for MailCommand {
+    fn spec(&self) -> Spec {
+        let spec = match self {
+            Self::SetServer(_) | Self::RecordResults(_) => Spec::new(level::MAILS, Callers::System),
+            Self::Retry { .. } | Self::Test { .. } => Spec::new(level::MAILS, Callers::SignedIn),
             Self::SetText { kind, .. } | Self::ResetText { kind, .. } | Self::TryText { kind, .. } => {
-                kind.level()
+                Spec::new(kind.level(), Callers::SignedIn)
             }
-        }
+        };
+        spec.standalone(super::STANDALONE)
     }
 
-    /// Whether only the cluster itself may give the command.
-    pub(crate) fn is_for_system(&self) -> bool {
-        matches!(self, Self::SetServer(_) | Self::RecordResults(_))
-    }
-
-    /// Refuses the command if the signed-in caller may not run it.
-    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
-            Self::SetServer(_) | Self::RecordResults(_) => {
-                Err(Rejection::Forbidden("the cluster itself".to_owned()))
-            }
+            Self::SetServer(_) | Self::RecordResults(_) => Err(system_only()),
             Self::Retry { .. } => me.need(permission::WRITE_USERS),
             Self::Test { .. } | Self::SetText { .. } | Self::ResetText { .. } | Self::TryText { .. } => {
                 me.need(permission::WRITE_SETTINGS)
@@ -321,7 +313,20 @@ impl MailCommand {
         }
     }
 
-    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            // An attacker could use the templates to deceive all users.
+            Self::SetText { .. } => true,
+            Self::ResetText { .. } => context.level >= level::STEP_UP,
+            Self::SetServer(_)
+            | Self::RecordResults(_)
+            | Self::Retry { .. }
+            | Self::Test { .. }
+            | Self::TryText { .. } => false,
+        })
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::SetServer(server) => server::set(context, server.as_ref()),
             Self::RecordResults(outcomes) => queue::record_results(context, outcomes),
@@ -336,8 +341,7 @@ impl MailCommand {
         }
     }
 
-    /// The name of the command in the audit trail, and its target.
-    pub(crate) fn audit(&self) -> (&'static str, String) {
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
         match self {
             Self::SetServer(Some(server)) => ("mail-server.set", server.url.to_string()),
             Self::SetServer(None) => ("mail-server.remove", String::new()),

@@ -159,7 +159,7 @@ fn each_order_has_its_name_in_the_trail() {
         (issue, "certificate.issue", "node/7 certificate/0a"),
         (NodeCommand::RevokeCertificates { node, except: None }, "certificate.revoke", "node/7"),
     ] {
-        assert_eq!(described(&order), (name, target.to_owned()));
+        assert_eq!(order.audit(&Reply::Done), (name, target.to_owned()));
     }
 }
 

@@ -23,15 +23,17 @@ pub mod resource;
 pub mod secret;
 pub mod session;
 pub mod settings;
+mod step_up;
 #[cfg(test)]
 mod tests;
 
 use serde::{Deserialize, Serialize};
 
 use super::audit::session_of;
-use super::authority::{Caller, Me, permission};
+use super::authority::{Caller, Me, permission, system_only};
 use super::factor::FactorKind;
 use super::rows::tables;
+use super::rule::{Callers, Rule, SESSION, Spec, UNAUDITED};
 use super::session::{NewSession, Succession};
 use super::{
     AccountId, Context, Label, Principal, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, UserId,
@@ -183,52 +185,44 @@ pub enum OpenIdCommand {
 /// The most clients that an audit record names.
 const NAMED: usize = 20;
 
-/// The required caller of a command.
-enum By {
-    /// Any caller: the command carries its own proof.
-    Bearer,
-    /// The cluster itself. The node that received the request may also have checked a code or a secret.
-    System,
-    /// Any signed-in user, for their own data.
-    Anybody,
-    /// A caller with this permission.
-    Holder(&'static str),
-}
-
-impl OpenIdCommand {
-    /// The feature level that this command requires.
-    pub(super) fn level(&self) -> u32 {
+impl Rule for OpenIdCommand {
+    fn spec(&self) -> Spec {
+        // Before a command of the system, the node that received the request may have verified a code or a secret.
         match self {
             Self::SetBase { .. }
             | Self::AddKeys { .. }
-            | Self::RotateKeys { .. }
+            | Self::VoidTokens { .. }
+            | Self::ForgetNotices { .. }
+            | Self::RequestDevice(_) => Spec::new(level::OPENID, Callers::System),
+            Self::RedeemCode(_) | Self::OpenProgram(_) => {
+                Spec::new(level::OPENID, Callers::System).standalone(SESSION)
+            }
+            Self::RotateKeys { .. }
             | Self::ChangeSettings(_)
             | Self::DeleteClient { .. }
             | Self::AddSecret { .. }
+            | Self::AddSecretOnTerms { .. }
             | Self::RevokeSecret { .. }
             | Self::GiveConsent { .. }
             | Self::Disconnect { .. }
-            | Self::RedeemCode(_)
-            | Self::OpenProgram(_)
-            | Self::VoidTokens { .. }
-            | Self::ForgetNotices { .. }
-            | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
-            | Self::AddSecretOnTerms { .. }
-            | Self::Withdraw { .. } => level::OPENID,
-            Self::SignInBrowser { new, .. } => new.level().max(level::OPENID),
-            Self::CreateClient(NewClient { settings, .. }) | Self::UpdateClient { settings, .. } => {
-                client::level_of(settings)
+            | Self::Withdraw { .. } => Spec::new(level::OPENID, Callers::SignedIn),
+            Self::SignOutExpired { .. } | Self::SettleLogouts { .. } => {
+                Spec::new(level::CLIENT_SESSIONS, Callers::System)
             }
-            Self::UseAssertion { .. }
-            | Self::RefreshWithKey { .. }
-            | Self::SignOutExpired { .. }
-            | Self::ContinueLogouts
-            | Self::SettleLogouts { .. } => level::CLIENT_SESSIONS,
+            Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
+                Spec::new(level::CLIENT_SESSIONS, Callers::System).standalone(UNAUDITED).unaudited()
+            }
+            Self::SignInBrowser { new, .. } => {
+                Spec::new(new.level().max(level::OPENID), Callers::Anyone).standalone(SESSION)
+            }
+            Self::CreateClient(NewClient { settings, .. }) | Self::UpdateClient { settings, .. } => {
+                Spec::new(client::level_of(settings), Callers::SignedIn)
+            }
         }
     }
 
-    fn by(&self) -> By {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::SetBase { .. }
             | Self::AddKeys { .. }
@@ -241,97 +235,59 @@ impl OpenIdCommand {
             | Self::SignOutExpired { .. }
             | Self::ContinueLogouts
             | Self::SettleLogouts { .. }
-            | Self::RequestDevice(_) => By::System,
-            Self::SignInBrowser { .. } => By::Bearer,
-            Self::GiveConsent { .. } | Self::Disconnect { .. } | Self::DecideDevice { .. } => By::Anybody,
-            Self::RotateKeys { .. } => By::Holder(permission::WRITE_KEYS),
-            Self::ChangeSettings(_) => By::Holder(permission::WRITE_SETTINGS),
+            | Self::RequestDevice(_) => Err(system_only()),
+            // These change only the caller's own data.
+            Self::SignInBrowser { .. }
+            | Self::GiveConsent { .. }
+            | Self::Disconnect { .. }
+            | Self::DecideDevice { .. } => Ok(()),
+            Self::RotateKeys { .. } => me.need(permission::WRITE_KEYS),
+            Self::ChangeSettings(_) => me.need(permission::WRITE_SETTINGS),
             Self::CreateClient(_)
             | Self::UpdateClient { .. }
             | Self::DeleteClient { .. }
             | Self::AddSecret { .. }
             | Self::AddSecretOnTerms { .. }
             | Self::RevokeSecret { .. }
-            | Self::Withdraw { .. } => By::Holder(permission::WRITE_CLIENTS),
-        }
-    }
-
-    /// Whether only the cluster itself may give the command.
-    pub(super) fn is_for_system(&self) -> bool {
-        matches!(self.by(), By::System)
-    }
-
-    /// Whether the command carries its own proof.
-    pub(super) fn proves_itself(&self) -> bool {
-        matches!(self.by(), By::Bearer)
-    }
-
-    /// Whether the command can open a session. Such a command is not allowed in a transaction.
-    pub(super) fn opens_session(&self) -> bool {
-        matches!(self, Self::SignInBrowser { .. } | Self::RedeemCode(_) | Self::OpenProgram(_))
-    }
-
-    /// Whether the command leaves no audit record of its own.
-    pub(super) fn is_silent(&self) -> bool {
-        matches!(self, Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts)
-    }
-
-    /// Refuses the command if the signed-in caller may not run it.
-    pub(super) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
-        match self.by() {
-            By::System => Err(Rejection::Forbidden("the cluster itself".to_owned())),
-            By::Bearer | By::Anybody => Ok(()),
-            By::Holder(permission) => {
-                me.need(permission)?;
+            | Self::Withdraw { .. } => {
+                me.need(permission::WRITE_CLIENTS)?;
                 self.may_reach(me)
             }
         }
     }
 
-    /// Limits what the caller can gain through a client. Creating or changing a client, or adding a secret to it, can give
-    /// the caller tokens of its service account or of its users. So the caller must hold all permissions that the client may
-    /// request, before and after the change. Disabling a client only needs the permission to change clients.
-    fn may_reach(&self, me: &Me<'_>) -> Result<(), Rejection> {
-        let (client, settings) = if let Self::CreateClient(new) = self {
-            (None, new.settings.as_slice())
-        } else if let Self::UpdateClient { client, settings } = self {
-            if settings[..] == [ClientSetting::IsEnabled(false)] {
-                return Ok(());
-            }
-            (Some(client), settings.as_slice())
-        } else if let Self::AddSecret { client, .. } | Self::AddSecretOnTerms { client, .. } = self {
-            (Some(client), &[][..])
-        } else {
-            return Ok(());
-        };
-        let stored =
-            client.map(|client| client::find(me.rows(), me.account(), client)).transpose()?.flatten();
-        let (mut scopes, mut services) = stored
-            .map(|client| client.value)
-            .map(|client| ([client.scopes, client.open_scopes].concat(), Vec::from_iter(client.acts_as)))
-            .unwrap_or_default();
-        for setting in settings {
-            if let ClientSetting::Scopes(more) | ClientSetting::OpenScopes(more) = setting {
-                scopes.extend(more.iter().cloned());
-            }
-            if let ClientSetting::ActsAs(service) = setting {
-                services.extend(service);
-            }
-            if let ClientSetting::OpenScopes(more) = setting
-                && !more.is_empty()
-            {
-                // Open scopes are equivalent to a role for all users who sign in.
-                me.need(permission::ASSIGN_ROLES)?;
-            }
-        }
-        scopes.iter().try_for_each(|scope| me.need(scope.as_str()))?;
-        services.iter().try_for_each(|service| {
-            me.need(permission::WRITE_SERVICES)?;
-            me.outrank(&Principal::Service(*service))
+    /// Commands that give an application more rights, redirect its users to a new URL, or add a signing key.
+    fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            Self::RotateKeys { .. }
+            | Self::ChangeSettings(_)
+            | Self::CreateClient(_)
+            | Self::AddSecret { .. }
+            | Self::AddSecretOnTerms { .. } => true,
+            Self::UpdateClient { client, settings } => step_up::is_needed(context, client, settings)?,
+            Self::SetBase { .. }
+            | Self::AddKeys { .. }
+            | Self::DeleteClient { .. }
+            | Self::RevokeSecret { .. }
+            | Self::SignInBrowser { .. }
+            | Self::GiveConsent { .. }
+            | Self::Disconnect { .. }
+            | Self::RedeemCode(_)
+            | Self::OpenProgram(_)
+            | Self::VoidTokens { .. }
+            | Self::ForgetNotices { .. }
+            | Self::UseAssertion { .. }
+            | Self::RefreshWithKey { .. }
+            | Self::SignOutExpired { .. }
+            | Self::ContinueLogouts
+            | Self::SettleLogouts { .. }
+            | Self::RequestDevice(_)
+            | Self::DecideDevice { .. }
+            | Self::Withdraw { .. } => false,
         })
     }
 
-    pub(super) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::SetBase { base } => set_base(context, base.as_ref()),
             Self::AddKeys { keys } => key::add(context, keys),
@@ -367,8 +323,7 @@ impl OpenIdCommand {
         }
     }
 
-    /// The name of the command in the audit trail, and its target.
-    pub(super) fn audit(&self, reply: &Reply) -> (&'static str, String) {
+    fn audit(&self, reply: &Reply) -> (&'static str, String) {
         match self {
             Self::SetBase { base } => {
                 ("openid-base.set", base.as_ref().map(|base| base.address.to_string()).unwrap_or_default())
@@ -414,6 +369,51 @@ impl OpenIdCommand {
                 ("client.decide-device", if *is_allowed { "allowed" } else { "refused" }.to_owned())
             }
         }
+    }
+}
+
+impl OpenIdCommand {
+    /// Limits what the caller can gain through a client. Creating or changing a client, or adding a secret to it, can give
+    /// the caller tokens of its service account or of its users. So the caller must hold all permissions that the client may
+    /// request, before and after the change. Disabling a client only needs the permission to change clients.
+    fn may_reach(&self, me: &Me<'_>) -> Result<(), Rejection> {
+        let (client, settings) = if let Self::CreateClient(new) = self {
+            (None, new.settings.as_slice())
+        } else if let Self::UpdateClient { client, settings } = self {
+            if settings[..] == [ClientSetting::IsEnabled(false)] {
+                return Ok(());
+            }
+            (Some(client), settings.as_slice())
+        } else if let Self::AddSecret { client, .. } | Self::AddSecretOnTerms { client, .. } = self {
+            (Some(client), &[][..])
+        } else {
+            return Ok(());
+        };
+        let stored =
+            client.map(|client| client::find(me.rows(), me.account(), client)).transpose()?.flatten();
+        let (mut scopes, mut services) = stored
+            .map(|client| client.value)
+            .map(|client| ([client.scopes, client.open_scopes].concat(), Vec::from_iter(client.acts_as)))
+            .unwrap_or_default();
+        for setting in settings {
+            if let ClientSetting::Scopes(more) | ClientSetting::OpenScopes(more) = setting {
+                scopes.extend(more.iter().cloned());
+            }
+            if let ClientSetting::ActsAs(service) = setting {
+                services.extend(service);
+            }
+            if let ClientSetting::OpenScopes(more) = setting
+                && !more.is_empty()
+            {
+                // Open scopes are equivalent to a role for all users who sign in.
+                me.need(permission::ASSIGN_ROLES)?;
+            }
+        }
+        scopes.iter().try_for_each(|scope| me.need(scope.as_str()))?;
+        services.iter().try_for_each(|service| {
+            me.need(permission::WRITE_SERVICES)?;
+            me.outrank(&Principal::Service(*service))
+        })
     }
 }
 

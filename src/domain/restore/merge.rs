@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use super::{DROPPED_TAGS, all, below, keys_below, tidy};
+use super::{all, below, keys_below, tidy};
 use crate::account::{self, Account, Owner};
 use crate::factor::FactorKind;
 use crate::holder::KeyHolder;
 use crate::level::{self, HISTORY};
 use crate::openid::client::Client;
-use crate::rows::{prefix_of, tables};
+use crate::rows::{RestoreRule, prefix_of, tables};
 use crate::service::{ApiKey, ServiceAccount};
 use crate::session::{self, TokenProfile};
 use crate::subject_key::SubjectKey;
@@ -87,18 +87,14 @@ impl Merge<'_> {
     pub(super) fn merged(&self) -> Result<Backup, Rejection> {
         let mut rows = Backup::default();
         let known = account::find(self.now, self.account)?.map(|row| row.value);
-        for (key, value) in &self.backup.0 {
-            let tag = key.get(1 + AccountId::DIGITS).copied().unwrap_or_default();
-            let is_the_clusters = known.is_some() && CLUSTER_TAGS.contains(&tag);
-            if !is_the_clusters && !CREDENTIAL_TAGS.contains(&tag) && !DROPPED_TAGS.contains(&tag) {
-                rows.0.insert(key.clone(), value.clone());
-            }
-        }
-        if known.is_some() {
-            for tag in CLUSTER_TAGS {
-                for key in keys_below(self.now, &below(self.account, tag)) {
-                    rows.copy(self.now, key);
-                }
+        for table in tables::OF_ACCOUNTS {
+            let from: &dyn Read = match (table.restore, &known) {
+                (RestoreRule::FromBackup, _) | (RestoreRule::KeepCurrent, None) => self.backup,
+                (RestoreRule::KeepCurrent | RestoreRule::OnlyCurrent, Some(_)) => self.now,
+                (RestoreRule::OnlyCurrent, None) | (RestoreRule::Merge | RestoreRule::Never, _) => continue,
+            };
+            for key in keys_below(from, &below(self.account, table.tag)) {
+                rows.copy(from, key);
             }
         }
         self.account(&mut rows, known.as_ref())?;
@@ -319,39 +315,6 @@ fn root_email(rows: &dyn Read, account: AccountId) -> Result<Option<String>, Rej
     let user = user.filter(|user| user.status != UserStatus::Deleted);
     Ok(user.and_then(|user| Some(user.email?.folded())))
 }
-
-/// Credentials: these tables are not restored from the backup alone. [`DROPPED_TAGS`] lists further ones.
-pub(super) const CREDENTIAL_TAGS: [u8; 9] = [
-    tables::FACTOR.tag(),
-    tables::FAILED_CODES.tag(),
-    tables::CLIENT_SECRET.tag(),
-    tables::HOLDER.tag(),
-    tables::SESSION.tag(),
-    tables::API_KEY.tag(),
-    tables::API_KEY_HASH.tag(),
-    tables::SUBJECT_KEY.tag(),
-    tables::SUBJECT_KEY_HASH.tag(),
-];
-
-/// Tables that keep the rows of the cluster.
-pub(super) const CLUSTER_TAGS: [u8; 16] = [
-    tables::LOGOUT_TARGET.tag(),
-    tables::LOGOUT_DUE.tag(),
-    tables::LOGOUT_SWEEP.tag(),
-    tables::USED_ASSERTION.tag(),
-    tables::CLIENT_CUTOFF.tag(),
-    tables::OPENID_EXPIRY.tag(),
-    tables::DELETION.tag(),
-    tables::WEBHOOK.tag(),
-    tables::WEBHOOK_STATE.tag(),
-    tables::DEAD_LETTER.tag(),
-    tables::CONSENT.tag(),
-    tables::OPENID_KEY.tag(),
-    tables::SIGNING_KEY.tag(),
-    tables::AUDIT_HEAD.tag(),
-    tables::AUDIT.tag(),
-    tables::AUDIT_RELEASED.tag(),
-];
 
 #[cfg(test)]
 mod tests {

@@ -3,8 +3,6 @@
 //! A new cluster starts at the present time. Later times in the rows move back by the difference between the clocks. So
 //! expired data stays expired, valid data stays valid for the intended duration, and recent data has no time in the future.
 
-pub(super) mod times;
-
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -30,7 +28,16 @@ use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
 use crate::webhook::{DeadLetter, OldSecret, SendingError, Webhook, WebhookState};
 use crate::{AccountId, Rejection, Rows, Timestamp};
-use times::{TABLES, Times};
+
+/// What [`move_back`] does with a table.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Times {
+    /// The rows contain no times.
+    None,
+    /// [`super::renew`] deletes the rows.
+    Dropped,
+    Shift(fn(&mut dyn Rows, AccountId, Back) -> Result<(), Rejection>),
+}
 
 /// Moves times back by the difference between `was`, which the cluster had reached, and `present`. Skips the rows that
 /// [`super::renew`] deletes.
@@ -42,9 +49,9 @@ pub fn move_back(rows: &mut dyn Rows, was: Timestamp, present: Timestamp) -> Res
     let mut after = None;
     while let Some(account) = next_account(rows, after) {
         after = Some(account);
-        for (_, treatment) in TABLES {
-            if let Times::Move(step) = treatment {
-                step(rows, account, back)?;
+        for table in tables::OF_ACCOUNTS {
+            if let Times::Shift(shift) = table.times {
+                shift(rows, account, back)?;
             }
         }
     }
@@ -53,7 +60,7 @@ pub fn move_back(rows: &mut dyn Rows, was: Timestamp, present: Timestamp) -> Res
 
 /// Moves times later than `present` back by `by_ms`.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Back {
+pub(crate) struct Back {
     present: Timestamp,
     by_ms: u64,
 }
@@ -65,7 +72,12 @@ impl Back {
         }
     }
 
-    fn table<V>(self, table: &Table<V>, rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection>
+    pub(crate) fn table<V>(
+        self,
+        table: &Table<V>,
+        rows: &mut dyn Rows,
+        account: AccountId,
+    ) -> Result<(), Rejection>
     where
         V: HasTimes + Clone + PartialEq + Serialize + DeserializeOwned,
     {
@@ -81,7 +93,7 @@ impl Back {
     }
 }
 
-fn move_trails(rows: &mut dyn Rows, account: AccountId, back: Back) -> Result<(), Rejection> {
+pub(crate) fn move_trails(rows: &mut dyn Rows, account: AccountId, back: Back) -> Result<(), Rejection> {
     for trail in [Trail::Acts, Trail::Checks] {
         MovedTrail::by(Chain { account, trail }, back).finish(rows)?;
     }
@@ -151,7 +163,7 @@ impl MovedTrail {
 }
 
 /// Visits all times in a row. Implementations destructure the complete type, so that a new field is not forgotten.
-trait HasTimes {
+pub(crate) trait HasTimes {
     fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp));
 }
 
@@ -263,8 +275,6 @@ impl HasTimes for KeyState {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
     use crate::audit::{self, Observation};
     use crate::authority::Caller;
@@ -279,37 +289,15 @@ mod tests {
         AccountId::parse(&format!("{:012}", 100_000_000_000 + number)).unwrap()
     }
 
-    fn unhex(text: &str) -> Vec<u8> {
-        (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
-    }
-
-    #[test]
-    fn each_table_is_named_with_what_becomes_of_its_times() {
-        let source = include_str!("../rows/tables.rs").split("#[cfg(test)]").next().unwrap();
-        let consts = source.lines().filter_map(|line| line.trim().strip_prefix("pub(crate) const "));
-        let tables = consts.filter(|line| line.contains("Table<")).filter_map(|line| line.split(':').next());
-        assert_eq!(tables.collect::<BTreeSet<_>>(), TABLES.iter().map(|(name, _)| *name).collect());
-    }
-
     /// Uses the sample row of each table. All times in the samples are the same, and here they are in the future.
     #[test]
     fn no_time_stays_in_the_future() {
         let mut rows = MemoryRows::of_the_first_release();
-        let mut samples = BTreeSet::new();
-        for (number, line) in include_str!("../tests/golden/golden.txt").lines().enumerate() {
-            let [name, key, value] = line.split(' ').collect::<Vec<_>>()[..] else { continue };
-            // The test below checks the audit trails.
-            let Some(name) = name.strip_prefix("row/").filter(|name| !name.starts_with("AUDIT")) else {
-                continue;
-            };
-            let key = match key.strip_prefix("a/account/") {
-                Some(rest) => [&b"a"[..], account(number).as_bytes(), &unhex(rest)].concat(),
-                None => unhex(key),
-            };
-            rows.put(&key, &unhex(value));
-            samples.insert(name);
+        // The tests below check the audit trails.
+        let samples = crate::tests::golden::sample_rows().filter(|sample| !sample.table.starts_with("AUDIT"));
+        for (number, sample) in samples.enumerate() {
+            rows.put(&sample.key_in(account(number)), &sample.value);
         }
-        assert_eq!(samples.len() + 3, TABLES.len());
         let was = Timestamp(1_790_000_000_123);
         let bytes = postcard::to_stdvec(&was).unwrap();
         let holding = |rows: &MemoryRows| {

@@ -1,6 +1,6 @@
 //! All tables with their tags. A tag must never be reused for another table.
 
-use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, Table, from_bytes};
+use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, from_bytes};
 use crate::account::Account;
 use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::cluster::{ClusterSecrets, SetupOffer};
@@ -10,7 +10,8 @@ use crate::holder::KeyHolder;
 use crate::hosted::WayBack;
 use crate::key::SigningKey;
 use crate::level::{
-    ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID, STEP_UP,
+    ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID,
+    STEP_UP,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -33,6 +34,7 @@ use crate::openid::secret::ClientSecret;
 use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
 use crate::operator::Rights;
+use crate::restore::present::{Times, move_trails};
 use crate::restore::{Restore, RestorePart};
 use crate::role::Role;
 use crate::self_service::SelfService;
@@ -46,147 +48,183 @@ use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
 use crate::webhook::{DeadLetter, Webhook, WebhookState};
 use crate::{
-    AccountId, ApiKeyId, Email, FactorId, GroupId, Principal, SecretHash, ServiceId, SubjectId, Timestamp,
-    UserId,
+    AccountId, ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SubjectId,
+    Timestamp, UserId,
 };
 
-pub(crate) const ACCOUNT: Table<Account> = Table::new(0x01);
-pub(crate) const HOLDER: Table<KeyHolder> = Table::new(0x02);
-pub(crate) const SETTINGS: Table<Settings> = Table::new(0x03);
-pub(crate) const SIGN_IN: Table<SignInPolicy> = Table::new(0x04);
-pub(crate) const SELF_SERVICE: Table<SelfService> = Table::new(0x05);
-/// By user id.
-pub(crate) const USER: Table<User> = Table::new(0x10);
-/// By folded name.
-pub(crate) const USER_NAME: Table<UserId> = Table::new(0x11);
-/// By folded e-mail address.
-pub(crate) const USER_EMAIL: Table<UserId> = Table::new(0x12);
-/// By user id. Separate from the user, so that only a password change changes its revision.
-pub(crate) const PASSWORD: Table<Password> = Table::new(0x13);
-/// By user id. Separate from the user, so that a sign-in does not change the user's revision.
-pub(crate) const ATTEMPTS: Table<Attempts> = Table::new(0x14);
-/// By user id, then factor id.
-pub(crate) const FACTOR: Table<Factor> = Table::new(0x15);
-/// By user id.
-pub(crate) const FAILED_CODES: Table<FailedAttempts> = Table::new(0x16);
-/// By user id, then the kind by which the mail is counted (one byte), then the id of the mail.
-pub(crate) const MAIL_LINK: Table<IssuedLink> = Table::new(0x17);
-/// By subject id.
-pub(crate) const SUBJECT: Table<Subject> = Table::new(0x18);
-/// By subject id, then key id.
-pub(crate) const SUBJECT_KEY: Table<SubjectKey> = Table::new(0x19);
-/// By the hash of the key.
-pub(crate) const SUBJECT_KEY_HASH: Table<(SubjectId, ApiKeyId)> = Table::new(0x1a);
-/// By user id: the address that the user has confirmed. It counts until the address changes.
-pub(crate) const CONFIRMED_EMAIL: Table<ConfirmedEmail> = Table::new(0x1b);
-/// By user id, then device id.
-pub(crate) const REMEMBERED: Table<RememberedDevice> = Table::new(0x1c);
-/// By the id of the link: the principal that requested it.
-pub(crate) const LINK_AUTHOR: Table<Principal> = Table::new(0x1d);
-/// By user id: the address that an administrator has vouched for.
-pub(crate) const VOUCHED_EMAIL: Table<Email> = Table::new(0x1e);
-/// By service account id.
-pub(crate) const SERVICE: Table<ServiceAccount> = Table::new(0x20);
-/// By folded name.
-pub(crate) const SERVICE_NAME: Table<ServiceId> = Table::new(0x21);
-/// By service account id, then key id.
-pub(crate) const API_KEY: Table<ApiKey> = Table::new(0x22);
-/// By the hash of the key.
-pub(crate) const API_KEY_HASH: Table<(ServiceId, ApiKeyId)> = Table::new(0x23);
-/// By name.
-pub(crate) const ROLE: Table<Role> = Table::new(0x30);
-/// By permission, NUL, role.
-pub(crate) const PERMISSION_ROLE: Table<()> = Table::new(0x31);
-/// By principal, then role.
-pub(crate) const MEMBERSHIP: Table<Membership> = Table::new(0x40);
-/// By role, NUL, principal.
-pub(crate) const ROLE_MEMBER: Table<()> = Table::new(0x41);
-/// By session id.
-pub(crate) const SESSION: Table<Session> = Table::new(0x50);
-/// By principal, then session id.
-pub(crate) const PRINCIPAL_SESSION: Table<()> = Table::new(0x51);
-/// By the hash of the refresh token, or of the part that all tokens of a session share.
-pub(crate) const REFRESH: Table<RefreshPointer> = Table::new(0x52);
-/// By expiry (big endian), then session id.
-pub(crate) const SESSION_EXPIRY: Table<()> = Table::new(0x53);
-/// By session id, then generation (big endian): the reverse of `REFRESH`.
-pub(crate) const SESSION_REFRESH: Table<SecretHash> = Table::new(0x54);
-/// By session id: only if the last proof of the user differs from a password at the opening of the session.
-pub(crate) const SESSION_PROOF: Table<SessionProof> = Table::new(0x55);
-/// By session id: the factor that was last added in the session.
-pub(crate) const ADDED_FACTOR: Table<FactorId> = Table::new(0x56);
-/// By user id.
-pub(crate) const TRUSTED_EMAIL: Table<TrustedEmail> = Table::new(0x57);
-/// By key id.
-pub(crate) const SIGNING_KEY: Table<SigningKey> = Table::new(0x60);
-/// By trail.
-pub(crate) const AUDIT_HEAD: Table<AuditHead> = Table::new(0x70);
-/// By trail, then sequence number (big endian).
-pub(crate) const AUDIT: Table<AuditRecord> = Table::new(0x71);
-/// By trail.
-pub(crate) const AUDIT_RELEASED: Table<Released> = Table::new(0x72);
-/// By group id.
-pub(crate) const GROUP: Table<Group> = Table::new(0x80);
-/// By folded name.
-pub(crate) const GROUP_NAME: Table<GroupId> = Table::new(0x81);
-/// By group id, then principal.
-pub(crate) const GROUP_MEMBER: Table<Membership> = Table::new(0x82);
-/// By principal, then group id.
-pub(crate) const MEMBER_GROUP: Table<()> = Table::new(0x83);
-/// By webhook id.
-pub(crate) const WEBHOOK: Table<Webhook> = Table::new(0x84);
-/// By webhook id.
-pub(crate) const WEBHOOK_STATE: Table<WebhookState> = Table::new(0x85);
-/// By webhook id, then the number of the record (big endian).
-pub(crate) const DEAD_LETTER: Table<DeadLetter> = Table::new(0x86);
-/// By user id.
-pub(crate) const DELETION: Table<Deletion> = Table::new(0x87);
-/// By key id.
-pub(crate) const OPENID_KEY: Table<Key> = Table::new(0x90);
-/// By client id.
-pub(crate) const OPENID_CLIENT: Table<Client> = Table::new(0x91);
-/// By client id, NUL, secret id.
-pub(crate) const CLIENT_SECRET: Table<ClientSecret> = Table::new(0x92);
-/// By session id.
-pub(crate) const CLIENT_SESSION: Table<ClientSession> = Table::new(0x93);
-pub(crate) const OPENID_SETTINGS: Table<OpenIdSettings> = Table::new(0x94);
-/// By user id, then client id.
-pub(crate) const CONSENT: Table<Consent> = Table::new(0x95);
-/// By the hash of the code that the device shows.
-pub(crate) const DEVICE: Table<DeviceRequest> = Table::new(0x96);
-/// By the id of the browser's session, then client id.
-pub(crate) const LOGOUT_NOTICE: Table<()> = Table::new(0x98);
-/// By user id: the address that the user entered.
-pub(crate) const OWN_EMAIL: Table<Email> = Table::new(0x99);
-/// By the normalized resource URI.
-pub(crate) const RESOURCE: Table<ResourceOwner> = Table::new(0x97);
-/// By user id, then the id of the browser's session, then client id.
-pub(crate) const LOGOUT_TARGET: Table<Target> = Table::new(0x9a);
-/// By revision (big endian), then the key of the target.
-pub(crate) const LOGOUT_DUE: Table<()> = Table::new(0x9b);
-/// By scope.
-pub(crate) const LOGOUT_SWEEP: Table<Sweep> = Table::new(0x9c);
-/// By the digest of the assertion.
-pub(crate) const USED_ASSERTION: Table<UsedAssertion> = Table::new(0x9d);
-/// By client id.
-pub(crate) const CLIENT_CUTOFF: Table<Cutoff> = Table::new(0x9e);
-/// By expiry (big endian), then the tag and key of the row that expires.
-pub(crate) const OPENID_EXPIRY: Table<()> = Table::new(0x9f);
+/// Makes a constant for each table of accounts, and [`OF_ACCOUNTS`].
+///
+/// | column | |
+/// |---|---|
+/// | `since` | the feature level that introduced the table |
+/// | `restore` | a [`RestoreRule`] |
+/// | `times` | what a new cluster does with times in the future: `shift` them (see `has_times!`); `none` if the rows have no times; `dropped` if it deletes the rows; `chain` for audit records |
+/// | `check` | only if the type got new variants later: whether a cluster of a given level can decode a value |
+macro_rules! tables {
+    ($(
+        $(#[$doc:meta])*
+        $name:ident: $value:ty = $tag:literal, since $since:ident, restore $restore:ident, times $times:ident
+        $(, check $check:ident)?;
+    )*) => {
+        $($(#[$doc])* pub(crate) const $name: Table<$value> = Table::new($tag);)*
 
-/// By id with all bits inverted, so that the newest comes first.
-pub(crate) const MAIL: Table<Mail> = Table::new(0xa0);
-/// By id.
-pub(crate) const INVITATION: Table<Invitation> = Table::new(0xa1);
-/// By the name of the kind, NUL, language.
-pub(crate) const MAIL_TEXT: Table<MailText> = Table::new(0xa2);
-/// By user id.
-pub(crate) const USER_LANGUAGE: Table<crate::Label> = Table::new(0xa8);
-/// By the id of the mail.
-pub(crate) const LINK_WAY_BACK: Table<WayBack> = Table::new(0xa9);
-/// By user id: only for users who had to wait for approval.
-pub(crate) const USER_WAY_BACK: Table<WayBack> = Table::new(0xaa);
+        /// All tables with rows of accounts.
+        pub(crate) const OF_ACCOUNTS: &[Kind] = &[$(Kind {
+            #[cfg(test)]
+            name: stringify!($name),
+            tag: $tag,
+            since: $since,
+            restore: RestoreRule::$restore,
+            times: tables!(@times $times $name),
+            decodes: tables!(@check $value $(, $check)?),
+        }),*];
+    };
+    (@times none $name:ident) => { Times::None };
+    (@times dropped $name:ident) => { Times::Dropped };
+    (@times shift $name:ident) => { Times::Shift(|rows, account, back| back.table(&$name, rows, account)) };
+    (@times chain $name:ident) => { Times::Shift(move_trails) };
+    (@check $value:ty) => { |value, _| from_bytes::<$value>(value).is_ok() };
+    (@check $value:ty, $check:ident) => { $check };
+}
 
-/// By folded e-mail address of a root user.
+tables! {
+    ACCOUNT: Account = 0x01, since FIRST, restore FromBackup, times shift;
+    HOLDER: KeyHolder = 0x02, since FIRST, restore Merge, times none;
+    SETTINGS: Settings = 0x03, since FIRST, restore FromBackup, times none;
+    SIGN_IN: SignInPolicy = 0x04, since FACTORS, restore FromBackup, times shift;
+    SELF_SERVICE: SelfService = 0x05, since ADDRESSES, restore FromBackup, times none;
+    /// By user id.
+    USER: User = 0x10, since FIRST, restore FromBackup, times shift;
+    /// By folded name.
+    USER_NAME: UserId = 0x11, since FIRST, restore FromBackup, times none;
+    /// By folded email address.
+    USER_EMAIL: UserId = 0x12, since FIRST, restore FromBackup, times none;
+    /// By user id. Separate from the user, so that only a password change changes its revision.
+    PASSWORD: Password = 0x13, since FIRST, restore FromBackup, times shift;
+    /// By user id. Separate from the user, so that a sign-in does not change the user's revision.
+    ATTEMPTS: Attempts = 0x14, since FIRST, restore FromBackup, times shift;
+    /// By user id, then factor id.
+    FACTOR: Factor = 0x15, since FACTORS, restore Merge, times shift;
+    /// By user id.
+    FAILED_CODES: FailedAttempts = 0x16, since FACTORS, restore Merge, times shift;
+    /// By user id, then the kind by which the email is counted (one byte), then the id of the email.
+    MAIL_LINK: IssuedLink = 0x17, since MAILS, restore Never, times dropped;
+    /// By subject id.
+    SUBJECT: Subject = 0x18, since FIRST, restore FromBackup, times shift;
+    /// By subject id, then key id.
+    SUBJECT_KEY: SubjectKey = 0x19, since FIRST, restore Merge, times shift;
+    /// By the hash of the key.
+    SUBJECT_KEY_HASH: (SubjectId, ApiKeyId) = 0x1a, since FIRST, restore Merge, times none;
+    /// By user id: the email address that the user has confirmed. It counts until the address changes.
+    CONFIRMED_EMAIL: ConfirmedEmail = 0x1b, since MAILS, restore FromBackup, times shift;
+    /// By user id, then device id.
+    REMEMBERED: RememberedDevice = 0x1c, since FACTORS, restore Never, times dropped;
+    /// By the id of the link: the principal that requested it.
+    LINK_AUTHOR: Principal = 0x1d, since ADDRESSES, restore Never, times dropped;
+    /// By user id: the email address that an administrator has vouched for.
+    VOUCHED_EMAIL: Email = 0x1e, since ADDRESSES, restore FromBackup, times none;
+    /// By service account id.
+    SERVICE: ServiceAccount = 0x20, since FIRST, restore FromBackup, times shift;
+    /// By folded name.
+    SERVICE_NAME: ServiceId = 0x21, since FIRST, restore FromBackup, times none;
+    /// By service account id, then key id.
+    API_KEY: ApiKey = 0x22, since FIRST, restore Merge, times shift;
+    /// By the hash of the key.
+    API_KEY_HASH: (ServiceId, ApiKeyId) = 0x23, since FIRST, restore Merge, times none;
+    /// By name.
+    ROLE: Role = 0x30, since FIRST, restore FromBackup, times shift;
+    /// By permission, NUL, role.
+    PERMISSION_ROLE: () = 0x31, since FIRST, restore FromBackup, times none;
+    /// By principal, then role.
+    MEMBERSHIP: Membership = 0x40, since FIRST, restore FromBackup, times shift;
+    /// By role, NUL, principal.
+    ROLE_MEMBER: () = 0x41, since FIRST, restore FromBackup, times none;
+    /// By session id.
+    SESSION: Session = 0x50, since FIRST, restore Merge, times dropped, check is_session;
+    /// By principal, then session id.
+    PRINCIPAL_SESSION: () = 0x51, since FIRST, restore Never, times dropped;
+    /// By the hash of the refresh token, or of the part that all tokens of a session share.
+    REFRESH: RefreshPointer = 0x52, since FIRST, restore Never, times dropped;
+    /// By expiry (big endian), then session id.
+    SESSION_EXPIRY: () = 0x53, since FIRST, restore Never, times dropped;
+    /// By session id, then generation (big endian): the reverse of `REFRESH`.
+    SESSION_REFRESH: SecretHash = 0x54, since FIRST, restore Never, times dropped;
+    /// By session id: only if the last proof of the user differs from a password at the opening of the session.
+    SESSION_PROOF: SessionProof = 0x55, since OPENID, restore Never, times dropped, check is_proof;
+    /// By session id: the factor that was last added in the session.
+    ADDED_FACTOR: FactorId = 0x56, since STEP_UP, restore Never, times dropped;
+    /// By user id.
+    TRUSTED_EMAIL: TrustedEmail = 0x57, since STEP_UP, restore FromBackup, times none;
+    /// By key id.
+    SIGNING_KEY: SigningKey = 0x60, since FIRST, restore KeepCurrent, times shift;
+    /// By trail.
+    AUDIT_HEAD: AuditHead = 0x70, since FIRST, restore KeepCurrent, times none;
+    /// By trail, then sequence number (big endian).
+    AUDIT: AuditRecord = 0x71, since FIRST, restore KeepCurrent, times chain;
+    /// By trail.
+    AUDIT_RELEASED: Released = 0x72, since HISTORY, restore KeepCurrent, times none;
+    /// By group id.
+    GROUP: Group = 0x80, since GROUPS, restore FromBackup, times shift;
+    /// By folded name.
+    GROUP_NAME: GroupId = 0x81, since GROUPS, restore FromBackup, times none;
+    /// By group id, then principal.
+    GROUP_MEMBER: Membership = 0x82, since GROUPS, restore FromBackup, times shift;
+    /// By principal, then group id.
+    MEMBER_GROUP: () = 0x83, since GROUPS, restore FromBackup, times none;
+    /// By webhook id.
+    WEBHOOK: Webhook = 0x84, since CONSOLE, restore KeepCurrent, times shift;
+    /// By webhook id.
+    WEBHOOK_STATE: WebhookState = 0x85, since CONSOLE, restore KeepCurrent, times shift;
+    /// By webhook id, then the number of the record (big endian).
+    DEAD_LETTER: DeadLetter = 0x86, since CONSOLE, restore KeepCurrent, times shift;
+    /// By user id.
+    DELETION: Deletion = 0x87, since CONSOLE, restore KeepCurrent, times shift;
+    /// By key id.
+    OPENID_KEY: Key = 0x90, since OPENID, restore KeepCurrent, times shift;
+    /// By client id.
+    OPENID_CLIENT: Client = 0x91, since OPENID, restore FromBackup, times shift, check is_client;
+    /// By client id, NUL, secret id.
+    CLIENT_SECRET: ClientSecret = 0x92, since OPENID, restore Merge, times shift;
+    /// By session id.
+    CLIENT_SESSION: ClientSession = 0x93, since OPENID, restore Never, times dropped;
+    OPENID_SETTINGS: OpenIdSettings = 0x94, since OPENID, restore FromBackup, times none;
+    /// By user id, then client id.
+    CONSENT: Consent = 0x95, since OPENID, restore KeepCurrent, times shift;
+    /// By the hash of the code that the device shows.
+    DEVICE: DeviceRequest = 0x96, since OPENID, restore Never, times dropped;
+    /// By the normalized resource URI.
+    RESOURCE: ResourceOwner = 0x97, since OPENID, restore FromBackup, times none;
+    /// By the id of the browser's session, then client id.
+    LOGOUT_NOTICE: () = 0x98, since OPENID, restore Never, times dropped;
+    /// By user id: the email address that the user entered.
+    OWN_EMAIL: Email = 0x99, since OPENID, restore FromBackup, times none;
+    /// By user id, then the id of the browser's session, then client id.
+    LOGOUT_TARGET: Target = 0x9a, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By revision (big endian), then the key of the target.
+    LOGOUT_DUE: () = 0x9b, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By scope.
+    LOGOUT_SWEEP: Sweep = 0x9c, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By the digest of the assertion.
+    USED_ASSERTION: UsedAssertion = 0x9d, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By client id.
+    CLIENT_CUTOFF: Cutoff = 0x9e, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By expiry (big endian), then the tag and key of the row that expires.
+    OPENID_EXPIRY: () = 0x9f, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By id with all bits inverted, so that the newest comes first.
+    MAIL: Mail = 0xa0, since MAILS, restore Never, times dropped, check is_mail;
+    /// By id.
+    INVITATION: Invitation = 0xa1, since MAILS, restore Never, times dropped;
+    /// By the name of the kind, NUL, language.
+    MAIL_TEXT: MailText = 0xa2, since MAILS, restore FromBackup, times none;
+    /// By user id.
+    USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;
+    /// By the id of the email.
+    LINK_WAY_BACK: WayBack = 0xa9, since HOSTED_FLOWS, restore Never, times dropped;
+    /// By user id: only for users who had to wait for approval.
+    USER_WAY_BACK: WayBack = 0xaa, since HOSTED_FLOWS, restore FromBackup, times none;
+}
+
+/// By folded email address of a root user.
 pub(crate) const ROOT_EMAIL: GlobalTable<AccountId> = GlobalTable::new(0x01);
 pub(crate) const CLUSTER_SECRETS: GlobalTable<ClusterSecrets> = GlobalTable::new(0x02);
 /// By the hash of the key that owns an account.
@@ -199,11 +237,11 @@ pub(crate) const NODE: GlobalTable<Node> = GlobalTable::new(0x05);
 pub(crate) const JOIN_TOKEN: GlobalTable<JoinToken> = GlobalTable::new(0x06);
 pub(crate) const NODE_AUTHORITY: GlobalTable<NodeAuthority> = GlobalTable::new(0x07);
 pub(crate) const SETUP_OFFER: GlobalTable<SetupOffer> = GlobalTable::new(0x08);
-/// The public address of the cluster, for applications and browsers.
+/// The public URL of the cluster, for applications and browsers.
 pub(crate) const OPENID_BASE: GlobalTable<Base> = GlobalTable::new(0x09);
 pub(crate) const MAIL_SERVER: GlobalTable<MailServer> = GlobalTable::new(0x0a);
-/// By rank, then time (big endian), account and id: the time at which a mail must be sent, expires or must be
-/// deleted. The value is the time from which the mail need not be sent.
+/// By rank, then time (big endian), account and id: the time at which an email must be sent, expires or must be
+/// deleted. The value is the time from which the email need not be sent.
 pub(crate) const MAIL_DUE: GlobalTable<Timestamp> = GlobalTable::new(0x0b);
 /// By the id of a user of the account `default`.
 pub(crate) const OPERATOR: GlobalTable<Rights> = GlobalTable::new(0x0c);
@@ -213,80 +251,6 @@ pub(crate) const LEADER_WORK: GlobalTable<()> = GlobalTable::new(0x0d);
 pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 /// By account, then number (big endian).
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
-
-/// All tables with rows of accounts. Rows of other tables are not restored from a backup.
-pub(crate) const OF_ACCOUNTS: [Kind; 70] = [
-    ACCOUNT.kind(),
-    HOLDER.kind(),
-    SETTINGS.kind(),
-    SIGN_IN.kind().since(FACTORS),
-    USER.kind(),
-    USER_NAME.kind(),
-    USER_EMAIL.kind(),
-    PASSWORD.kind(),
-    ATTEMPTS.kind(),
-    FACTOR.kind().since(FACTORS),
-    FAILED_CODES.kind().since(FACTORS),
-    MAIL_LINK.kind().since(MAILS),
-    CONFIRMED_EMAIL.kind().since(MAILS),
-    REMEMBERED.kind().since(FACTORS),
-    SELF_SERVICE.kind().since(ADDRESSES),
-    LINK_AUTHOR.kind().since(ADDRESSES),
-    VOUCHED_EMAIL.kind().since(ADDRESSES),
-    SUBJECT.kind(),
-    SUBJECT_KEY.kind(),
-    SUBJECT_KEY_HASH.kind(),
-    SERVICE.kind(),
-    SERVICE_NAME.kind(),
-    API_KEY.kind(),
-    API_KEY_HASH.kind(),
-    ROLE.kind(),
-    PERMISSION_ROLE.kind(),
-    MEMBERSHIP.kind(),
-    ROLE_MEMBER.kind(),
-    SESSION.kind().read_by(is_session),
-    PRINCIPAL_SESSION.kind(),
-    REFRESH.kind(),
-    SESSION_EXPIRY.kind(),
-    SESSION_REFRESH.kind(),
-    ADDED_FACTOR.kind().since(STEP_UP),
-    TRUSTED_EMAIL.kind().since(STEP_UP),
-    SIGNING_KEY.kind(),
-    AUDIT_HEAD.kind(),
-    AUDIT.kind(),
-    AUDIT_RELEASED.kind().since(HISTORY),
-    GROUP.kind().since(GROUPS),
-    GROUP_NAME.kind().since(GROUPS),
-    GROUP_MEMBER.kind().since(GROUPS),
-    MEMBER_GROUP.kind().since(GROUPS),
-    WEBHOOK.kind().since(CONSOLE),
-    WEBHOOK_STATE.kind().since(CONSOLE),
-    DEAD_LETTER.kind().since(CONSOLE),
-    DELETION.kind().since(CONSOLE),
-    OPENID_KEY.kind().since(OPENID),
-    OPENID_CLIENT.kind().since(OPENID).read_by(is_client),
-    CLIENT_SECRET.kind().since(OPENID),
-    CLIENT_SESSION.kind().since(OPENID),
-    SESSION_PROOF.kind().since(OPENID).read_by(is_proof),
-    OPENID_SETTINGS.kind().since(OPENID),
-    CONSENT.kind().since(OPENID),
-    DEVICE.kind().since(OPENID),
-    RESOURCE.kind().since(OPENID),
-    LOGOUT_NOTICE.kind().since(OPENID),
-    LOGOUT_TARGET.kind().since(CLIENT_SESSIONS),
-    LOGOUT_DUE.kind().since(CLIENT_SESSIONS),
-    LOGOUT_SWEEP.kind().since(CLIENT_SESSIONS),
-    USED_ASSERTION.kind().since(CLIENT_SESSIONS),
-    CLIENT_CUTOFF.kind().since(CLIENT_SESSIONS),
-    OPENID_EXPIRY.kind().since(CLIENT_SESSIONS),
-    OWN_EMAIL.kind().since(OPENID),
-    MAIL.kind().since(MAILS).read_by(is_mail),
-    INVITATION.kind().since(MAILS),
-    MAIL_TEXT.kind().since(MAILS),
-    USER_LANGUAGE.kind().since(HOSTED_FLOWS),
-    LINK_WAY_BACK.kind().since(HOSTED_FLOWS),
-    USER_WAY_BACK.kind().since(HOSTED_FLOWS),
-];
 /// The cluster's level; see [`crate::level`].
 pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 

@@ -15,6 +15,7 @@ mod refusals;
 mod samples;
 mod sessions;
 mod stored;
+mod table_rules;
 mod variants;
 mod webhooks;
 
@@ -35,7 +36,7 @@ use crate::operator::Rights;
 use crate::restore::{Restore, RestorePart};
 use crate::rows::{is_row, prefix_of, tables};
 use crate::testing::MemoryRows;
-use crate::{Action, Rejection, Reply};
+use crate::{AccountId, Action, Rejection, Reply};
 use samples as sample;
 
 #[test]
@@ -86,7 +87,7 @@ fn the_page_on_the_audit_log_lists_all_actions() {
     }
 }
 
-/// The number of variants of enums that are part of a command and that `domain/level.rs` does not match one by
+/// The number of variants of enums that are part of a command and that no `Spec` matches one by
 /// one. If this test fails, give the new variant a level there, and then update the number here. Without a
 /// level, nodes that are not upgraded yet would decide the command differently.
 #[test]
@@ -129,8 +130,42 @@ fn all_actions() -> Vec<Action> {
     actions.concat()
 }
 
+/// A sample row in `golden.txt`.
+pub(crate) struct SampleRow {
+    pub(crate) table: &'static str,
+    is_global: bool,
+    /// In a table of accounts, the part after the account.
+    key: Vec<u8>,
+    pub(crate) value: Vec<u8>,
+}
+
+impl SampleRow {
+    /// The complete key.
+    pub(crate) fn key_in(&self, account: AccountId) -> Vec<u8> {
+        if self.is_global { self.key.clone() } else { [&prefix_of(account)[..], &self.key].concat() }
+    }
+}
+
+pub(crate) fn sample_rows() -> impl Iterator<Item = SampleRow> {
+    let unhex = |text: &str| -> Vec<u8> {
+        (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
+    };
+    include_str!("golden/golden.txt").lines().filter_map(move |line| {
+        let [table, key, value] = line.strip_prefix("row/")?.split(' ').collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        let below = key.strip_prefix("a/account/");
+        Some(SampleRow {
+            table,
+            is_global: below.is_none(),
+            key: unhex(below.unwrap_or(key)),
+            value: unhex(value),
+        })
+    })
+}
+
 /// Compares `actual` with the file of this name, or writes the file if `CONCLAVE_GOLDEN` is set.
-pub(crate) fn compare(name: &str, actual: &str) {
+fn compare(name: &str, actual: &str) {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
     if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
         std::fs::write(path, actual).unwrap();

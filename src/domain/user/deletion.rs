@@ -6,9 +6,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::authority::Me;
+use crate::authority::{Me, system_only};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
 use crate::user::{self, UserStatus};
 use crate::{
     AccountId, Actor, Context, Lifetime, Principal, Read, Rejection, Reply, Rows, Timestamp, UserId, level,
@@ -43,29 +44,16 @@ impl Deletion {
     }
 }
 
-impl DeletionCommand {
-    pub(crate) fn level(&self) -> u32 {
+impl Rule for DeletionCommand {
+    fn spec(&self) -> Spec {
         match self {
-            Self::Schedule { .. } | Self::Finish { .. } => level::CONSOLE,
-        }
-    }
-
-    pub(crate) fn is_for_system(&self) -> bool {
-        match self {
-            Self::Schedule { .. } => false,
-            Self::Finish { .. } => true,
-        }
-    }
-
-    pub(crate) fn is_sensitive(&self) -> bool {
-        match self {
-            Self::Schedule { .. } => true,
-            Self::Finish { .. } => false,
+            Self::Schedule { .. } => Spec::new(level::CONSOLE, Callers::SignedIn),
+            Self::Finish { .. } => Spec::new(level::CONSOLE, Callers::System),
         }
     }
 
     /// Users may delete themselves where the account allows it.
-    pub(crate) fn may(&self, me: &Me<'_>) -> Result<(), Rejection> {
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::Schedule { user } => {
                 if me.is(*user) && sign_in::of(me.rows(), me.account())?.users_leave {
@@ -73,11 +61,18 @@ impl DeletionCommand {
                 }
                 me.delete_user(*user)
             }
-            Self::Finish { .. } => Err(Rejection::Forbidden("the cluster itself".to_owned())),
+            Self::Finish { .. } => Err(system_only()),
         }
     }
 
-    pub(crate) fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            Self::Schedule { .. } => true,
+            Self::Finish { .. } => false,
+        })
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Schedule { user } => schedule(context, *user),
             Self::Finish { user } => match find(context.rows, context.account, *user)? {
@@ -87,7 +82,7 @@ impl DeletionCommand {
         }
     }
 
-    pub(crate) fn audit(&self) -> (&'static str, String) {
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
         match self {
             Self::Schedule { user } => ("user.schedule-delete", Principal::User(*user).to_string()),
             Self::Finish { user } => ("user.delete", Principal::User(*user).to_string()),

@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use super::{all_actions, compare, samples};
-use crate::apply::{is_silent, stands_in_transaction};
 use crate::authority::{Caller, may};
 use crate::testing::MemoryRows;
 use crate::{Action, Rejection};
@@ -14,7 +13,7 @@ fn each_command_keeps_its_level_callers_and_audit() {
     let yes = |is: bool| if is { "yes" } else { "no" };
     for action in all_actions() {
         let (name, level, callers) = (name_of(&action), action.level(), callers_of(&action));
-        let (fits, is_audited) = (yes(stands_in_transaction(&action).is_ok()), yes(!is_silent(&action)));
+        let (fits, is_audited) = (yes(action.spec().standalone.is_none()), yes(action.spec().is_audited));
         let line = format!("{name:48} {level:<5} {callers:13} {fits:11} {is_audited}");
         // The samples of `Action` contain one command of each nested enum.
         if !text.lines().any(|known| known == line) {

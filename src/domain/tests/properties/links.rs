@@ -13,6 +13,7 @@ use super::steps::{By, Step};
 use super::world::World;
 use crate::mail::ItemId;
 use crate::mail::link::LinkCommand;
+use crate::rule::{Callers, Rule};
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
 use crate::user::{Login, NewUser, UserChanges};
@@ -32,7 +33,8 @@ pub(super) fn step() -> impl Strategy<Value = Step> {
 
 /// Whether the action is sent without a session.
 pub(super) fn is_anonymous(action: &Action) -> bool {
-    matches!(action, Action::Register(_)) || matches!(action, Action::Link(link) if link.proves_itself())
+    matches!(action, Action::Register(_))
+        || matches!(action, Action::Link(link) if link.spec().callers == Callers::Anyone)
 }
 
 /// Requests and uses links for these users, and changes their addresses without one.

@@ -1,0 +1,95 @@
+//! The [`Spec`] of each flat variant of [`Action`]: those that hold no enum of commands. Their other rules are arms in
+//! `Me::may`, `is_sensitive`, `dispatch` and `described`.
+
+use super::Callers::{Anyone, KeyHolder, SignedIn, System};
+use super::{Rule, SESSION, Spec, WHOLE_COMMAND};
+use crate::Action;
+use crate::level::{FACTORS, FAMILIES, FIRST, HISTORY, HOSTED_FLOWS, OPERATIONS, ORDINARY_LIFE};
+use crate::sign_in::SignInSetting;
+
+const RESTORE: &str = "each step of a restore is a command of its own";
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
+pub(super) fn spec(action: &Action) -> Spec {
+    match action {
+        Action::CreateUser(_)
+        | Action::UpdateUser { .. }
+        | Action::SetUserStatus { .. }
+        | Action::SetPassword { .. }
+        | Action::DeleteUser { .. }
+        | Action::Unlock { .. }
+        | Action::CreateServiceAccount(_)
+        | Action::DeleteServiceAccount { .. }
+        | Action::SetServiceStatus { .. }
+        | Action::SetClient { .. }
+        | Action::AddApiKey { .. }
+        | Action::RevokeApiKey { .. }
+        | Action::CreateRole(_)
+        | Action::UpdateRole { .. }
+        | Action::DeleteRole { .. }
+        | Action::AssignRole { .. }
+        | Action::UnassignRole { .. }
+        | Action::SetRoles { .. }
+        | Action::EndSession { .. }
+        | Action::EndSessions { .. }
+        | Action::RotateSigningKey { .. }
+        | Action::ChangeSettings(_) => Spec::new(FIRST, SignedIn),
+        Action::ProvePassword { .. } => Spec::new(FIRST, SignedIn).standalone(SESSION),
+        Action::RemoveLogin { .. } => Spec::new(ORDINARY_LIFE, SignedIn),
+        Action::ChangeSignIn(changes) => {
+            Spec::new(changes.iter().map(SignInSetting::level).fold(FACTORS, u32::max), SignedIn)
+        }
+        Action::SetLanguage { .. } => Spec::new(HOSTED_FLOWS, SignedIn),
+
+        Action::CreateAccount(_)
+        | Action::Register(_)
+        | Action::OpenKeyAccount { .. }
+        | Action::Recover(_) => Spec::new(FIRST, Anyone),
+        Action::OpenSession(new) => Spec::new(new.level(), Anyone).standalone(SESSION),
+        Action::RefreshSession(_) => Spec::new(FIRST, Anyone).standalone(SESSION),
+        // A refresh writes its own record, if it differs from the one before.
+        Action::ContinueSession(_) => Spec::new(FAMILIES, Anyone).standalone(SESSION).unaudited(),
+        Action::RefuseSignIn(refused) => Spec::new(refused.why.level(), Anyone).standalone(SESSION),
+
+        Action::RotateHolder { .. }
+        | Action::SetRecovery { .. }
+        | Action::AddMember { .. }
+        | Action::RemoveMember { .. }
+        | Action::AddSubjectKey { .. }
+        | Action::RevokeSubjectKey { .. }
+        | Action::ShortenSubjectKey { .. } => Spec::new(FIRST, KeyHolder),
+
+        Action::InstallSecrets(_)
+        | Action::RehashPassword { .. }
+        | Action::OpenDefaultAccount(_)
+        | Action::CreateFirstAdmin(_) => Spec::new(FIRST, System),
+        Action::Reseal(new) => Spec::new(new.secret.level(), System),
+        Action::OfferSetup { .. } => Spec::new(OPERATIONS, System),
+        Action::ReopenAccount(_) => Spec::new(ORDINARY_LIFE, System),
+        Action::ClearUp(_) => Spec::new(HISTORY, System).unaudited(),
+        // It writes its own records.
+        Action::Observe(seen) => {
+            let level = seen.iter().map(|one| one.by.level()).max().unwrap_or(FIRST);
+            Spec::new(level, System).standalone(SESSION).unaudited()
+        }
+        Action::BeginRestore { .. } | Action::RestoreRows(_) | Action::AbandonRestore { .. } => {
+            Spec::new(OPERATIONS, System).standalone(RESTORE).unaudited()
+        }
+        Action::FinishRestore(_) => Spec::new(OPERATIONS, System).standalone(RESTORE),
+        // It must be allowed before the level rises. The leader proposes it only when all nodes support the new level.
+        Action::RaiseLevel { .. } => {
+            Spec::new(FIRST, System).standalone("a level is raised by a command of its own")
+        }
+
+        // `authority::may` checks the callers of the actions inside these two.
+        Action::Transaction(actions) => {
+            Spec::new(actions.iter().map(Action::level).max().unwrap_or(FIRST), SignedIn)
+        }
+        Action::Hosted { action, .. } => {
+            Spec::new(action.level().max(HOSTED_FLOWS), SignedIn).standalone(WHOLE_COMMAND)
+        }
+
+        // No cluster reaches that level, so a variant with neither a line here nor a rule is never applied.
+        _ => action.rule().map_or(Spec::new(u32::MAX, System), Rule::spec),
+    }
+}
