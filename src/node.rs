@@ -13,12 +13,14 @@ use std::time::Duration;
 
 use conclave_cluster::{Clock, Cluster, Fatal, FolderError, StartError, SystemClock};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::api::Api;
 use crate::api::limits::RequestLimits;
 use crate::app::accounts::Person;
 use crate::app::bootstrap::NotOpened;
+use crate::app::jobs::{self, Senders};
 use crate::app::nodes::{EnrolmentHandler, NodeRequestHandler, NotDiscovered, NotEnrolled};
 use crate::app::{self, App, KeyRing};
 use crate::auth::breached::{BreachedPasswords, UnusableFile};
@@ -47,12 +49,8 @@ pub struct Node {
     server: Server,
     /// How long the node still accepts requests after a stop has begun.
     grace: Duration,
-    opening: tokio::task::JoinHandle<()>,
-    recording: tokio::task::JoinHandle<()>,
-    keeping: tokio::task::JoinHandle<()>,
-    mailing: tokio::task::JoinHandle<()>,
-    telling: tokio::task::JoinHandle<()>,
-    saving: Option<tokio::task::JoinHandle<()>>,
+    jobs: JoinSet<()>,
+    senders: Senders,
     fatal: watch::Receiver<Option<String>>,
 }
 
@@ -175,28 +173,11 @@ impl Node {
             .await
             .map_err(|source| NodeError::Listen { address, source })?;
         let (told, fatal) = watch::channel(None);
-        let recording = tokio::spawn(Arc::clone(&app).record());
-        let mailing = tokio::spawn(Arc::clone(&app).send_mails());
-        let telling = tokio::spawn(Arc::clone(&app).send_webhooks());
-        let (nodes, level) = (Arc::clone(&app).keep_nodes(), Arc::clone(&app).keep_level());
-        let (reminding, comparing) =
-            (reload::remind(sources.tls.clone()), Arc::clone(&app).compare_token_secrets());
-        let (notices, trails) = (Arc::clone(&app).send_notices(), Arc::clone(&app).keep_trails());
-        let (tidying, watching) = (Arc::clone(&app).keep_tidy(), Arc::clone(&app).watch_cluster());
-        // All event feeds end when this task ends.
-        let feeding = Arc::clone(&app).wake_feeds();
-        let keeping = tokio::spawn(async {
-            let ((), (), (), (), (), (), (), (), ()) = futures_util::join!(
-                nodes, level, reminding, comparing, notices, trails, tidying, watching, feeding
-            );
-        });
-        let saving = config.backup.clone().map(|schedule| {
-            let app = Arc::clone(&app);
-            tokio::spawn(async move { app.save_backups(&schedule).await })
-        });
-        let opening = tokio::spawn(watch_over(app, sources.cluster.clone(), admin, founds, told));
-        let grace = config.shutdown_grace;
-        Ok(Self { sources, server, grace, opening, recording, keeping, mailing, telling, saving, fatal })
+        let senders = Senders::start(&app);
+        let mut jobs = jobs::start(&app, config.backup.clone());
+        jobs.spawn(reload::remind(sources.tls.clone()));
+        jobs.spawn(watch_over(app, sources.cluster.clone(), admin, founds, told));
+        Ok(Self { sources, server, grace: config.shutdown_grace, jobs, senders, fatal })
     }
 
     /// The cluster this node belongs to.
@@ -242,11 +223,7 @@ impl Node {
         let until = |end: Duration| Instant::now() + end;
         let (settled, stopped) = (until(SETTLE), until(STOP));
         self.sources.app.is_stopping.store(true, Ordering::Relaxed);
-        self.opening.abort();
-        self.keeping.abort();
-        if let Some(saving) = &self.saving {
-            saving.abort();
-        }
+        self.jobs.abort_all();
         // Load balancers need some time to notice that this node is not ready.
         tokio::time::sleep(self.grace).await;
         // Transfer the leadership before anything closes: requests that other nodes have sent here then go to the next
@@ -258,19 +235,19 @@ impl Node {
                 tracing::info!(%error, "stopping without a hand-over so far");
             }
         }
-        self.telling.abort();
+        self.senders.webhooks.abort();
         self.server.stop().await;
         self.sources.app.stop_recording();
         let (recorded, mailed) = tokio::join!(
-            tokio::time::timeout(FLUSH_TIMEOUT, &mut self.recording),
-            tokio::time::timeout(FLUSH_TIMEOUT, &mut self.mailing)
+            tokio::time::timeout(FLUSH_TIMEOUT, &mut self.senders.audit),
+            tokio::time::timeout(FLUSH_TIMEOUT, &mut self.senders.emails)
         );
         if mailed.is_err() {
-            self.mailing.abort();
+            self.senders.emails.abort();
             tracing::warn!("the node stops while a mail is sent: it may be sent again");
         }
         if recorded.is_err() {
-            self.recording.abort();
+            self.senders.audit.abort();
             let lost = self.sources.app.observer_stats().waiting;
             tracing::warn!(lost, "the node stops before all audit records of permission checks are written");
         }

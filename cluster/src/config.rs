@@ -27,7 +27,7 @@ pub struct Config {
     pub names: Vec<String>,
     /// Heartbeats and elections; *same*.
     pub timing: Timing,
-    /// Entries between two snapshots.
+    /// The fewest entries between two snapshots. A large snapshot also waits for the log to grow by a share of it.
     pub snapshot_every: u64,
     /// Entries kept in the log though a snapshot has them, for followers that are a little late.
     pub log_kept: u64,

@@ -40,6 +40,12 @@ pub trait Machine: Send + Sync + 'static {
         false
     }
 
+    /// Whether entries without commands forget expired history and requests, each at a revision of its own. Otherwise
+    /// only commands do, and an idle cluster keeps what a burst has left.
+    fn forgets_when_idle(&self, _rows: &View) -> bool {
+        false
+    }
+
     /// The removed nodes and the certificates that the rows record; `None` if they cannot be read. Called before the
     /// node listens, and at each [`crate::Cluster::follow_roster`].
     fn roster(&self, _rows: &View) -> Option<Roster> {

@@ -135,6 +135,7 @@ impl Node {
         tokio::spawn(watch_disk(Arc::downgrade(&core), core.store.durability()));
         tokio::spawn(gossip::keep_asking(Arc::downgrade(&core)));
         tokio::spawn(timekeeper::watch_clocks(Arc::downgrade(&core)));
+        tokio::spawn(shrink_snapshots(Arc::downgrade(&core)));
         tokio::spawn(recover(core, Arc::clone(&node.is_recovered)));
         Ok(node)
     }
@@ -360,6 +361,18 @@ async fn watch_disk(core: Weak<Core>, mut durability: watch::Receiver<Durability
     }
 }
 
+/// Replaces snapshots that are much larger than the state. An idle node would keep them for days.
+async fn shrink_snapshots(core: Weak<Core>) {
+    loop {
+        time::sleep(BETWEEN_SHRINKS).await;
+        let Some(core) = core.upgrade().filter(|core| !core.is_stopping()) else { return };
+        if core.store.has_oversized_snapshot() && !core.space.is_short() {
+            // Fails only when Raft has stopped, which `watch_raft` reports.
+            drop(core.raft.trigger().snapshot().await);
+        }
+    }
+}
+
 /// Waits until the cluster has confirmed the state of this node. Until then, the state may be older than what the
 /// node served before its restart.
 async fn recover(core: Arc<Core>, is_recovered: Arc<AtomicBool>) {
@@ -373,6 +386,7 @@ async fn recover(core: Arc<Core>, is_recovered: Arc<AtomicBool>) {
     }
 }
 
+const BETWEEN_SHRINKS: Duration = Duration::from_secs(10);
 /// For a whole stop.
 const STOP: Duration = Duration::from_secs(10);
 /// The part of it for the hand-over.

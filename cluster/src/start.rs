@@ -9,6 +9,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use tokio::net::TcpListener;
 use tokio::time::Instant;
 
@@ -46,7 +47,16 @@ impl Cluster {
     ///
     /// # Errors
     /// See [`StartError`].
-    pub async fn start(
+    pub fn start(
+        config: Config,
+        machine: Arc<dyn Machine>,
+        clock: Arc<dyn Clock>,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        // An `async fn` is compiled in the crate that awaits it, and with this one most of openraft.
+        Box::pin(Self::open_and_join(config, machine, clock))
+    }
+
+    async fn open_and_join(
         mut config: Config,
         machine: Arc<dyn Machine>,
         clock: Arc<dyn Clock>,

@@ -85,13 +85,14 @@ impl Core {
         }
     }
 
-    /// Writes an entry that only contains the time, when there has been no entry for a while.
+    /// Writes an entry that only contains the time, when there has been no entry for a while, or when expired records wait
+    /// for one.
     async fn write_time(&self) {
         let is_due = {
             let time = self.time();
             !time.is_known() || time.age(self.clock.steady()) >= OLDEST_STAMP
         };
-        if is_due && !self.space.is_short() {
+        if (is_due || self.store.is_overdue()) && !self.space.is_short() {
             let deadline = Instant::now() + OLDEST_STAMP;
             self.learn_time(deadline).await;
             if let Err(error) = self.write(Vec::new(), deadline).await {

@@ -13,7 +13,7 @@ use conclave_cluster::state::{AsOfError, Transaction, View};
 use conclave_cluster::{Cluster, Known, LogTime, Machine, NodeId, Roster, Unavailable, Verdict};
 use tokio::time::Instant;
 
-use crate::domain::level::{self, HISTORY, LEVEL};
+use crate::domain::level::{self, FORGETTING, HISTORY, LEVEL};
 use crate::domain::node;
 use crate::domain::{self, Command, Read, Rejection, Reply, Timestamp};
 
@@ -51,6 +51,10 @@ impl Machine for Rules {
 
     fn has_brief_requests(&self, rows: &View) -> bool {
         self.level(rows) >= HISTORY
+    }
+
+    fn forgets_when_idle(&self, rows: &View) -> bool {
+        self.level(rows) >= FORGETTING
     }
 
     fn roster(&self, rows: &View) -> Option<Roster> {

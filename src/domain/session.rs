@@ -399,22 +399,27 @@ pub(super) fn prune(
             break;
         }
         is_changed = true;
+        // No read of a kept revision can find this session valid, so its rows need not become history.
+        let forgets = level::of(rows)? >= level::FORGETTING;
+        let remove = |rows: &mut dyn super::Rows, key: Vec<u8>| {
+            if forgets { rows.forget(&key) } else { rows.delete(&key) }
+        };
         let generations = tables::SESSION_REFRESH.scan(rows, account, id, None, PRUNED_GENERATIONS)?;
         let is_last = generations.len() < PRUNED_GENERATIONS;
         for (path, hash) in generations {
-            tables::REFRESH.delete(rows, account, hash.value.as_bytes());
-            tables::SESSION_REFRESH.delete(rows, account, &path);
+            remove(rows, tables::REFRESH.key(account, hash.value.as_bytes()));
+            remove(rows, tables::SESSION_REFRESH.key(account, &path));
         }
         if is_last {
             if let Some(session) = tables::SESSION.get(rows, account, id)? {
                 let of_principal = [session.value.principal.key().as_slice(), id].concat();
-                tables::PRINCIPAL_SESSION.delete(rows, account, &of_principal);
+                remove(rows, tables::PRINCIPAL_SESSION.key(account, &of_principal));
             }
-            tables::SESSION.delete(rows, account, id);
-            tables::CLIENT_SESSION.delete(rows, account, id);
-            tables::SESSION_PROOF.delete(rows, account, id);
-            tables::ADDED_FACTOR.delete(rows, account, id);
-            tables::SESSION_EXPIRY.delete(rows, account, &key);
+            remove(rows, tables::SESSION.key(account, id));
+            remove(rows, tables::CLIENT_SESSION.key(account, id));
+            remove(rows, tables::SESSION_PROOF.key(account, id));
+            remove(rows, tables::ADDED_FACTOR.key(account, id));
+            remove(rows, tables::SESSION_EXPIRY.key(account, &key));
         }
     }
     Ok(is_changed)

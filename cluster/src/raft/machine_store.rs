@@ -78,8 +78,9 @@ impl RaftStateMachine<Types> for MachineStore {
         Ok(())
     }
 
-    async fn try_create_snapshot_builder(&mut self, _force: bool) -> Option<Self> {
-        Some(self.clone())
+    async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self> {
+        // openraft asks again after the next `snapshot_every` entries.
+        (force || self.store.is_snapshot_due()).then(|| self.clone())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {

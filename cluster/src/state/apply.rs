@@ -8,7 +8,7 @@ use bytes::Bytes;
 use crate::clock::LogTime;
 use crate::machine::{Applied, Machine, Proposal};
 
-use super::image::{Group, State};
+use super::image::{Group, Limits, State};
 use super::meta::LogPosition;
 use super::record::{Record, Space};
 use super::requests::Remembered;
@@ -29,6 +29,13 @@ impl State {
         proposals: &[Proposal],
     ) -> Vec<Applied> {
         self.meta.at = self.meta.at.max(at);
+        let bytes = proposals.iter().map(|proposal| proposal.command.len() as u64 + FRAME_BYTES);
+        self.logged += FRAME_BYTES + bytes.sum::<u64>();
+        if proposals.is_empty() && self.is_overdue(machine) {
+            // The digest changes, so this needs a revision.
+            self.meta.revision += 1;
+            self.forget(FORGOTTEN_WHEN_IDLE, 0);
+        }
         // By the rows before the entry.
         let has_brief = machine.has_brief_requests(&self.view());
         let applied = proposals.iter().map(|proposal| {
@@ -95,7 +102,7 @@ impl State {
             return Applied::Done {
                 revision: first.revision,
                 at: first.at,
-                reply: Bytes::copy_from_slice(&first.reply),
+                reply: Bytes::copy_from_slice(first.reply),
                 replayed: true,
             };
         }
@@ -106,14 +113,11 @@ impl State {
         let verdict = machine.apply(at, revision, &mut transaction, &proposal.command);
         let writes = transaction.into_writes();
         let ended = if verdict.keep { self.write(machine, &writes) } else { 0 };
-        // A copy, so that a reply cut out of a large buffer does not keep all of that in memory.
-        let reply = Arc::from(&verdict.reply[..]);
-        let remembered = Remembered { fingerprint: proposal.fingerprint, revision, at, reply };
-        self.count(&Record::request(space, proposal.request, &remembered), true);
+        let remembered =
+            Remembered { fingerprint: proposal.fingerprint, revision, at, reply: &verdict.reply };
+        self.count(&Record::request(space, proposal.request, remembered), true);
         self.requests_in(space).remember(proposal.request, remembered);
-        self.forget_history(ended);
-        self.forget_requests(Space::Requests, self.limits.requests_ms);
-        self.forget_requests(Space::BriefRequests, self.limits.brief_requests_ms);
+        self.forget(self.limits.forget_per_command, ended);
         Applied::Done { revision, at, reply: verdict.reply, replayed: false }
     }
 
@@ -130,7 +134,7 @@ impl State {
             self.count_row(machine, &row, false);
         }
         let ended = replaced.len();
-        self.keep_history(replaced);
+        self.keep_history(&replaced);
         ended
     }
 
@@ -150,40 +154,61 @@ impl State {
         self.count_in_group(machine, row.key(), hash, is_in);
     }
 
-    fn keep_history(&mut self, replaced: Vec<Row>) {
+    fn keep_history(&mut self, replaced: &[Row]) {
         let (ended, ended_at) = (self.meta.revision, self.meta.at);
-        for row in &replaced {
-            self.count(&Record::past(ended, ended_at, row), true);
+        for row in replaced {
+            self.count(&Record::past(ended, ended_at, row.get()), true);
         }
         self.history.keep(ended, ended_at, replaced);
     }
 
+    /// Whether expired records have been waiting for a command to forget them, so that an entry without commands does it.
+    pub(crate) fn is_overdue(&self, machine: &dyn Machine) -> bool {
+        let Limits { history_ms, requests_ms, brief_requests_ms, .. } = self.limits;
+        let oldest = [
+            (self.history.oldest(), history_ms),
+            (self.requests.oldest(), requests_ms),
+            (self.brief_requests.oldest(), brief_requests_ms),
+        ];
+        let is_overdue = |(oldest, kept_ms): (Option<(u64, LogTime)>, u64)| {
+            oldest.is_some_and(|(_, at)| self.is_over(at, kept_ms.saturating_add(OVERDUE_MS)))
+        };
+        oldest.into_iter().any(is_overdue) && machine.forgets_when_idle(&self.view())
+    }
+
+    /// Forgets about `most` expired records of each space, and as many more old rows as the command has ended.
+    fn forget(&mut self, most: usize, ended_now: usize) {
+        self.forget_history(most + ended_now);
+        self.forget_requests(Space::Requests, self.limits.requests_ms, most);
+        self.forget_requests(Space::BriefRequests, self.limits.brief_requests_ms, most);
+    }
+
     /// Forgets the history of whole commands, so that the rest is complete from `oldest` on.
-    fn forget_history(&mut self, ended_now: usize) {
-        let mut left = self.limits.forget_per_command + ended_now;
+    fn forget_history(&mut self, mut left: usize) {
         while left > 0
             && let Some((ended, at)) = self.history.oldest()
             && (self.is_over(at, self.limits.history_ms) || self.history.len() > self.limits.history_rows)
         {
             let forgotten = self.history.forget(ended);
             left = left.saturating_sub(forgotten.len().max(1));
-            for row in &*forgotten {
-                self.count(&Record::past(ended, at, row), false);
+            for row in &forgotten {
+                self.count(&Record::past(ended, at, row.get()), false);
             }
             self.meta.oldest = self.meta.oldest.max(ended);
         }
     }
 
-    fn forget_requests(&mut self, space: Space, kept_ms: u64) {
-        for _ in 0..=self.limits.forget_per_command {
+    fn forget_requests(&mut self, space: Space, kept_ms: u64, most: usize) {
+        for _ in 0..=most {
             let requests = self.requests_in(space);
             let count = requests.len();
-            let Some(&Remembered { revision, at, .. }) = requests.oldest() else { return };
+            let Some((revision, at)) = requests.oldest() else { return };
             if !self.is_over(at, kept_ms) && count <= self.limits.requests {
                 return;
             }
-            if let Some((id, remembered)) = self.requests_in(space).forget(revision) {
-                self.count(&Record::request(space, id, &remembered), false);
+            let forgotten = self.requests_in(space).forget(revision, |id, it| Record::request(space, id, it));
+            if let Some(record) = forgotten {
+                self.count(&record, false);
             }
         }
     }
@@ -219,3 +244,9 @@ fn add_or_subtract(sum: u128, hash: u128, is_in: bool) -> u128 {
 
 /// The bytes that a command adds beside its own: its audit record, the rows that it replaces, the remembered request.
 const RECORDS_BYTES: u64 = 1024;
+/// The bytes around an entry in the log, and around each of its commands.
+const FRAME_BYTES: u64 = 48;
+/// How long expired records wait for a command. Like the next constant, this is part of the digest.
+const OVERDUE_MS: u64 = 60_000;
+/// Takes some milliseconds. With an entry each second, a million records are gone in four minutes.
+const FORGOTTEN_WHEN_IDLE: usize = 4_096;

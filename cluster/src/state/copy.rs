@@ -55,8 +55,6 @@ pub(super) struct SledCopy {
     // Number of rows in packs, current and outdated ones.
     packed_rows: usize,
     meta_bytes: usize,
-    // Size of the packs that were read.
-    read_bytes: u64,
     is_current: bool,
 }
 
@@ -67,7 +65,7 @@ impl SledCopy {
         let db = config.open()?;
         let file = File::options().read(true).write(true).open(path.join("db"))?;
         let written = State::default();
-        Ok(Self { db, file, key, written, packed_rows: 0, meta_bytes: 0, read_bytes: 0, is_current: true })
+        Ok(Self { db, file, key, written, packed_rows: 0, meta_bytes: 0, is_current: true })
     }
 
     /// Writes a whole state into an empty database. Not durable before [`SledCopy::sync_all`].
@@ -135,7 +133,6 @@ impl SledCopy {
             take(Record::decode(&self.open_one(&name, &head)?).ok_or_else(|| Damage::new("record"))?)?;
             self.is_current = false;
         }
-        let mut read_bytes = 0;
         for (space, forgotten) in [
             (Space::History, Some(meta.oldest)),
             (Space::Requests, forgotten),
@@ -144,7 +141,6 @@ impl SledCopy {
             for pack in self.db.range(packs::of(space)) {
                 let (name, head) = pack.map_err(sled)?;
                 let pack = self.open_one(&name, &head)?;
-                read_bytes += pack.len() as u64;
                 let records = unpack(&pack).ok_or_else(|| Damage::new("pack"))?;
                 records
                     .into_iter()
@@ -153,12 +149,11 @@ impl SledCopy {
             }
         }
         let packs = self.open_rows()?;
-        self.read_bytes = read_bytes + packs.iter().map(|pack| pack.len() as u64).sum::<u64>();
-        let said = rows_said(&packs)?;
-        self.packed_rows = said.len();
+        let records = row_records(&packs)?;
+        self.packed_rows = records.len();
         // The last record of each row counts.
-        let last = said.chunk_by(|a, b| a.key() == b.key()).filter_map(<[Said<'_>]>::last);
-        loader.set_rows(last.filter_map(|said| Some((RowRef::of_pair(said.pair)?, said.hash))));
+        let last = records.chunk_by(|a, b| a.key() == b.key()).filter_map(<[RowRecord<'_>]>::last);
+        loader.set_rows(last.filter_map(|record| Some((RowRef::of_pair(record.pair)?, record.hash))));
         let state = loader.finish(meta).ok_or_else(|| Damage::new("digest"))?;
         self.written = state.clone();
         Ok(state)
@@ -218,7 +213,7 @@ impl SledCopy {
     /// Whether sled's file consists mostly of space that old rows have left. The file hardly gets shorter, and is read
     /// at each start. False when the disk has no room for a second one.
     pub(super) fn is_mostly_waste(&self, free_bytes: u64) -> io::Result<bool> {
-        Ok(is_waste(self.file.metadata()?.len(), self.read_bytes, free_bytes))
+        Ok(is_waste(self.file.metadata()?.len(), self.written.bytes(), free_bytes))
     }
 
     /// Puts the pieces of a value together.
@@ -324,14 +319,14 @@ impl SledCopy {
 }
 
 /// The record of a row in a pack: its value, or that it was deleted.
-struct Said<'p> {
+struct RowRecord<'p> {
     /// The row's pair; for a deleted row, its key without a value.
     pair: &'p [u8],
     /// The hash of the record, for the digest.
     hash: u128,
 }
 
-impl<'p> Said<'p> {
+impl<'p> RowRecord<'p> {
     fn of(record: &'p [u8]) -> Option<Self> {
         let (space, pair) = record.split_first()?;
         let (key, value) = check(pair)?;
@@ -344,27 +339,27 @@ impl<'p> Said<'p> {
 }
 
 /// The records of rows in packs, by key. Those of one key stay in the order in which they were written.
-fn rows_said(packs: &[Vec<u8>]) -> Result<Vec<Said<'_>>, Damage> {
-    let mut said = thread::scope(|scope| {
+fn row_records(packs: &[Vec<u8>]) -> Result<Vec<RowRecord<'_>>, Damage> {
+    let mut records = thread::scope(|scope| {
         let parts = packs.chunks(packs.len().div_ceil(readers()).max(1));
-        let parts: Vec<_> = parts.map(|packs| scope.spawn(move || said_in(packs))).collect();
-        let mut said = Vec::new();
+        let parts: Vec<_> = parts.map(|packs| scope.spawn(move || records_in(packs))).collect();
+        let mut records = Vec::new();
         for part in parts {
-            said.append(&mut joined(part)?);
+            records.append(&mut joined(part)?);
         }
-        Ok::<_, Damage>(said)
+        Ok::<_, Damage>(records)
     })?;
     // Each part is in order already.
-    said.sort_by_key(Said::key);
-    Ok(said)
+    records.sort_by_key(RowRecord::key);
+    Ok(records)
 }
 
-fn said_in(packs: &[Vec<u8>]) -> Result<Vec<Said<'_>>, Damage> {
+fn records_in(packs: &[Vec<u8>]) -> Result<Vec<RowRecord<'_>>, Damage> {
     let records = packs.iter().flat_map(|packs| encoded(packs));
-    let said = records.map(|record| Said::of(record?)).collect::<Option<Vec<_>>>();
-    let mut said = said.ok_or_else(|| Damage::new("pack"))?;
-    said.sort_by_key(Said::key);
-    Ok(said)
+    let records = records.map(|record| RowRecord::of(record?)).collect::<Option<Vec<_>>>();
+    let mut records = records.ok_or_else(|| Damage::new("pack"))?;
+    records.sort_by_key(RowRecord::key);
+    Ok(records)
 }
 
 fn readers() -> usize {
@@ -453,8 +448,8 @@ fn pieces(bytes: usize) -> u32 {
     u32::try_from(bytes.div_ceil(PIECE_BYTES).saturating_sub(1)).unwrap_or(u32::MAX)
 }
 
-fn is_waste(length: u64, read_bytes: u64, free_bytes: u64) -> bool {
-    length > MAX_WASTE * read_bytes + SMALL_BYTES && free_bytes > length
+fn is_waste(length: u64, state_bytes: u64, free_bytes: u64) -> bool {
+    length > MAX_WASTE * state_bytes + SMALL_BYTES && free_bytes > length
 }
 
 const META: u8 = 0;

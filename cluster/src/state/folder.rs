@@ -93,8 +93,7 @@ impl Media for FolderDisk {
             Err(damage) => Ok(Loaded::Damaged(damage)),
             Ok((state, copy)) => {
                 // A database of an earlier release, or one that has grown too long: `begin` makes a new one.
-                let free_bytes = usage::free_bytes(&self.copies.dir).unwrap_or_default();
-                let is_replaced = !copy.is_current() || copy.is_mostly_waste(free_bytes).map_err(failed)?;
+                let is_replaced = !copy.is_current() || self.copies.is_mostly_waste(&copy).map_err(failed)?;
                 if is_replaced {
                     copy.close().map_err(failed)?;
                 } else {
@@ -121,7 +120,7 @@ impl Media for FolderDisk {
         let tidied = self.copies.remove_below(number);
         tidied.map_err(|error| Fault::io("removing a replaced state", &error))?;
         self.report.send_replace(Durability::of(state));
-        let writer = Writer::start(self.copies.clone(), number, copy, self.report.clone());
+        let writer = Writer::start(self.copies.clone(), copy, self.report.clone());
         let writer = writer.map_err(|error| Fault::io("starting a thread", &error))?;
         *self.writer.lock().unwrap_or_else(PoisonError::into_inner) = Some(writer);
         Ok(())
@@ -218,6 +217,10 @@ impl Copies {
         let read = read.unwrap_or_else(|panic| Ok(Err(Damage::new(format!("sled panicked: {panic}")))));
         fs::remove_file(&tries)?;
         read
+    }
+
+    pub(super) fn is_mostly_waste(&self, copy: &SledCopy) -> io::Result<bool> {
+        copy.is_mostly_waste(usage::free_bytes(&self.dir).unwrap_or_default())
     }
 
     /// Makes a new database of `state`, durable, with a higher number than all others.

@@ -1,123 +1,146 @@
 //! The old versions of rows, which `as_of` reads.
 
-use std::cmp::Ordering;
-use std::collections::BTreeMap;
-use std::ops::{Bound, RangeBounds};
-use std::sync::Arc;
-
-use equivalent::{Comparable, Equivalent};
-use imbl::{OrdMap, OrdSet};
+use std::ops::Bound;
 
 use crate::clock::LogTime;
 
-use super::row::Row;
+use super::row::{Row, RowRef};
+use super::rows::Rows;
 
-/// A row that was overwritten or deleted.
+/// All rows that were overwritten or deleted, and are kept. They are packed like current rows, which takes half the
+/// memory of trees.
 ///
-/// Versions of one key do not overlap, so they are sorted by the revision at which they ended, too.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Past {
-    // Its revision is that of the command that wrote it.
-    row: Row,
-    // Revision of the command that ended it.
-    ended: u64,
-}
-
-/// All past rows that are kept.
+/// ```text
+///           key                      in place of a revision   value
+/// ended     revision that ended it   its time                 the rows by key, each after its length u32
+/// versions  see `version`            offset in that value
+/// ```
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
-    rows: OrdSet<Past>,
-    // For each revision, its time and the rows that it ended, by key. So the oldest rows are found at once.
-    ended: OrdMap<u64, (LogTime, Arc<[Row]>)>,
+    ended: Rows,
+    versions: Rows,
 }
 
 impl History {
     pub(super) fn len(&self) -> usize {
-        self.rows.len()
+        self.versions.len()
+    }
+
+    /// About its length in a snapshot.
+    pub(super) fn bytes(&self) -> usize {
+        self.ended.bytes()
     }
 
     /// Keeps the rows that the command at `ended` replaced then, by key.
-    pub(super) fn keep(&mut self, ended: u64, ended_at: LogTime, replaced: Vec<Row>) {
+    pub(super) fn keep(&mut self, ended: u64, ended_at: LogTime, replaced: &[Row]) {
         if replaced.is_empty() {
             return;
         }
-        for row in &replaced {
-            self.rows.insert(Past { row: row.clone(), ended });
+        let mut rows = Vec::with_capacity(replaced.iter().map(|row| LENGTH_BYTES + row.as_ref().len()).sum());
+        for row in replaced {
+            self.versions.insert(&Row::new(rows.len() as u64, &version(row.key(), ended), &[]));
+            rows.extend_from_slice(&u32::try_from(row.as_ref().len()).unwrap_or(u32::MAX).to_le_bytes());
+            rows.extend_from_slice(row.as_ref());
         }
-        self.ended.insert(ended, (ended_at, replaced.into()));
+        self.ended.insert(&Row::new(ended_at.0, &ended.to_be_bytes(), &rows));
     }
 
     /// The oldest revision that ended rows, and its time.
     pub(super) fn oldest(&self) -> Option<(u64, LogTime)> {
-        self.ended.get_min().map(|(ended, (at, _))| (*ended, *at))
+        let first = self.ended.first()?;
+        Some((u64::from_be_bytes(*first.key().first_chunk()?), LogTime(first.revision())))
     }
 
     /// Forgets every row that the command at `ended` replaced, and returns them.
-    pub(super) fn forget(&mut self, ended: u64) -> Arc<[Row]> {
-        let Some((_, rows)) = self.ended.remove(&ended) else { return Arc::default() };
-        for row in &*rows {
-            self.rows.remove(&Version { key: row.key(), ended });
+    pub(super) fn forget(&mut self, ended: u64) -> Vec<Row> {
+        let Some(command) = self.ended.put(&ended.to_be_bytes(), None) else { return Vec::new() };
+        let rows: Vec<Row> = rows_in(command.get().value()).map(RowRef::to_row).collect();
+        for row in &rows {
+            self.versions.put(&version(row.key(), ended), None);
         }
         rows
     }
 
     /// The first version of `key` that ended after `revision`. It was the current one at `revision`, unless
     /// it began later too: then the key had no row.
-    pub(super) fn after(&self, key: &[u8], revision: u64) -> Option<&Row> {
-        let from = Bound::Excluded(Version { key, ended: revision });
-        let Past { row, .. } = self.rows.range((from, Bound::Unbounded)).next()?;
-        (row.key() == key).then_some(row)
+    pub(super) fn after(&self, key: &[u8], revision: u64) -> Option<RowRef<'_>> {
+        self.first_from(Bound::Excluded(&version(key, revision))).filter(|row| row.key() == key)
     }
 
     /// The first key from `start` on that has old versions.
     pub(super) fn next_key(&self, start: Bound<&[u8]>) -> Option<&[u8]> {
         let from = match start {
-            Bound::Included(key) => Bound::Included(Version { key, ended: 0 }),
-            Bound::Excluded(key) => Bound::Excluded(Version { key, ended: u64::MAX }),
+            Bound::Included(key) => Bound::Included(version(key, 0)),
+            Bound::Excluded(key) => Bound::Excluded(version(key, u64::MAX)),
             Bound::Unbounded => Bound::Unbounded,
         };
-        self.rows.range((from, Bound::Unbounded)).next().map(|past| past.row.key())
+        self.first_from(from.as_ref().map(Vec::as_slice)).map(RowRef::key)
     }
 
-    /// The rows that these revisions ended, each with its revision and time, in the order of revisions and then by key.
-    pub(super) fn ended_in(
-        &self,
-        revisions: impl RangeBounds<u64>,
-    ) -> impl Iterator<Item = (u64, LogTime, &Row)> {
-        self.ended.range(revisions).flat_map(|(ended, (at, rows))| rows.iter().map(|row| (*ended, *at, row)))
+    fn first_from(&self, version: Bound<&[u8]>) -> Option<RowRef<'_>> {
+        let found = self.versions.range(version).next()?;
+        let rows = self.ended.get(found.key().last_chunk::<8>()?)?.value();
+        rows_in(rows.get(usize::try_from(found.revision()).ok()?..)?).next()
     }
 
-    /// Builds a history from the items of [`History::ended_in`], in any order.
-    pub(super) fn from_parts(parts: Vec<(u64, LogTime, Row)>) -> Self {
-        let mut ended: BTreeMap<u64, (LogTime, Vec<Row>)> = BTreeMap::new();
-        for (revision, at, row) in parts {
-            ended.entry(revision).or_insert_with(|| (at, Vec::new())).1.push(row);
-        }
+    /// The rows that ended after this revision, each with that revision and time, in the order of revisions and then by key.
+    pub(super) fn ended_after(&self, revision: u64) -> impl Iterator<Item = (u64, LogTime, RowRef<'_>)> {
+        self.ended.range(Bound::Excluded(&revision.to_be_bytes())).flat_map(|command| {
+            let ended = command.key().first_chunk().map_or(0, |ended| u64::from_be_bytes(*ended));
+            rows_in(command.value()).map(move |row| (ended, LogTime(command.revision()), row))
+        })
+    }
+
+    /// Builds a history from the items of [`History::ended_after`], in any order.
+    pub(super) fn from_parts(mut parts: Vec<(u64, LogTime, Row)>) -> Self {
+        parts.sort_unstable_by(|a, b| (a.0, &a.2).cmp(&(b.0, &b.2)));
+        // A command can end only one row of each key.
+        parts.dedup_by(|a, b| a.0 == b.0 && a.2.key() == b.2.key());
         let mut history = Self::default();
-        for (revision, (at, mut replaced)) in ended {
-            replaced.sort();
-            // A command can end only one row of each key.
-            replaced.dedup_by(|a, b| a.key() == b.key());
-            history.keep(revision, at, replaced);
+        for command in parts.chunk_by(|a, b| a.0 == b.0) {
+            let replaced: Vec<Row> = command.iter().map(|(_, _, row)| row.clone()).collect();
+            if let Some(&(ended, at, _)) = command.first() {
+                history.keep(ended, at, &replaced);
+            }
         }
         history
     }
 }
 
-/// Finds a [`Past`] by its key and its end.
-struct Version<'k> {
-    key: &'k [u8],
-    ended: u64,
-}
-
-impl Equivalent<Past> for Version<'_> {
-    fn equivalent(&self, past: &Past) -> bool {
-        self.compare(past).is_eq()
+/// Bytes that sort by key, then by the revision that ended the row. The key ends with 0 0, and a 0 in it becomes 0 1, so
+/// that it sorts before the keys that begin with it.
+fn version(key: &[u8], ended: u64) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(key.len() + 16);
+    for byte in key {
+        bytes.push(*byte);
+        if *byte == 0 {
+            bytes.push(1);
+        }
     }
+    bytes.extend_from_slice(&[0, 0]);
+    bytes.extend_from_slice(&ended.to_be_bytes());
+    bytes
 }
 
-impl Comparable<Past> for Version<'_> {
-    fn compare(&self, past: &Past) -> Ordering {
-        (self.key, self.ended).cmp(&(past.row.key(), past.ended))
+fn rows_in(mut bytes: &[u8]) -> impl Iterator<Item = RowRef<'_>> {
+    std::iter::from_fn(move || {
+        let (length, rest) = bytes.split_first_chunk::<LENGTH_BYTES>()?;
+        let (row, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
+        bytes = rest;
+        Some(RowRef::from_bytes(row))
+    })
+}
+
+const LENGTH_BYTES: usize = 4;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_sort_by_key_and_then_by_their_end() {
+        let keys: [&[u8]; 8] = [b"", b"\0", b"\0\0", b"\0\x01", b"a", b"a\0", b"a\x01", b"a\xff"];
+        let all = keys.iter().flat_map(|key| [0, 1, 256, u64::MAX].map(|ended| version(key, ended)));
+        assert!(all.collect::<Vec<_>>().is_sorted_by(|a, b| a < b));
     }
 }

@@ -60,6 +60,8 @@ pub struct State {
     pub(super) meta: Meta,
     // The approximate bytes of all commands that this process has applied.
     pub(super) brought: u64,
+    // The approximate bytes of their entries in the log.
+    pub(super) logged: u64,
 }
 
 /// The digest of a group, and the number of its rows: a group without rows is removed.
@@ -90,7 +92,7 @@ impl State {
             let hash = Record::row(&row).hash();
             digest = digest.wrapping_add(hash);
             state.count_in_group(machine, row.key(), hash, true);
-            state.rows.put(row.key(), Some(&row));
+            state.rows.insert(&row);
         }
         // Nothing is remembered of earlier revisions.
         state.meta = Meta { digest, oldest: meta.revision, ..meta };
@@ -159,6 +161,12 @@ impl State {
         self.rows.len() + self.history.len() + self.requests.len() + self.brief_requests.len()
     }
 
+    /// About the length of a snapshot.
+    pub(super) fn bytes(&self) -> u64 {
+        (self.rows.bytes() + self.history.bytes() + self.requests.bytes() + self.brief_requests.bytes())
+            as u64
+    }
+
     /// Whether the state has no record.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -166,7 +174,7 @@ impl State {
     }
 
     /// The result of a request, as long as it is remembered.
-    pub(super) fn remembered(&self, id: RequestId) -> Option<&Remembered> {
+    pub(super) fn remembered(&self, id: RequestId) -> Option<Remembered<'_>> {
         self.requests.get(id).or_else(|| self.brief_requests.get(id))
     }
 
@@ -175,14 +183,14 @@ impl State {
         if space == Space::BriefRequests { &mut self.brief_requests } else { &mut self.requests }
     }
 
-    fn all_requests(&self) -> [(Space, &Requests); 2] {
+    pub(super) fn all_requests(&self) -> [(Space, &Requests); 2] {
         [(Space::Requests, &self.requests), (Space::BriefRequests, &self.brief_requests)]
     }
 
     /// For each space of requests, the revision up to which all are forgotten.
     pub(super) fn forgotten_requests(&self) -> [(Space, u64); 2] {
         self.all_requests().map(|(space, requests)| {
-            let oldest = requests.oldest().map(|oldest| oldest.revision.saturating_sub(1));
+            let oldest = requests.oldest().map(|(revision, _)| revision.saturating_sub(1));
             (space, oldest.unwrap_or(self.meta.revision))
         })
     }
@@ -190,7 +198,7 @@ impl State {
     /// All records, by space and key.
     pub(super) fn records(&self) -> impl Iterator<Item = Record> + '_ {
         let rows = self.rows.iter().map(|row| Record::row(&row.to_row()));
-        let history = self.history.ended_in(..).map(|(ended, at, row)| Record::past(ended, at, row));
+        let history = self.history.ended_after(0).map(|(ended, at, row)| Record::past(ended, at, row));
         let requests = self.all_requests().into_iter().flat_map(|(space, requests)| {
             requests.iter().map(move |(id, remembered)| Record::request(space, id, remembered))
         });
@@ -202,11 +210,10 @@ impl State {
         let rows = self.rows.since(&earlier.rows);
         let rows =
             rows.map(|(key, row)| row.map_or_else(|| Record::gone(key), |row| Record::row(&row.to_row())));
-        let new = earlier.revision() + 1;
-        let history = self.history.ended_in(new..).map(|(ended, at, row)| Record::past(ended, at, row));
+        let known = earlier.revision();
+        let history = self.history.ended_after(known).map(|(ended, at, row)| Record::past(ended, at, row));
         let requests = self.all_requests().into_iter().flat_map(move |(space, requests)| {
-            let decided = requests.decided_in(new..);
-            decided.map(move |(id, remembered)| Record::request(space, id, remembered))
+            requests.after(known).map(move |(id, remembered)| Record::request(space, id, remembered))
         });
         rows.chain(history).chain(requests)
     }

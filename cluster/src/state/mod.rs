@@ -15,7 +15,8 @@
 //! - **A refusal is remembered like a success.** A caller whose reply was lost must get the first answer, and not
 //!   a second decision by rows that have changed meanwhile.
 //! - **Forgetting is part of applying.** Each command removes old history and requests by log time, with bounded
-//!   work, so every node forgets the same records at the same revision.
+//!   work, so every node forgets the same records at the same revision. When no commands come, the entries that carry
+//!   only the time do it. Such an entry then uses a revision too.
 //! - **The digest is a wrapping sum of keyed hashes.** Each write updates it in constant time, and the order does
 //!   not matter. Its keys are fixed, so it detects damage and bugs, but no attacker who can already write rows.
 
@@ -39,6 +40,7 @@ mod recovery;
 mod requests;
 mod row;
 mod rows;
+mod schedule;
 pub(crate) mod snapshot;
 mod store;
 mod transaction;
@@ -63,4 +65,4 @@ pub use snapshot::SnapshotInfo;
 pub use store::{Disk, Entry, InstallError, Progress, Store};
 pub use transaction::Transaction;
 pub use transfer::{SnapshotReader, SnapshotWriter};
-pub use view::{AsOfError, View};
+pub use view::{AsOfError, Groups, View};

@@ -8,9 +8,9 @@ use siphasher::sip128::{Hasher128 as _, SipHasher24};
 use crate::clock::LogTime;
 use crate::machine::RequestId;
 
-use super::pair::Pair;
+use super::pair::{Pair, split};
 use super::requests::Remembered;
-use super::row::Row;
+use super::row::{Row, RowRef};
 
 /// The kinds of records. Their numbers are stored: new ones are added at the end only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -64,16 +64,19 @@ impl Record {
     }
 
     /// The row that the command at the revision `ended` replaced or deleted then.
-    pub(super) fn past(ended: u64, ended_at: LogTime, row: &Row) -> Self {
+    pub(super) fn past(ended: u64, ended_at: LogTime, row: RowRef<'_>) -> Self {
         // Big endian, so that records are sorted in the order in which they will be forgotten.
         let key = &[&ended.to_be_bytes(), row.key()];
-        Self { space: Space::History, pair: Pair::new(key, &[&ended_at.0.to_le_bytes(), row.pair().value()]) }
+        Self {
+            space: Space::History,
+            pair: Pair::new(key, &[&ended_at.0.to_le_bytes(), split(row.bytes()).1]),
+        }
     }
 
     /// A request, in one of the two spaces of requests.
-    pub(super) fn request(space: Space, id: RequestId, remembered: &Remembered) -> Self {
+    pub(super) fn request(space: Space, id: RequestId, remembered: Remembered<'_>) -> Self {
         let Remembered { fingerprint, revision, at, reply } = remembered;
-        let numbers = [fingerprint, revision, &at.0].map(|number| number.to_le_bytes());
+        let numbers = [fingerprint, revision, at.0].map(u64::to_le_bytes);
         Self { space, pair: Pair::new(&[&id.0], &[numbers.as_flattened(), reply]) }
     }
 
@@ -132,12 +135,12 @@ pub(super) fn decode_past(key: &[u8], value: &[u8]) -> Option<(u64, LogTime, Row
     Some((u64::from_be_bytes(*ended), LogTime(ended_at), Row::new(revision, key, value)))
 }
 
-pub(super) fn decode_request(key: &[u8], value: &[u8]) -> Option<(RequestId, Remembered)> {
+pub(super) fn decode_request<'r>(key: &[u8], value: &'r [u8]) -> Option<(RequestId, Remembered<'r>)> {
     let id = RequestId(key.try_into().ok()?);
     let (fingerprint, value) = take_u64(value)?;
     let (revision, value) = take_u64(value)?;
     let (at, reply) = take_u64(value)?;
-    Some((id, Remembered { fingerprint, revision, at: LogTime(at), reply: reply.into() }))
+    Some((id, Remembered { fingerprint, revision, at: LogTime(at), reply }))
 }
 
 /// A length as it is stored.

@@ -11,6 +11,7 @@ use super::fault::{Damage, Fault};
 use super::image::{Limits, State};
 use super::media::{Loaded, Media};
 use super::meta::LogPosition;
+use super::schedule::Kept;
 use super::snapshot::{self, SnapshotInfo};
 
 /// The state that was found at the start, and how it was recovered.
@@ -48,7 +49,7 @@ pub enum Recovery {
 pub(super) struct Recovered {
     pub(super) state: State,
     pub(super) recovery: Recovery,
-    pub(super) newest_snapshot: Option<SnapshotInfo>,
+    pub(super) snapshots: Kept,
 }
 
 /// Finds the state to start from, and lets `media` store the states that follow.
@@ -76,7 +77,7 @@ pub(super) fn recover(media: &dyn Media, machine: &dyn Machine, limits: Limits) 
     };
     let Some((newer, snapshot)) = snapshots.newer_than(&state, media, machine, limits)? else {
         media.begin(&state, afresh)?;
-        return Ok(Recovered { state, recovery, newest_snapshot: snapshots.newest() });
+        return Ok(Recovered { state, recovery, snapshots: snapshots.kept() });
     };
     let (why, aside) = match recovery {
         Recovery::Lost { why, aside } => (why, aside),
@@ -87,7 +88,7 @@ pub(super) fn recover(media: &dyn Media, machine: &dyn Machine, limits: Limits) 
     warn!(%why, snapshot = %snapshot.id(), "the state database is rebuilt from a snapshot");
     media.begin(&newer, true)?;
     let recovery = Recovery::RebuiltFromSnapshot { snapshot: newer.applied(), why, aside };
-    Ok(Recovered { state: newer, recovery, newest_snapshot: Some(snapshot) })
+    Ok(Recovered { state: newer, recovery, snapshots: snapshots.kept() })
 }
 
 fn lost(limits: Limits) -> State {
@@ -130,6 +131,14 @@ impl Snapshots {
 
     fn newest(&self) -> Option<SnapshotInfo> {
         self.found.first().cloned()
+    }
+
+    fn kept(&self) -> Kept {
+        Kept {
+            newest: self.newest(),
+            older_bytes: self.found.get(1).map_or(0, |older| older.bytes),
+            logged: 0,
+        }
     }
 
     /// The newest snapshot that is intact to its end and newer than `state`.

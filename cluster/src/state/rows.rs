@@ -22,6 +22,7 @@ pub(super) struct Rows {
     // The key of a leaf is higher than all keys in the leaf before, and not higher than those in its own.
     leaves: OrdMap<Arc<[u8]>, Leaf>,
     len: usize,
+    bytes: usize,
 }
 
 impl Rows {
@@ -30,6 +31,7 @@ impl Rows {
         let (mut all, mut rows) = (Self::default(), rows.peekable());
         while let Some(leaf) = Leaf::of_next(&mut rows, LEAF_BYTES) {
             all.len += leaf.len();
+            all.bytes += leaf.bytes();
             all.add(leaf);
         }
         all
@@ -37,6 +39,20 @@ impl Rows {
 
     pub(super) fn len(&self) -> usize {
         self.len
+    }
+
+    /// The length of all rows.
+    pub(super) fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// The row with the lowest key.
+    pub(super) fn first(&self) -> Option<RowRef<'_>> {
+        self.leaves.get_min()?.1.get(0)
+    }
+
+    pub(super) fn insert(&mut self, row: &Row) {
+        self.put(row.key(), Some(row));
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<RowRef<'_>> {
@@ -56,6 +72,7 @@ impl Rows {
         let row_bytes = row.map(AsRef::as_ref);
         let bytes = leaf.bytes() + row_bytes.map_or(0, <[u8]>::len)
             - before.as_ref().map_or(0, |row| row.as_ref().len());
+        self.bytes = self.bytes + bytes - leaf.bytes();
         if bytes == 0 {
             self.leaves.remove(&from);
         } else if bytes <= LEAF_BYTES {
@@ -99,6 +116,7 @@ impl Rows {
             }
         }
         self.len -= deleted.len();
+        self.bytes -= deleted.iter().map(|row| row.as_ref().len()).sum::<usize>();
         deleted
     }
 

@@ -18,6 +18,7 @@ use super::media::Media;
 use super::memory::MemoryDisk;
 use super::meta::LogPosition;
 use super::recovery::{Recovery, recover};
+use super::schedule::Kept;
 use super::snapshot::{self, SnapshotInfo};
 use super::transfer::{SnapshotReader, SnapshotWriter};
 use super::view::View;
@@ -89,7 +90,7 @@ struct Inner {
     shown: ArcSwap<State>,
     progress: watch::Sender<Progress>,
     durability: watch::Sender<Durability>,
-    newest_snapshot: Mutex<Option<SnapshotInfo>>,
+    snapshots: Mutex<Kept>,
 }
 
 /// How many bytes of commands the state database may be behind before applying must wait. Its next batch
@@ -121,7 +122,7 @@ impl Store {
             next: Mutex::new(state),
             progress: watch::Sender::new(progress),
             durability,
-            newest_snapshot: Mutex::new(recovered.newest_snapshot),
+            snapshots: Mutex::new(recovered.snapshots),
         };
         Ok((Self { inner: Arc::new(inner) }, recovered.recovery))
     }
@@ -240,7 +241,7 @@ impl Store {
             let mut sink = inner.media.create_snapshot()?;
             let info = snapshot::write(&state, &mut sink)?;
             sink.keep(&info.id())?;
-            *inner.newest() = Some(info.clone());
+            inner.snapshots().add(info.clone(), &state);
             Ok(info)
         })
         .await
@@ -249,7 +250,22 @@ impl Store {
     /// The newest snapshot, if there is one.
     #[must_use]
     pub fn snapshot(&self) -> Option<SnapshotInfo> {
-        self.inner.newest().clone()
+        self.inner.snapshots().newest.clone()
+    }
+
+    /// Whether a new snapshot is worth its cost.
+    pub(crate) fn is_snapshot_due(&self) -> bool {
+        self.inner.snapshots().is_due(&self.inner.shown.load())
+    }
+
+    /// Whether the state has shrunk so much that a new snapshot frees disk space.
+    pub(crate) fn has_oversized_snapshot(&self) -> bool {
+        self.inner.snapshots().is_oversized(&self.inner.shown.load())
+    }
+
+    /// Whether an entry without commands would forget expired records.
+    pub(crate) fn is_overdue(&self) -> bool {
+        self.inner.shown.load().is_overdue(&*self.inner.machine)
     }
 
     /// Opens the newest snapshot, to be sent to another node. Checks it first, and replaces a damaged one by
@@ -316,7 +332,7 @@ impl Store {
                 }
                 let info = SnapshotInfo::new(state.meta(), length);
                 sink.keep(&info.id())?;
-                *inner.newest() = Some(info.clone());
+                inner.snapshots().add(info.clone(), &state);
                 Ok(Ok((state, info)))
             })
             .await??;
@@ -367,8 +383,8 @@ impl Inner {
         self.next.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn newest(&self) -> std::sync::MutexGuard<'_, Option<SnapshotInfo>> {
-        self.newest_snapshot.lock().unwrap_or_else(PoisonError::into_inner)
+    fn snapshots(&self) -> std::sync::MutexGuard<'_, Kept> {
+        self.snapshots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn show(&self, state: Arc<State>) {

@@ -4,10 +4,13 @@ use std::borrow::Cow;
 use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
+use imbl::OrdMap;
+use imbl::ordmap::DiffItem;
+
 use crate::clock::LogTime;
 use crate::machine::RequestId;
 
-use super::image::State;
+use super::image::{Group, State};
 use super::meta::{LogPosition, Meta};
 use super::row::{RowRef, scan, scan_start};
 use super::transaction::Transaction;
@@ -20,6 +23,21 @@ pub struct View {
     state: Arc<State>,
     // Set in a view of the past.
     as_of: Option<u64>,
+}
+
+/// The digests of all groups at one revision. Unlike a view, it keeps no rows in memory.
+#[derive(Clone, Debug, Default)]
+pub struct Groups(OrdMap<Arc<[u8]>, Group>);
+
+impl Groups {
+    /// The groups whose rows differ, in order. Takes time for the differences, not for the other groups.
+    pub fn changed_since<'g>(&'g self, earlier: &'g Self) -> impl Iterator<Item = &'g [u8]> {
+        earlier.0.diff(&self.0).map(|difference| match difference {
+            DiffItem::Add(name, _) | DiffItem::Remove(name, _) | DiffItem::Update { new: (name, _), .. } => {
+                &**name
+            }
+        })
+    }
 }
 
 /// Why there is no view of a revision.
@@ -109,7 +127,10 @@ impl View {
         if revision < oldest {
             return Err(AsOfError::TooOld { oldest });
         }
-        Ok(Self { state: Arc::clone(&self.state), as_of: Some(revision) })
+        Ok(Self {
+            state: Arc::clone(&self.state),
+            as_of: (revision < self.state.meta.revision).then_some(revision),
+        })
     }
 
     /// The revision at which a request was decided, as long as that is remembered.
@@ -161,6 +182,12 @@ impl View {
         self.state.group_digest(group)
     }
 
+    /// The digests of all groups, to find out later which have changed. As for [`View::digest`].
+    #[must_use]
+    pub fn groups(&self) -> Groups {
+        Groups(self.state.groups.clone())
+    }
+
     /// A transaction over these rows that is never kept, to find out how a machine would decide. It shows the present
     /// rows, even in a view of the past.
     #[must_use]
@@ -175,11 +202,9 @@ impl View {
     }
 
     fn past_row(&self, key: &[u8], revision: u64) -> Option<RowRef<'_>> {
-        let version = match self.state.history.after(key, revision) {
-            Some(ended) => ended.get(),
-            None => self.state.rows.get(key)?,
-        };
-        (version.revision() <= revision).then_some(version)
+        let existed = |row: &RowRef<'_>| row.revision() <= revision;
+        let current = self.state.rows.get(key).filter(existed);
+        current.or_else(|| self.state.history.after(key, revision).filter(existed))
     }
 }
 

@@ -60,7 +60,6 @@ enum Job {
 impl Writer {
     pub(super) fn start(
         copies: Copies,
-        number: u64,
         copy: SledCopy,
         report: watch::Sender<Durability>,
     ) -> io::Result<Self> {
@@ -71,7 +70,7 @@ impl Writer {
             report,
         });
         let of_thread = Arc::clone(&shared);
-        let run = move || Work { shared: of_thread, copies, number, copy }.run();
+        let run = move || Work { shared: of_thread, copies, copy }.run();
         let thread = thread::Builder::new().name("state-writer".to_owned()).spawn(run)?;
         Ok(Self { shared, thread: Some(thread) })
     }
@@ -168,7 +167,6 @@ impl Shared {
 struct Work {
     shared: Arc<Shared>,
     copies: Copies,
-    number: u64,
     copy: SledCopy,
 }
 
@@ -204,20 +202,30 @@ impl Work {
                 Job::Write(state) => {
                     self.copy.write(&state)?;
                     self.shared.tell_durable(&state);
+                    if state.bytes() <= QUICK_BYTES && self.copies.is_mostly_waste(&self.copy)? {
+                        self.replace(&state)?;
+                    }
                 }
                 Job::Replace(state, done) => {
-                    let (number, copy) = self.copies.make(&state)?;
-                    self.number = number;
-                    // The old database is closed before its files are removed.
-                    self.copy = copy;
-                    self.copies.remove_below(number)?;
+                    self.replace(&state)?;
                     self.shared.tell_durable(&state);
                     drop(done.send(Ok(())));
                 }
             }
         }
     }
+
+    fn replace(&mut self, state: &State) -> io::Result<()> {
+        let (number, copy) = self.copies.make(state)?;
+        // The old database is closed before its files are removed.
+        self.copy = copy;
+        self.copies.remove_below(number)
+    }
 }
+
+/// A state of this size gets a new database within a second, which frees the disk and sled's memory after a burst. A larger
+/// one would delay writes, and waits for the next start.
+const QUICK_BYTES: u64 = 32 << 20;
 
 /// The pause between two batches. After a crash, the entries of this time are applied again, too. A longer
 /// pause saves syncs, and rows that are deleted within it are never written.

@@ -80,8 +80,7 @@ impl App {
         let root = account::find(&view, account)?.and_then(|row| row.value.root());
         let user = root.ok_or(Rejection::NotFound(Noun::Account))?;
         let action = Action::Factor(FactorCommand::Reset { user });
-        let (by, origin) = (Actor::System, request.origin.clone());
-        self.execute(&Command { account, by, origin, expect: Vec::new(), action }, request).await
+        self.execute_as_system_for(account, action, request).await
     }
 
     /// Reopens an account that its root user closed, on behalf of the operator of this machine.
@@ -110,9 +109,7 @@ impl App {
             None => None,
         };
         let action = Action::ReopenAccount(Reopening { email, password });
-        let origin = request.origin.clone();
-        let command = Command { account, by: Actor::System, origin, expect: Vec::new(), action };
-        let done = self.execute(&command, request).await?;
+        let done = self.execute_as_system_for(account, action, request).await?;
         let root = user::find(&done.view, account, owner)?.ok_or(Rejection::NotFound(Noun::User))?.value;
         Ok((root, done))
     }

@@ -6,7 +6,7 @@ use super::{App, Failure, Request};
 use crate::auth::mint::MintKey;
 use crate::auth::seal::{AssociatedData, SealError};
 use crate::domain::cluster::{self, ClusterSecrets};
-use crate::domain::{AccountId, Action, Actor, Command, Origin, Sealed};
+use crate::domain::{AccountId, Action, Origin, Sealed};
 use crate::replica::Consistency;
 use crate::secret::Secret;
 
@@ -64,14 +64,7 @@ impl App {
         let sealed = self.keyring.sealer().seal(&MINT_KEY, key.expose());
         let sealed = sealed.map_err(|_| Failure::Internal("no randomness"))?;
         let action = Action::InstallSecrets(ClusterSecrets { mint_key: Sealed::new(sealed) });
-        let command = Command {
-            account: AccountId::CLUSTER,
-            by: Actor::System,
-            origin: Origin::default(),
-            expect: Vec::new(),
-            action,
-        };
-        let done = self.execute(&command, request).await?;
+        let done = self.execute_as_system_for(AccountId::CLUSTER, action, request).await?;
         let stored = cluster::secrets(&done.view)?.ok_or(Failure::NotReady)?;
         Ok(stored.value.mint_key)
     }

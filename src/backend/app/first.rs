@@ -1,12 +1,13 @@
 //! Creates the default account of a cluster, its roles, and its first administrator.
 
 use super::accounts::Person;
+use super::system::by_system;
 use super::{App, Done, Failure, Request};
 use crate::domain::account::{self, DefaultAccount, Owner};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::role::NewRole;
 use crate::domain::{
-    AccountId, Action, Actor, Command, Expectation, Origin, Permission, Rejection, Reply, RoleName, UserId,
+    AccountId, Action, Command, Expectation, Origin, Permission, Rejection, Reply, RoleName, UserId,
 };
 use crate::replica::Consistency;
 use tokio::time::{Duration, Instant};
@@ -42,7 +43,7 @@ impl App {
             roles: roles.collect::<Result<_, Rejection>>()?,
             registered: vec![RoleName::parse(REGISTERED)?],
         };
-        self.execute(&by_system(Action::OpenDefaultAccount(new), request), request).await?;
+        self.execute_as_system_for(AccountId::DEFAULT, Action::OpenDefaultAccount(new), request).await?;
         Ok(())
     }
 
@@ -66,7 +67,8 @@ impl App {
     ) -> Result<Option<(UserId, Done)>, Failure> {
         let new = self.new_admin(person, request).await?;
         let id = new.id;
-        let command = Command { expect, ..by_system(Action::CreateFirstAdmin(new), request) };
+        let command =
+            Command { expect, ..by_system(AccountId::DEFAULT, Action::CreateFirstAdmin(new), request) };
         let done = self.execute(&command, request).await?;
         let is_first = done.reply == Reply::Changed(true);
         Ok(is_first.then_some((id, done)))
@@ -98,7 +100,7 @@ impl App {
         }
         let new = self.new_admin(person, request).await?;
         let id = new.id;
-        Ok((id, self.execute(&by_system(Action::CreateUser(new), request), request).await?))
+        Ok((id, self.execute_as_system_for(AccountId::DEFAULT, Action::CreateUser(new), request).await?))
     }
 
     async fn new_admin(
@@ -111,9 +113,4 @@ impl App {
         let id = UserId::new(self.mint(request)?.uuid()?);
         self.new_user(AccountId::DEFAULT, id, person, vec![RoleName::parse(ADMIN)?], request).await
     }
-}
-
-fn by_system(action: Action, request: &Request) -> Command {
-    let origin = request.origin.clone();
-    Command { account: AccountId::DEFAULT, by: Actor::System, origin, expect: Vec::new(), action }
 }

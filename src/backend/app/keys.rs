@@ -1,11 +1,11 @@
 //! Caches the decoded and decrypted keys of accounts until their rows change.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
 
 use conclave_cluster::state::View;
 
+use super::cache::Cache;
 use super::{App, Failure};
 use crate::auth::keys::{KeyAlgorithm, KeySet, VerifyingKey};
 use crate::auth::seal::AssociatedData;
@@ -13,10 +13,7 @@ use crate::auth::signer::SigningKey;
 use crate::domain::{AccountId, Lifetime, Noun, Rejection, Timestamp, key};
 
 /// Key material by account. Limited: a node that serves more than `MAX_ACCOUNTS` accounts decodes keys again.
-#[derive(Default)]
-pub(super) struct KeyCache {
-    accounts: RwLock<BTreeMap<AccountId, Arc<AccountKeys>>>,
-}
+pub(super) type KeyCache = Cache<AccountId, AccountKeys, MAX_ACCOUNTS>;
 
 /// The keys of one account, read from its rows.
 pub(super) struct AccountKeys {
@@ -53,7 +50,7 @@ impl App {
         account: AccountId,
         now: Timestamp,
     ) -> Result<Arc<AccountKeys>, Failure> {
-        let cached = self.keys.accounts.read().unwrap_or_else(PoisonError::into_inner).get(&account).cloned();
+        let cached = self.keys.get(account);
         if let Some(keys) = cached.filter(|keys| keys.are_in(view, account) && keys.holds_at(now)) {
             return Ok(keys);
         }
@@ -62,11 +59,7 @@ impl App {
             return Err(Rejection::NotFound(Noun::Account).into());
         }
         let keys = Arc::new(self.open_keys(view, account, rows, now)?);
-        let mut accounts = self.keys.accounts.write().unwrap_or_else(PoisonError::into_inner);
-        if accounts.len() >= MAX_ACCOUNTS {
-            accounts.clear();
-        }
-        accounts.insert(account, Arc::clone(&keys));
+        self.keys.insert(account, Arc::clone(&keys));
         Ok(keys)
     }
 

@@ -151,9 +151,8 @@ impl App {
         let view = self.rows_for(request).await?;
         let root = account::find(&view, account)?.and_then(|row| row.value.root());
         let user = root.ok_or(Rejection::NotFound(Noun::Account))?;
-        let (by, origin) = (Actor::System, request.origin.clone());
         let action = Action::Link(LinkCommand::CreatePasswordLink { user });
-        self.execute(&Command { account, by, origin, expect: Vec::new(), action }, request).await
+        self.execute_as_system_for(account, action, request).await
     }
 
     /// The link with that id, if it is not sent by mail.

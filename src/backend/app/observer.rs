@@ -31,7 +31,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::{App, Failure};
 use crate::domain::audit::Observation;
-use crate::domain::{AccountId, Action, Actor, Command, Noun, Origin, Rejection};
+use crate::domain::{AccountId, Action, Noun, Rejection};
 use waiting::{Batch, Waiting};
 
 /// The maximum time before an observation is sent to be written.
@@ -163,16 +163,10 @@ impl App {
 
     /// All tries use the same request, so that records which were written already are not written again.
     async fn write_seen(&self, batch: Batch) -> (Batch, Written) {
-        let command = Command {
-            account: batch.account,
-            by: Actor::System,
-            origin: Origin::default(),
-            expect: Vec::new(),
-            action: Action::Observe(batch.seen.clone()),
-        };
+        let action = Action::Observe(batch.seen.clone());
         let mut request = batch.request.clone();
         request.deadline = Instant::now() + WRITE_TIMEOUT;
-        let written = match self.execute(&command, &request).await {
+        let written = match self.execute_as_system_for(batch.account, action, &request).await {
             Ok(_) => Written::Done,
             Err(Failure::Rejected(Rejection::NotFound(Noun::Account))) => Written::Nowhere,
             Err(failure @ (Failure::Rejected(_) | Failure::KeyReused | Failure::Internal(_))) => {

@@ -18,7 +18,7 @@ use crate::auth::kek::KeyId;
 use crate::auth::key_file::KekError;
 use crate::auth::seal::{Sealer, key_of};
 use crate::domain::reseal::{self, Resealed, SealedSecret};
-use crate::domain::{AccountId, Action, Actor, Command, Origin, Rejection, Reply, Sealed, account};
+use crate::domain::{AccountId, Action, Origin, Rejection, Reply, Sealed, account};
 use crate::replica::Consistency;
 
 /// The keys of a node, and the secrets that they encrypt.
@@ -158,9 +158,8 @@ impl App {
         let now =
             sealer.seal(&associated_data, opened.expose()).map_err(|_| Failure::Internal("no randomness"))?;
         let action = Action::Reseal(Resealed { secret, was: sealed, now: Sealed::new(now) });
-        let origin = Origin::default();
-        let command = Command { account, by: Actor::System, origin, expect: Vec::new(), action };
-        let done = self.execute(&command, &Request::once(deadline, Origin::default())).await?;
+        let done =
+            self.execute_as_system_for(account, action, &Request::once(deadline, Origin::default())).await?;
         Ok(done.reply == Reply::Changed(true))
     }
 }

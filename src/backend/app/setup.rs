@@ -13,8 +13,7 @@ use super::accounts::Person;
 use super::{App, Done, Failure, Request};
 use crate::auth::token;
 use crate::domain::{
-    AccountId, Action, Actor, Command, Expectation, Lifetime, Origin, Rejection, Resource, Stored, UserId,
-    cluster,
+    AccountId, Action, Expectation, Lifetime, Origin, Rejection, Resource, Stored, UserId, cluster,
 };
 use crate::replica::Consistency;
 use crate::secret::Secret;
@@ -38,14 +37,8 @@ impl App {
         let mut mint = self.mint(request)?;
         let drawn = [mint.uuid()?.into_bytes(), mint.uuid()?.into_bytes()];
         let secret = Secret::new(URL_SAFE_NO_PAD.encode(drawn.concat()));
-        let command = Command {
-            account: AccountId::CLUSTER,
-            by: Actor::System,
-            origin: request.origin.clone(),
-            expect: Vec::new(),
-            action: Action::OfferSetup { secret: token::hash(secret.expose()), good_for: SETUP_LIFETIME },
-        };
-        Ok((secret, self.execute(&command, request).await?))
+        let action = Action::OfferSetup { secret: token::hash(secret.expose()), good_for: SETUP_LIFETIME };
+        Ok((secret, self.execute_as_system_for(AccountId::CLUSTER, action, request).await?))
     }
 
     /// The link of a cluster that was just founded; `None` if there has been an administrator, or if there is a link already.

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::admit::Tried;
 use super::factors::Flow;
+use super::system::by_system;
 use super::terms::{Terms, grant};
 use super::tokens::{Tokens, opened};
 use super::{App, Failure, Request, refresh};
@@ -369,8 +370,7 @@ impl App {
             let Ok(phc) = app.hasher.hash(password).await else { return };
             let action = Action::RehashPassword { user: id, password: PasswordHash::new(phc) };
             let expect = vec![Expectation { resource: Resource::Password(id), revision }];
-            let command =
-                Command { account, by: Actor::System, origin: request.origin.clone(), expect, action };
+            let command = Command { expect, ..by_system(account, action, &request) };
             if let Err(failure) = app.execute(&command, &request).await {
                 tracing::debug!(%account, %failure, "a password keeps its old parameters for now");
             }

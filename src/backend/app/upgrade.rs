@@ -24,7 +24,7 @@ use tokio::time::Instant;
 use super::nodes::messages::{NodeRequest, NodeResponse};
 use super::{App, Failure, Request};
 use crate::domain::level::{self, FIRST, LEVEL, RELEASE};
-use crate::domain::{AccountId, Action, Actor, Command, Origin};
+use crate::domain::{AccountId, Action, Origin};
 use crate::replica::Consistency;
 
 /// The program of a member, as far as this node knows.
@@ -171,14 +171,8 @@ impl App {
         if !self.programs.have_all_promised(&self.member_ids(), to) {
             return Ok(Some("not every node has promised to stay with its program".to_owned()));
         }
-        let command = Command {
-            account: AccountId::CLUSTER,
-            by: Actor::System,
-            origin: Origin::default(),
-            expect: Vec::new(),
-            action: Action::RaiseLevel { to },
-        };
-        self.execute(&command, &Request::once(deadline, Origin::default())).await?;
+        let request = Request::once(deadline, Origin::default());
+        self.execute_as_system_for(AccountId::CLUSTER, Action::RaiseLevel { to }, &request).await?;
         tracing::info!(level = to, "the cluster's feature level has risen: all members support it");
         Ok(in_the_way(&programs, LEVEL))
     }

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
-use super::{App, Failure, Request};
+use super::{App, Failure};
 use crate::domain::level::HISTORY;
 use crate::domain::upkeep::{self, Leftovers};
-use crate::domain::{AccountId, Action, Actor, Command, Origin, Reply, account};
+use crate::domain::{AccountId, Action, Reply, account};
 
 /// An account with leftovers.
 struct Untidy {
@@ -53,15 +53,7 @@ impl App {
         while self.cluster.is_leader()
             && let Some(Untidy { after, account, leftovers }) = self.next_untidy(next).await?
         {
-            let command = Command {
-                account,
-                by: Actor::System,
-                origin: Origin::default(),
-                expect: Vec::new(),
-                action: Action::ClearUp(leftovers),
-            };
-            let request = Request::once(Instant::now() + COMMAND_TIMEOUT, Origin::default());
-            let may_have_more = match self.execute(&command, &request).await {
+            let may_have_more = match self.execute_as_system(account, Action::ClearUp(leftovers)).await {
                 Ok(done) => done.reply == Reply::Changed(true),
                 Err(failure) => {
                     tracing::debug!(%failure, %account, "cleanup of an account failed");
@@ -98,4 +90,3 @@ impl App {
 const BETWEEN_ROUNDS: Duration = Duration::from_hours(1);
 /// One command can delete thousands of rows. Deleted rows are kept for reads of older revisions, up to a million.
 const BETWEEN_COMMANDS: Duration = Duration::from_secs(30);
-const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);

@@ -364,6 +364,24 @@ async fn a_copy_that_is_mostly_waste_is_made_anew_at_a_start() {
     assert_eq!(sled_file(dir.path()), dir.path().join("copy-2/sled/db"));
 }
 
+#[tokio::test]
+async fn a_small_state_frees_the_disk_after_a_burst_without_a_start() {
+    let dir = tempfile::tempdir().unwrap();
+    let (store, _) = open(dir.path());
+    let keys = || (0..300_u32).map(|number| number.to_be_bytes().to_vec());
+    let burst = keys().map(|key| Op::Put(key, vec![1; 100_000])).collect();
+    for (index, ops) in [(0, burst), (1, keys().map(Op::Forget).collect()), (2, vec![])] {
+        let proposals = [proposal(index, &Command { ops, keep: true })];
+        store.apply(at_index(index), Entry::Commands { at: LogTime(1), proposals: &proposals }).unwrap();
+        store.flush().await.unwrap();
+    }
+    assert!(fs::metadata(sled_file(dir.path())).unwrap().len() < 8 << 20);
+    let digest = store.view().digest();
+    drop(store);
+    let (store, recovery) = open(dir.path());
+    assert_eq!((recovery, store.view().digest()), (Recovery::Clean, digest));
+}
+
 #[test]
 fn rows_that_do_not_stand_any_more_go_after_a_while() {
     let dir = tempfile::tempdir().unwrap();

@@ -15,21 +15,21 @@ fn hex(bytes: &[u8]) -> String {
 #[test]
 fn records_and_their_hashes_are_what_they_were() {
     let row = Row::new(300, b"key", b"value");
-    let remembered = Remembered { fingerprint: 7, revision: 300, at: LogTime(9), reply: b"ok"[..].into() };
+    let remembered = Remembered { fingerprint: 7, revision: 300, at: LogTime(9), reply: b"ok" };
     let golden = [
         (Record::row(&row), "1 6b6579 2c0100000000000076616c7565", "0a088e67a452d0ca50010a0134d0eed7"),
         (
-            Record::past(301, LogTime(9), &row),
+            Record::past(301, LogTime(9), row.get()),
             "2 000000000000012d6b6579 09000000000000002c0100000000000076616c7565",
             "52c41cb0edaeff6ae403d6c0a93b57d1",
         ),
         (
-            Record::request(Space::Requests, RequestId([5; 16]), &remembered),
+            Record::request(Space::Requests, RequestId([5; 16]), remembered),
             "3 05050505050505050505050505050505 07000000000000002c0100000000000009000000000000006f6b",
             "263141ff263729ee2b43fceea8880d9a",
         ),
         (
-            Record::request(Space::BriefRequests, RequestId([5; 16]), &remembered),
+            Record::request(Space::BriefRequests, RequestId([5; 16]), remembered),
             "4 05050505050505050505050505050505 07000000000000002c0100000000000009000000000000006f6b",
             "7bcd8bae3316d7b0081eceba93eeed81",
         ),

@@ -34,7 +34,7 @@ struct Command {
 }
 
 /// Carries out the operations of a command. The group of a row is the first byte of its key, unless that is `x`. Some
-/// requests are forgotten early as long as there is a row `a`.
+/// requests are forgotten early as long as there is a row `a`, and without commands if there is a row `idle`.
 struct Toy;
 
 impl Machine for Toy {
@@ -62,6 +62,10 @@ impl Machine for Toy {
 
     fn has_brief_requests(&self, rows: &View) -> bool {
         rows.get(b"a").is_some()
+    }
+
+    fn forgets_when_idle(&self, rows: &View) -> bool {
+        rows.get(b"idle").is_some()
     }
 }
 

@@ -284,11 +284,11 @@ fn a_key_with_two_rows_is_refused_though_the_digest_is_right() {
     state.apply_entry(&Toy, at_index(0), LogTime(1), &[put(0, "a", &[1]), put(1, "a", &[2])]);
     let another = [
         Record::row(&Row::new(1, b"a", &[1])),
-        Record::past(2, LogTime(1), &Row::new(0, b"a", &[0])),
+        Record::past(2, LogTime(1), Row::new(0, b"a", &[0]).get()),
         Record::request(
             Space::Requests,
             request(0),
-            &Remembered { fingerprint: 0, revision: 1, at: LogTime(1), reply: [][..].into() },
+            Remembered { fingerprint: 0, revision: 1, at: LogTime(1), reply: &[] },
         ),
     ];
     for one in another {
@@ -314,6 +314,29 @@ fn forgetting_is_bounded_and_by_log_time() {
     assert_eq!(state.view().oldest(), 4, "revisions 2, 3 and 4 ended what is forgotten");
     let said = state.apply_entry(&Toy, at_index(22), LogTime(12), &[put(0, "d", &[1])]);
     assert!(matches!(said[0], Applied::Done { revision: 23, replayed: false, .. }), "{said:?}");
+}
+
+#[test]
+fn entries_without_commands_forget_what_a_burst_has_left() {
+    for (key, revisions) in [("idle", 2), ("other", 0)] {
+        let mut state = State::empty(Limits { history_ms: 10, requests_ms: 10, ..Limits::default() });
+        let burst: Vec<_> = (0..5_000).map(|number| put(number, key, &[1])).collect();
+        state.apply_entry(&Toy, at_index(0), LogTime(1), &burst);
+        let full = state.clone();
+        state.apply_entry(&Toy, at_index(1), LogTime(60_011), &[]);
+        assert_eq!((state.revision(), state.digest()), (5_000, full.digest()), "a command may still come");
+        for index in 2..6 {
+            state.apply_entry(&Toy, at_index(index), LogTime(60_012), &[]);
+            assert_same(&reloaded(&state).unwrap(), &state);
+        }
+        assert_eq!(state.revision(), 5_000 + revisions, "{key}");
+        assert!(!state.is_overdue(&Toy));
+        if revisions == 0 {
+            assert_eq!(state.digest(), full.digest());
+        } else {
+            assert_eq!((state.len(), state.bytes()), (1, state.rows.bytes() as u64));
+        }
+    }
 }
 
 #[test]

@@ -19,7 +19,7 @@ use crate::app::nodes::messages::{Report, Seen};
 use crate::app::nodes::report::Reported;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::Browser;
-use crate::app::openid::by_system;
+use crate::app::system::by_system;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::domain::audit::search::{Order, Pattern, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Observation, Trail};
@@ -340,7 +340,7 @@ impl App {
         request: &Request,
     ) -> Result<Done, Failure> {
         let action = Action::Console(ConsoleCommand::Operators(command));
-        self.execute(&by_system(AccountId::DEFAULT, action, request), request).await
+        self.execute_as_system_for(AccountId::DEFAULT, action, request).await
     }
 
     /// Records which operator runs a command about the nodes, and why, and waits for the record: the command itself names no

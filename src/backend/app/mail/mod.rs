@@ -39,10 +39,11 @@ use lettre::Message;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval, sleep, timeout_at};
 
-use super::{App, Failure, Request};
+use super::system::by_system;
+use super::{App, Failure};
 use crate::domain::mail::ItemId;
 use crate::domain::mail::outbox::{self, Due, Mail, MailCommand, MailState, Outcome};
-use crate::domain::{AccountId, Action, Actor, Command, Label, Origin, Rejection, Timestamp, level};
+use crate::domain::{AccountId, Action, Label, Rejection, Timestamp, level};
 use server::{MailServerSettings, Transport};
 use smtp::Attempt;
 
@@ -393,9 +394,8 @@ impl App {
             }
         };
         let action = Action::Mail(MailCommand::RecordResults(outcomes));
-        let (by, origin) = (Actor::System, Origin::default());
-        let command = Command { account, by, origin: origin.clone(), expect: Vec::new(), action };
-        let mut request = Request::once(Instant::now() + STEP_TIMEOUT, origin).lasting();
+        let mut request = Self::own_request(STEP_TIMEOUT).lasting();
+        let command = by_system(account, action, &request);
         loop {
             match self.execute(&command, &request).await {
                 Ok(_) => {

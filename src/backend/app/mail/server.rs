@@ -13,7 +13,7 @@ use crate::app::{App, Done, Failure, Request};
 use crate::auth::seal::AssociatedData;
 use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::server::{self, MailServer};
-use crate::domain::{AccountId, Action, Actor, Command, Label, Rejection, Sealed, openid};
+use crate::domain::{AccountId, Action, Label, Rejection, Sealed, openid};
 use crate::replica::Consistency;
 use crate::secret::Secret;
 
@@ -99,9 +99,7 @@ impl App {
         request: &Request,
     ) -> Result<Done, Failure> {
         let action = Action::Mail(MailCommand::SetServer(server));
-        let (by, origin) = (Actor::System, request.origin.clone());
-        let command = Command { account: AccountId::CLUSTER, by, origin, expect: Vec::new(), action };
-        self.execute(&command, request).await
+        self.execute_as_system_for(AccountId::CLUSTER, action, request).await
     }
 
     fn checked(&self, settings: NewMailServer, before: Option<MailServer>) -> Result<MailServer, Failure> {

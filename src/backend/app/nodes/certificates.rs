@@ -8,9 +8,9 @@ use tokio::time::Instant;
 
 use super::messages::{NodeRequest, NodeResponse};
 use super::{App, Failure, Request};
+use crate::domain::Lifetime;
 use crate::domain::level::OPERATIONS;
 use crate::domain::node::{self, NodeCommand, NodeNumber};
-use crate::domain::{Lifetime, Origin};
 use crate::replica::Consistency;
 
 /// A certificate that was signed for a node.
@@ -166,11 +166,6 @@ impl App {
             return Err(super::requests::refusal(answer));
         };
         Ok(Rotated { serial, expires: LogTime(expires_ms) })
-    }
-
-    /// A request of the node itself.
-    pub(in crate::app) fn own_request(timeout: Duration) -> Request {
-        Request::once(Instant::now() + timeout, Origin::default())
     }
 }
 

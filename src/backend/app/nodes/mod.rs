@@ -29,7 +29,7 @@ use conclave_cluster::{ChangeError, ClusterId, Unavailable};
 use super::{App, Done, Failure, Request};
 use crate::auth::seal::AssociatedData;
 use crate::domain::node::{self, NodeAuthority, NodeCommand};
-use crate::domain::{AccountId, Action, Actor, Command, Read, Sealed};
+use crate::domain::{AccountId, Action, Read, Sealed};
 
 pub use admission::EnrolmentHandler;
 pub use discovery::{Found, NotDiscovered, Search, discover, find_members, forget};
@@ -47,14 +47,7 @@ impl App {
         node_command: NodeCommand,
         request: &Request,
     ) -> Result<Done, Failure> {
-        let command = Command {
-            account: AccountId::CLUSTER,
-            by: Actor::System,
-            origin: request.origin.clone(),
-            expect: Vec::new(),
-            action: Action::Node(node_command),
-        };
-        self.execute(&command, request).await
+        self.execute_as_system_for(AccountId::CLUSTER, Action::Node(node_command), request).await
     }
 
     /// The authority that issues the nodes' certificates: from the rows, or from the disk of the founder, which keeps it until

@@ -6,12 +6,12 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::claims;
 use super::clients::KnownClient;
 use super::keys::AccountKeys;
 use super::lists::Lists;
 use super::refresh_token::session_of_refresh;
 use super::token::{AccessClaims, still_granted};
-use super::{by_system, claims};
 use crate::app::terms::scopes_of;
 use crate::app::{App, Failure, Request};
 use crate::auth::cache::TokenHash;
@@ -204,7 +204,7 @@ impl App {
                 Some(_) | None => return Ok(()),
             }
         };
-        self.execute(&by_system(account, action, request), request).await.map(drop)
+        self.execute_as_system_for(account, action, request).await.map(drop)
     }
 
     /// The claims of an ID token of this cluster, expired or not.

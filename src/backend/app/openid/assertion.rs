@@ -8,7 +8,6 @@ use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::by_system;
 use super::clients::KnownClient;
 use super::jose::{self, milliseconds};
 use super::seen::id_of;
@@ -117,7 +116,7 @@ impl App {
         let action = Action::OpenId(OpenIdCommand::UseAssertion { id, expires_at: until });
         // A separate request, because the original request may run a command of its own.
         let request = Request::once(request.deadline, request.origin.clone());
-        match self.execute(&by_system(account, action, &request), &request).await {
+        match self.execute_as_system_for(account, action, &request).await {
             Ok(_) => Ok(Some(id)),
             Err(Failure::Rejected(Rejection::BadCredentials)) => Ok(None),
             Err(failure) => Err(failure),

@@ -3,10 +3,10 @@
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 
+use super::by_browser;
 use super::clients::{ClientProof, KnownClient};
 use super::grants::Wanted;
 use super::request::OAuthError;
-use super::{by_browser, by_system};
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::sealed_value::{self, Purpose};
@@ -92,7 +92,7 @@ impl App {
             };
             let step = request.step(attempt);
             let action = Action::OpenId(OpenIdCommand::RequestDevice(new));
-            match self.execute(&by_system(account, action, &step), &step).await {
+            match self.execute_as_system_for(account, action, &step).await {
                 Err(Failure::Rejected(Rejection::IdTaken)) => continue,
                 Err(failure) => return Err(failure),
                 Ok(_) => {}

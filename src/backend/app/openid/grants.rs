@@ -5,7 +5,6 @@ use aws_lc_rs::constant_time::verify_slices_are_equal;
 use conclave_cluster::state::View;
 
 use super::authorize::Code;
-use super::by_system;
 use super::clients::{ClientProof, KnownClient};
 use super::device::{Allowed, Polled};
 use super::refresh_token::session_of_refresh;
@@ -265,7 +264,7 @@ impl App {
             access,
         };
         let action = Action::OpenId(OpenIdCommand::RedeemCode(redemption));
-        let done = self.execute(&by_system(account, action, request), request).await;
+        let done = self.execute_as_system_for(account, action, request).await;
         let opened = done.and_then(|done| opened(&done, account).map(|session| (done, session)));
         let (done, session) = match opened {
             Ok(opened) => opened,
@@ -333,7 +332,7 @@ impl App {
         {
             action = Action::OpenId(OpenIdCommand::RefreshWithKey { succession, key: key.clone() });
         }
-        let done = self.execute(&by_system(account, action, request), request).await;
+        let done = self.execute_as_system_for(account, action, request).await;
         let refreshed = done.and_then(|done| opened(&done, account).map(|session| (done, session)));
         let (done, session) = match refreshed {
             Ok(refreshed) => refreshed,

@@ -1,12 +1,11 @@
 //! The keys that sign tokens for applications. They are decrypted once, and cached until the rows change.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
-use super::by_system;
+use crate::app::cache::Cache;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::jws::{self, JwsKey};
 use crate::auth::mint::MintKey;
@@ -17,8 +16,7 @@ use crate::domain::{AccountId, Action, Lifetime, Noun, Rejection, Sealed, Timest
 use crate::secret::Secret;
 
 /// Decrypted keys by account. Limited: a node that serves more than `MAX_ACCOUNTS` accounts decrypts keys again.
-#[derive(Default)]
-pub(super) struct OpenIdKeys(RwLock<BTreeMap<AccountId, Arc<AccountKeys>>>);
+pub(super) type OpenIdKeys = Cache<AccountId, AccountKeys, MAX_ACCOUNTS>;
 
 /// The keys of one account.
 pub(super) struct AccountKeys {
@@ -40,19 +38,11 @@ impl App {
     /// The keys of the account.
     pub(super) fn openid_keys(&self, view: &View, account: AccountId) -> Result<Arc<AccountKeys>, Failure> {
         let revisions = key::revisions(view, account);
-        let cached = {
-            let accounts = self.openid.keys.0.read().unwrap_or_else(PoisonError::into_inner);
-            accounts.get(&account).filter(|keys| keys.revisions == revisions).cloned()
-        };
-        if let Some(keys) = cached {
+        if let Some(keys) = self.openid.keys.get(account).filter(|keys| keys.revisions == revisions) {
             return Ok(keys);
         }
         let keys = Arc::new(self.open_all(account, revisions, key::list(view, account)?)?);
-        let mut accounts = self.openid.keys.0.write().unwrap_or_else(PoisonError::into_inner);
-        if accounts.len() >= MAX_ACCOUNTS {
-            accounts.clear();
-        }
-        accounts.insert(account, Arc::clone(&keys));
+        self.openid.keys.insert(account, Arc::clone(&keys));
         Ok(keys)
     }
 
@@ -92,7 +82,7 @@ impl App {
         let action = Action::OpenId(OpenIdCommand::AddKeys { keys });
         // A separate request, because the original request creates the client.
         let request = Request::once(request.deadline, request.origin.clone());
-        self.execute(&by_system(account, action, &request), &request).await.map(drop)
+        self.execute_as_system_for(account, action, &request).await.map(drop)
     }
 
     /// Creates new keys for the account. They are published before they sign. After a leak (`is_immediate`), they sign at once,

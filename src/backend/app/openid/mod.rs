@@ -112,7 +112,7 @@ impl App {
     /// Sets that address, or removes it.
     pub async fn set_openid_base(&self, base: Option<Base>, request: &Request) -> Result<Done, Failure> {
         let action = Action::OpenId(OpenIdCommand::SetBase { base });
-        self.execute(&by_system(AccountId::CLUSTER, action, request), request).await
+        self.execute_as_system_for(AccountId::CLUSTER, action, request).await
     }
 
     /// Signs out a browser, and with it all applications that it is signed in to.
@@ -150,7 +150,7 @@ impl App {
             && logout::awaits_sign_out(view, account, user, hint.sid)?
         {
             let action = Action::OpenId(OpenIdCommand::SignOutExpired { user, browser: hint.sid });
-            self.execute(&by_system(account, action, request), request).await?;
+            self.execute_as_system_for(account, action, request).await?;
         }
         Ok(false)
     }
@@ -170,10 +170,6 @@ impl App {
     pub(super) fn sealing_key(&self) -> Result<&MintKey, Failure> {
         self.mint_key.get().ok_or(Failure::NotReady)
     }
-}
-
-pub(super) fn by_system(account: AccountId, action: Action, request: &Request) -> Command {
-    Command { account, by: Actor::System, origin: request.origin.clone(), expect: Vec::new(), action }
 }
 
 /// A command on behalf of the user who is signed in at the browser.

@@ -3,7 +3,7 @@
 //! The leader delivers the queue of [`logout`]. A new leader starts from its beginning, so a token may be sent twice, but none
 //! is skipped.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -12,7 +12,8 @@ use futures_util::{StreamExt, stream};
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
-use super::{IssuerUrls, by_system};
+use super::IssuerUrls;
+use crate::app::changed_accounts::ChangedAccounts;
 use crate::app::outbound::NamedBy;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
@@ -22,7 +23,7 @@ use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId};
 use crate::domain::openid::logout::{self, Logout, TargetKey};
 use crate::domain::openid::notice::{self, BrowserState, NoticeKey};
-use crate::domain::{AccountId, Action, Actor, Origin, account, level};
+use crate::domain::{AccountId, Action, Actor, Origin, level};
 
 /// A logout token that must be sent, and its account.
 type Due = (AccountId, Logout);
@@ -42,8 +43,9 @@ struct Tries {
 #[derive(Default)]
 struct Memory {
     failed: BTreeMap<Due, Tries>,
-    /// Whether no account has notices of an earlier release left. No new ones appear after the upgrade.
-    is_converted: bool,
+    changed: ChangedAccounts,
+    /// Whether the last round used the queue.
+    has_queue: bool,
 }
 
 /// The work of one round.
@@ -63,8 +65,6 @@ const PAUSE: Duration = Duration::from_secs(2);
 const SHARE: u32 = 50;
 /// The maximum number of applications that are notified at the same time.
 const AT_ONCE: usize = 16;
-/// The timeout of one command.
-const STEP_TIMEOUT: Duration = Duration::from_secs(5);
 /// The maximum number of tokens for one account in a round, and of notices in one command.
 const MAX_OF_ACCOUNT: usize = 1_000;
 /// The lifetime of a logout token.
@@ -88,9 +88,20 @@ impl App {
             if self.is_open() && self.cluster.is_leader() && level >= level::OPENID {
                 let (begun, view) = (Instant::now(), self.cluster.view());
                 let has_queue = level >= level::CLIENT_SESSIONS;
-                let round = if has_queue { queued(&view, &mut memory) } else { self.noticed(&view, &memory) };
+                if std::mem::replace(&mut memory.has_queue, has_queue) != has_queue {
+                    // The notices of all accounts are converted after an upgrade.
+                    memory.changed = ChangedAccounts::default();
+                }
+                let changed = memory.changed.take(&view);
+                let round = if has_queue {
+                    queued(&view, &changed, &memory)
+                } else {
+                    self.noticed(&view, &changed, &mut memory)
+                };
                 reading = begun.elapsed();
                 for (account, command) in round.commands {
+                    // The command may fail, and change nothing.
+                    memory.changed.put_back(account);
                     self.run_logout_command(account, command).await;
                 }
                 let settled = self.send_all(&view, round.due, &mut memory).await;
@@ -98,16 +109,16 @@ impl App {
                     self.run_logout_command(account, settling(logouts, has_queue)).await;
                 }
             } else {
-                memory.failed.clear();
+                memory = Memory::default();
             }
             sleep(PAUSE.max(reading * SHARE)).await;
         }
     }
 
     /// The round during a rolling upgrade, while commands do not fill the queue yet.
-    fn noticed(&self, view: &View, memory: &Memory) -> Round {
+    fn noticed(&self, view: &View, changed: &BTreeSet<AccountId>, memory: &mut Memory) -> Round {
         let (mut round, now) = (Round::default(), self.now(view));
-        for account in accounts(view) {
+        for account in changed.iter().copied() {
             let (mut due, mut notices) = (Vec::new(), Vec::new());
             for key in notice::list(view, account).unwrap_or_default() {
                 match key.browser_state(view, account, now) {
@@ -119,6 +130,9 @@ impl App {
                     Ok(None) => notices.push(key),
                     Err(rejection) => tracing::debug!(%account, %rejection, "a logout notice is unreadable"),
                 }
+            }
+            if !due.is_empty() {
+                memory.changed.put_back(account);
             }
             round.due.extend(due.into_iter().filter(|due| memory.is_ready(due)).take(MAX_OF_ACCOUNT));
             notices.truncate(MAX_OF_ACCOUNT);
@@ -188,9 +202,7 @@ impl App {
     }
 
     async fn run_logout_command(&self, account: AccountId, command: OpenIdCommand) {
-        let request = Self::own_request(STEP_TIMEOUT);
-        let command = by_system(account, Action::OpenId(command), &request);
-        if let Err(failure) = self.execute(&command, &request).await {
+        if let Err(failure) = self.execute_as_system(account, Action::OpenId(command)).await {
             tracing::debug!(%account, %failure, "the logout queue was not updated");
         }
     }
@@ -219,25 +231,18 @@ impl App {
 }
 
 /// The round for the accounts that have queued tokens or sweeps.
-fn queued(view: &View, memory: &mut Memory) -> Round {
+fn queued(view: &View, changed: &BTreeSet<AccountId>, memory: &Memory) -> Round {
     let mut round = Round::default();
-    let busy = leader_work::accounts_with(view, Work::Logouts).unwrap_or_default();
-    for account in busy.iter().copied() {
+    for account in leader_work::accounts_with(view, Work::Logouts).unwrap_or_default() {
         // Failed tokens stay at the front of the queue, and must not hide the others.
         let queue = logout::due(view, account, MAX_OF_ACCOUNT + memory.failed.len()).unwrap_or_default();
         let ready = queue.into_iter().map(|logout| (account, logout)).filter(|due| memory.is_ready(due));
         round.due.extend(ready.take(MAX_OF_ACCOUNT));
     }
-    let candidates = if memory.is_converted { busy } else { accounts(view).collect() };
     let unfinished =
-        candidates.into_iter().filter(|account| logout::can_continue(view, *account) == Ok(true));
+        changed.iter().copied().filter(|account| logout::can_continue(view, *account) == Ok(true));
     round.commands.extend(unfinished.map(|account| (account, OpenIdCommand::ContinueLogouts)));
-    memory.is_converted |= round.commands.is_empty();
     round
-}
-
-fn accounts(view: &View) -> impl Iterator<Item = AccountId> {
-    std::iter::successors(account::next(view, None), |last| account::next(view, Some(*last)))
 }
 
 /// The command that removes tokens which need no further delivery.

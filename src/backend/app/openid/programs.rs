@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use conclave_cluster::state::View;
 
-use super::by_system;
 use super::clients::KnownClient;
 use super::grants::{Outcome, Sought, narrower};
 use super::request::{OAuthError, SCOPES, TOO_LONG, are_known, fit_into_token};
@@ -102,7 +101,7 @@ impl App {
     ) -> Outcome {
         let key = program.key.clone();
         let action = Action::OpenId(OpenIdCommand::OpenProgram(program));
-        let done = match self.execute(&by_system(account, action, request), request).await {
+        let done = match self.execute_as_system_for(account, action, request).await {
             // The assertion was used at another node before.
             Err(Failure::Rejected(Rejection::IdTaken)) => return Err(Rejection::BadCredentials.into()),
             done => done?,

@@ -1,7 +1,6 @@
 //! Caches the documents that applications read first, metadata and keys, until a row changes on which they depend.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use conclave_cluster::state::View;
@@ -9,6 +8,7 @@ use serde_json::Value;
 
 use super::seen::id_of;
 use crate::app::App;
+use crate::app::cache::Cache;
 use crate::domain::{AccountId, Lifetime, Timestamp, openid};
 
 /// The kind of a document.
@@ -29,8 +29,7 @@ pub struct Published {
     made_at: Timestamp,
 }
 
-#[derive(Default)]
-pub(super) struct AllPublished(RwLock<BTreeMap<(AccountId, Document), Arc<Published>>>);
+pub(super) type AllPublished = Cache<(AccountId, Document), Published, MOST>;
 
 /// The maximum number of cached documents.
 const MOST: usize = 10_000;
@@ -40,10 +39,9 @@ const KEPT: Lifetime = Lifetime::from_secs(60);
 impl App {
     /// The cached document, if nothing has changed since it was created.
     pub fn published(&self, view: &View, account: AccountId, document: Document) -> Option<Arc<Published>> {
-        let known = self.openid.published.0.read().unwrap_or_else(PoisonError::into_inner);
-        let found = known.get(&(account, document))?;
+        let found = self.openid.published.get((account, document))?;
         let is_new = self.now(view) < found.made_at.plus(KEPT);
-        (is_new && found.revisions == openid::revisions(view, account)).then(|| Arc::clone(found))
+        (is_new && found.revisions == openid::revisions(view, account)).then_some(found)
     }
 
     /// Caches the current document, unless it is an empty key set.
@@ -65,11 +63,7 @@ impl App {
         if document == Document::Keys && openid::key::revisions(view, account).is_empty() {
             return published;
         }
-        let mut known = self.openid.published.0.write().unwrap_or_else(PoisonError::into_inner);
-        if known.len() >= MOST {
-            known.clear();
-        }
-        known.insert((account, document), Arc::clone(&published));
+        self.openid.published.insert((account, document), Arc::clone(&published));
         published
     }
 }

@@ -2,7 +2,6 @@
 
 use conclave_cluster::state::View;
 
-use super::by_system;
 use crate::app::refresh::successor;
 use crate::app::{App, Failure, Request};
 use crate::auth::token;
@@ -41,7 +40,7 @@ impl App {
             return Ok(());
         }
         let (_, action) = successor(session, token, &mut self.repeatable(account, token)?)?;
-        match self.execute(&by_system(account, action, request), request).await {
+        match self.execute_as_system_for(account, action, request).await {
             Ok(_) | Err(Failure::Rejected(Rejection::BadRefreshToken)) => Ok(()),
             Err(failure) => Err(failure),
         }

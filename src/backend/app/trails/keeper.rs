@@ -17,16 +17,16 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::files::{Extent, TrailFiles, mark};
-use super::{App, Failure, ROUND, on_disk, visit_trails};
-use crate::app::Request;
+use super::{App, Failure, ROUND, chains_of, on_disk};
+use crate::app::changed_accounts::ChangedAccounts;
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 use crate::domain::audit::block::{BlockHead, RECORDS, number_of};
 use crate::domain::audit::released::MAX_RELEASED;
 use crate::domain::audit::{self, AuditRecord, Chain, Released, TrailCommand, is_over};
 use crate::domain::settings::{self, Retention};
-use crate::domain::{Action, Actor, Command, Lifetime, Origin, Read, Rejection, Timestamp, node};
+use crate::domain::{AccountId, Action, Lifetime, Read, Rejection, Timestamp, account, node};
 
-/// The work that a check of all trails has found.
+/// The work that a round has found.
 #[derive(Debug, Default)]
 struct ToDo {
     /// Records up to these can leave the rows.
@@ -35,43 +35,68 @@ struct ToDo {
     in_files: Vec<Chain>,
 }
 
+/// What the leader keeps between its rounds.
+#[derive(Default)]
+struct Keeper {
+    changed: ChangedAccounts,
+    /// When the last hourly walk began: a new leader begins with one.
+    walked_at: Option<Instant>,
+    /// The next account of that walk, until it ends.
+    next: Option<AccountId>,
+}
+
+impl Keeper {
+    /// The next accounts of the hourly walk. It goes in parts, so that busy accounts do not wait for its end.
+    fn walk(&mut self, rows: &dyn Read) -> BTreeSet<AccountId> {
+        if self.next.is_none() && self.walked_at.is_none_or(|at| at.elapsed() >= BETWEEN_WALKS) {
+            (self.walked_at, self.next) = (Some(Instant::now()), account::next(rows, None));
+        }
+        let mut accounts = std::iter::successors(self.next, |last| account::next(rows, Some(*last)));
+        let part = accounts.by_ref().take(WALKED_IN_ROUND).collect();
+        self.next = accounts.next();
+        part
+    }
+}
+
 impl App {
     pub(super) async fn keep_rows(&self) {
-        // When the last thorough check was: a new leader begins with one.
-        let mut last = None::<Instant>;
+        let mut keeper = Keeper::default();
         loop {
-            let is_leading = self.cluster.is_leader() && self.has_history();
-            let is_thorough = last.is_none_or(|last| last.elapsed() >= BETWEEN_THOROUGH);
-            if !is_leading {
-                last = None;
+            let mut has_more = false;
+            if self.cluster.is_leader() && self.has_history() {
+                match self.shorten_trails(&mut keeper).await {
+                    // A very long trail is shortened in steps, in turn with the others.
+                    Ok(is_shorter) => has_more = is_shorter || keeper.next.is_some(),
+                    Err(failure) => {
+                        tracing::debug!(%failure, "cannot move old audit records to files");
+                        keeper = Keeper::default();
+                    }
+                }
+            } else {
+                keeper = Keeper::default();
                 self.trails.waiting.store(0, Ordering::Relaxed);
-            } else if is_thorough {
-                last = Some(Instant::now());
             }
-            let is_shorter = is_leading
-                && self.shorten_trails(is_thorough).await.unwrap_or_else(|failure| {
-                    tracing::debug!(%failure, "cannot move old audit records to files");
-                    false
-                });
-            // A very long trail is shortened in steps, in turn with the others.
-            if !is_shorter {
+            if !has_more {
                 sleep(ROUND).await;
             }
         }
     }
 
-    /// Moves records out of the rows where there are many and, in a thorough check, where there are old ones. Returns whether
+    /// Moves records out of the rows where there are many and, in the hourly walk, where there are old ones. Returns whether
     /// any records were moved.
-    async fn shorten_trails(&self, is_thorough: bool) -> Result<bool, Failure> {
-        let cluster = self.cluster.clone();
-        let now = self.now(&cluster.view());
+    async fn shorten_trails(&self, keeper: &mut Keeper) -> Result<bool, Failure> {
+        let (cluster, rows) = (self.cluster.clone(), self.cluster.view());
+        let (now, changed, walked) = (self.now(&rows), keeper.changed.take(&rows), keeper.walk(&rows));
+        drop(rows);
         let to_do = on_disk(move || {
             let mut to_do = ToDo::default();
-            visit_trails(&cluster, |rows, chain| {
-                if let Err(rejection) = look(rows, chain, is_thorough.then_some(now), &mut to_do) {
+            for chain in changed.union(&walked).copied().flat_map(chains_of) {
+                let now = walked.contains(&chain.account).then_some(now);
+                // The current rows: all trails together may take longer than a view should be held.
+                if let Err(rejection) = look(&cluster.view(), chain, now, &mut to_do) {
                     tracing::debug!(%rejection, account = %chain.account, "an audit trail");
                 }
-            });
+            }
             Ok(to_do)
         })
         .await?;
@@ -82,6 +107,7 @@ impl App {
                 Err(failure) if self.cluster.is_leader() => {
                     tracing::debug!(%failure, account = %chain.account, "old audit records stay in memory");
                     waiting += 1;
+                    keeper.changed.put_back(chain.account);
                 }
                 // The new leader starts again.
                 Err(failure) => return Err(failure),
@@ -187,15 +213,7 @@ impl App {
     }
 
     async fn execute_trail_command(&self, chain: Chain, trail_command: TrailCommand) -> Result<(), Failure> {
-        let command = Command {
-            account: chain.account,
-            by: Actor::System,
-            origin: Origin::default(),
-            expect: Vec::new(),
-            action: Action::Trail(trail_command),
-        };
-        self.execute(&command, &Request::once(Instant::now() + COMMAND_TIMEOUT, Origin::default())).await?;
-        Ok(())
+        self.execute_as_system(chain.account, Action::Trail(trail_command)).await.map(drop)
     }
 
     pub(super) fn voters(&self) -> BTreeSet<NodeId> {
@@ -283,7 +301,9 @@ const MAX_ROWS: u64 = 2 * RECORDS;
 const MAX_BLOCKS: u64 = 16;
 const DAY: Lifetime = Lifetime::from_secs(86_400);
 /// The time between two checks for old records.
-const BETWEEN_THOROUGH: Duration = Duration::from_hours(1);
+const BETWEEN_WALKS: Duration = Duration::from_hours(1);
+/// The number of accounts that one round checks for old records.
+const WALKED_IN_ROUND: usize = 256;
 /// The pause after a command, as a multiple of its duration: a backlog leaves room for other writes on a slow machine, and is
 /// soon gone on a fast one.
 const PAUSES: u32 = 2;
@@ -291,7 +311,6 @@ const PAUSES: u32 = 2;
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time that is left for slow members, once a majority has stored the records.
 const SLOW_ONES: Duration = Duration::from_millis(500);
-const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[cfg(test)]
 mod tests {
@@ -303,7 +322,7 @@ mod tests {
     use super::*;
     use crate::app::trails::files::Stored;
     use crate::app::trails::files::tests::{CHAIN, apply, trail};
-    use crate::domain::AccountId;
+    use crate::domain::Rows as _;
     use crate::domain::audit::block::name_of;
     use crate::domain::audit::{AuditHead, Observation, Trail};
     use crate::domain::testing::MemoryRows;
@@ -385,6 +404,20 @@ mod tests {
         ] {
             assert_eq!(last_whole(oldest, newest), upto, "{oldest} to {newest}");
             assert!(newest - oldest >= MAX_ROWS && upto >= oldest && newest - upto >= RECORDS);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn all_accounts_are_walked_once_an_hour_and_in_parts() {
+        let mut rows = MemoryRows::default();
+        for number in 0..=WALKED_IN_ROUND {
+            let account = AccountId::parse(&format!("1{number:011}")).unwrap();
+            rows.put(&crate::domain::rows::prefix_of(account), &[]);
+        }
+        let mut keeper = Keeper::default();
+        for _ in 0..2 {
+            assert_eq!([(); 3].map(|()| keeper.walk(&rows).len()), [WALKED_IN_ROUND, 1, 0]);
+            tokio::time::advance(BETWEEN_WALKS).await;
         }
     }
 

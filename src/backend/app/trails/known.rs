@@ -19,7 +19,7 @@ use conclave_cluster::{Cluster, NodeId};
 use tokio::time::Instant;
 
 use super::files::{Extent, TrailFiles};
-use super::{LackedBlocks, TrailStatus, Trails, visit_trails};
+use super::{LackedBlocks, TrailStatus, Trails, chains_of};
 use crate::domain::audit::block::number_of;
 use crate::domain::audit::{Chain, Released, Trail};
 use crate::domain::{AccountId, Read};
@@ -48,21 +48,55 @@ pub(super) struct Known {
     cleared: u64,
 }
 
+#[derive(Debug, Default)]
+pub(super) struct KnownTrails {
+    all: BTreeMap<Key, Known>,
+    /// The trails that are checked in each round, also without a change of their rows: all that lack blocks or have expired
+    /// files. So a round does not take longer with each account.
+    watched: BTreeSet<Key>,
+}
+
+impl KnownTrails {
+    fn get(&self, chain: Chain) -> Option<&Known> {
+        self.all.get(&key(chain))
+    }
+
+    /// A trail to change. The next round checks it.
+    fn watch(&mut self, chain: Chain) -> Option<&mut Known> {
+        self.watched.insert(key(chain));
+        self.all.get_mut(&key(chain))
+    }
+
+    /// The same, also for a trail that is not known yet.
+    fn watch_new(&mut self, chain: Chain) -> &mut Known {
+        self.watched.insert(key(chain));
+        self.all.entry(key(chain)).or_default()
+    }
+
+    fn watched(&self) -> impl Iterator<Item = (Key, &Known)> {
+        self.watched.iter().filter_map(|key| Some((*key, self.all.get(key)?)))
+    }
+}
+
 impl Trails {
-    /// Checks all trails; reads files only if the rows have changed. Returns the trails whose files contain records that
+    /// Brings the knowledge of all trails up to date; reads files only if the rows have changed. Returns the trails whose files contain records that
     /// expired long ago, with the first record that is kept.
     pub(super) fn look_at_all(&self, cluster: &Cluster) -> Vec<(Chain, u64)> {
         let (mut over, mut is_complete) = (Vec::new(), true);
-        visit_trails(cluster, |rows, chain| {
+        let mut changed = self.changed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut keys = self.known().watched.clone();
+        keys.extend(changed.take(&cluster.view()).into_iter().flat_map(chains_of).map(key));
+        for chain in keys.into_iter().map(chain_of) {
             let files = TrailFiles::new(cluster.blobs(), chain, Arc::clone(&self.writing));
-            match self.look(&files, rows) {
+            match self.look(&files, &cluster.view()) {
                 Ok(first) => over.extend(first.map(|first| (chain, first))),
                 Err(error) => {
                     is_complete = false;
+                    changed.put_back(chain.account);
                     tracing::warn!(%error, account = %chain.account, "cannot look at files of old audit records");
                 }
             }
-        });
+        }
         self.is_complete.store(is_complete, Ordering::Relaxed);
         over
     }
@@ -72,12 +106,13 @@ impl Trails {
         let extent = Extent::of(rows, chain).map_err(io::Error::other)?;
         let Extent { head, released } = extent;
         if released.sequence == 0 {
+            self.known().watched.remove(&key(chain));
             return Ok(None);
         }
         let is_as_before = self.is_as_before(files, &extent)?;
         let missing = if is_as_before { None } else { Some(self.find(files, &extent)?) };
         let mut all = self.known();
-        let known = all.entry(key(chain)).or_default();
+        let known = all.watch_new(chain);
         if let Some(missing) = missing {
             known.released = released;
             known.lost.retain(|number| missing.contains(number));
@@ -89,19 +124,27 @@ impl Trails {
         let kept = if extent.has_files() { number_of(head.first) } else { u64::MAX };
         known.missing = known.missing.split_off(&kept);
         known.lost = known.lost.split_off(&kept);
-        Ok(match known.over {
+        let over = match known.over {
             Some((first, since)) if since.elapsed() >= KEPT_FOR => Some(first),
             None if head.first > known.cleared.max(1) => {
                 known.over = Some((head.first, Instant::now()));
                 None
             }
             Some(_) | None => None,
-        })
+        };
+        if known.released == released
+            && known.missing.is_empty()
+            && known.lost.is_empty()
+            && known.over.is_none()
+        {
+            all.watched.remove(&key(chain));
+        }
+        Ok(over)
     }
 
     /// Whether the rows are the same as at the last check, and no lost file has come back.
     fn is_as_before(&self, files: &TrailFiles, extent: &Extent) -> io::Result<bool> {
-        let newest_lost = match self.known().get(&key(files.chain())) {
+        let newest_lost = match self.known().get(files.chain()) {
             Some(known) if known.released == extent.released => known.lost.last().copied(),
             Some(_) | None => return Ok(false),
         };
@@ -111,7 +154,7 @@ impl Trails {
     /// The blocks that are missing here, or known to be incomplete.
     fn find(&self, files: &TrailFiles, extent: &Extent) -> io::Result<BTreeSet<u64>> {
         let mut missing = files.missing(extent)?;
-        let known = self.known().get(&key(files.chain())).cloned().unwrap_or_default();
+        let known = self.known().get(files.chain()).cloned().unwrap_or_default();
         // The names do not show whether a file is complete.
         for number in known.missing.union(&known.lost) {
             if !missing.contains(number) && !files.is_whole(*number, extent)? {
@@ -124,7 +167,7 @@ impl Trails {
     /// Number of files that this node lacks.
     pub(super) fn status(&self) -> TrailStatus {
         let (mut lacks, mut lost) = (0, 0);
-        for known in self.known().values() {
+        for (_, known) in self.known().watched() {
             lacks += known.missing.len() as u64;
             lost += known.lost.len() as u64;
         }
@@ -134,11 +177,11 @@ impl Trails {
     /// All blocks that this node lacks, lost or not, in order.
     pub(super) fn lacked(&self) -> Vec<LackedBlocks> {
         let mut ranges: Vec<LackedBlocks> = Vec::new();
-        for (key, known) in &*self.known() {
-            let Chain { account, trail } = chain_of(*key);
+        for (key, known) in self.known().watched() {
+            let Chain { account, trail } = chain_of(key);
             for number in known.missing.union(&known.lost).copied() {
                 match ranges.last_mut() {
-                    Some(range) if range.key() == *key && range.last + 1 == number => range.last = number,
+                    Some(range) if range.key() == key && range.last + 1 == number => range.last = number,
                     Some(_) | None => {
                         ranges.push(LackedBlocks { account, trail, first: number, last: number });
                     }
@@ -162,13 +205,13 @@ impl Trails {
     /// The trails with missing blocks, and with lost blocks if these are searched for too.
     pub(super) fn lacking(&self, with_lost: bool) -> Vec<Chain> {
         let is_lacking = |known: &Known| !known.missing.is_empty() || (with_lost && !known.lost.is_empty());
-        self.known().iter().filter(|(_, known)| is_lacking(known)).map(|(key, _)| chain_of(*key)).collect()
+        self.known().watched().filter(|(_, known)| is_lacking(known)).map(|(key, _)| chain_of(key)).collect()
     }
 
     /// The newest of these blocks with a number below `before`.
     pub(super) fn next_lacking(&self, chain: Chain, with_lost: bool, before: u64) -> Option<u64> {
         let all = self.known();
-        let known = all.get(&key(chain))?;
+        let known = all.get(chain)?;
         let lost = known.lost.range(..before).next_back().filter(|_| with_lost);
         known.missing.range(..before).next_back().max(lost).copied()
     }
@@ -176,7 +219,7 @@ impl Trails {
     /// Notes that every other member has said that it lacks this block. Returns whether the block is lost.
     pub(super) fn nobody_has(&self, chain: Chain, number: u64) -> bool {
         let mut all = self.known();
-        let known = all.entry(key(chain)).or_default();
+        let known = all.watch_new(chain);
         if known.lost.contains(&number) {
             return true;
         }
@@ -195,7 +238,7 @@ impl Trails {
     /// Whether no member had that block when all were last asked for it.
     pub(super) fn is_nowhere(&self, chain: Chain, number: u64) -> bool {
         let all = self.known();
-        let known = all.get(&key(chain));
+        let known = all.get(chain);
         known.is_some_and(|known| {
             let Known { lost, nowhere, silent, .. } = known;
             lost.contains(&number) || nowhere.contains_key(&number) || silent.contains(&number)
@@ -205,7 +248,7 @@ impl Trails {
     /// Notes whether only members that do not respond may have that block, while a majority responds.
     pub(super) fn is_with_silent_ones(&self, chain: Chain, number: u64, is_so: bool) {
         let mut all = self.known();
-        let known = all.entry(key(chain)).or_default();
+        let known = all.watch_new(chain);
         if is_so {
             known.silent.insert(number);
         } else {
@@ -216,23 +259,23 @@ impl Trails {
     /// Number of blocks, of one account or of all, that this node lacks and may get soon.
     pub(super) fn obtainable(&self, account: Option<AccountId>) -> usize {
         let all = self.known();
-        let wanted = all.iter().filter(|((of, _), _)| account.is_none_or(|account| account == *of));
+        let wanted = all.watched().filter(|((of, _), _)| account.is_none_or(|account| account == *of));
         wanted.map(|(_, known)| known.missing.difference(&known.silent).count()).sum()
     }
 
     /// The blocks of a trail that this node cannot get from any member now.
     pub(super) fn unobtainable(&self, chain: Chain) -> BTreeSet<u64> {
-        self.known().get(&key(chain)).map(|known| &known.lost | &known.silent).unwrap_or_default()
+        self.known().get(chain).map(|known| &known.lost | &known.silent).unwrap_or_default()
     }
 
     /// The lost blocks of a trail.
     pub(super) fn lost(&self, chain: Chain) -> BTreeSet<u64> {
-        self.known().get(&key(chain)).map(|known| known.lost.clone()).unwrap_or_default()
+        self.known().get(chain).map(|known| known.lost.clone()).unwrap_or_default()
     }
 
     /// Notes that another member has that block.
     pub(super) fn found_elsewhere(&self, chain: Chain, number: u64) {
-        if let Some(known) = self.known().get_mut(&key(chain)) {
+        if let Some(known) = self.known().watch(chain) {
             known.nowhere.remove(&number);
             known.silent.remove(&number);
             if known.lost.remove(&number) {
@@ -243,7 +286,7 @@ impl Trails {
 
     /// Notes that this node has that block.
     pub(super) fn has_now(&self, chain: Chain, number: u64) {
-        if let Some(known) = self.known().get_mut(&key(chain)) {
+        if let Some(known) = self.known().watch(chain) {
             known.nowhere.remove(&number);
             known.silent.remove(&number);
             known.missing.remove(&number);
@@ -253,7 +296,7 @@ impl Trails {
 
     /// Notes that this node lacks that block, or a part of it.
     pub(super) fn lacks(&self, chain: Chain, number: u64) {
-        if let Some(known) = self.known().get_mut(&key(chain))
+        if let Some(known) = self.known().watch(chain)
             && !known.lost.contains(&number)
         {
             known.missing.insert(number);
@@ -262,14 +305,14 @@ impl Trails {
 
     /// Makes the next check examine the files of a trail again, because an expected file was missing.
     pub(super) fn doubt(&self, chain: Chain) {
-        if let Some(known) = self.known().get_mut(&key(chain)) {
+        if let Some(known) = self.known().watch(chain) {
             known.released = Released::default();
         }
     }
 
     /// Notes that no file contains records before `first` any more.
     pub(super) fn has_ended(&self, chain: Chain, first: u64) {
-        if let Some(known) = self.known().get_mut(&key(chain)) {
+        if let Some(known) = self.known().watch(chain) {
             (known.over, known.cleared) = (None, first);
         }
     }
@@ -284,7 +327,7 @@ impl Trails {
             (number <= number_of(known.released.sequence)).then_some((*key, number))
         };
         let start = before.map_or((AccountId::CLUSTER, false), |(key, _)| key);
-        *last = self.known().range(start..).find_map(next);
+        *last = self.known().all.range(start..).find_map(next);
         let (key, number) = (*last)?;
         Some((chain_of(key), number))
     }
@@ -410,7 +453,9 @@ mod tests {
         advance(AGAIN_AFTER).await;
         assert!(trails.nobody_has(CHAIN, 1));
         blobs.put(&name, &bytes).unwrap();
+        assert_eq!(trails.known().watched, [key(CHAIN)].into());
         assert_eq!(status(), (0, 0));
+        assert!(trails.known().watched.is_empty());
     }
 
     #[tokio::test(start_paused = true)]

@@ -25,19 +25,19 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use conclave_cluster::state::View;
-use conclave_cluster::{Cluster, NodeId};
+use conclave_cluster::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
+use super::changed_accounts::ChangedAccounts;
 use super::nodes::messages::{NodeRequest, NodeResponse};
 use super::{App, Failure};
-use crate::domain::account;
+use crate::domain::AccountId;
 use crate::domain::audit::{Chain, Trail};
 use crate::domain::level::HISTORY;
 use files::TrailFiles;
-use known::{Key, Known};
+use known::{Key, KnownTrails};
 
 pub use leaving::LackedBlocks;
 
@@ -54,7 +54,9 @@ pub struct TrailStatus {
 #[derive(Debug)]
 pub(super) struct Trails {
     /// Only trails with records that have left the rows.
-    known: Mutex<BTreeMap<Key, Known>>,
+    known: Mutex<KnownTrails>,
+    /// Held during a check of the files.
+    changed: Mutex<ChangedAccounts>,
     /// Whether all trails were checked since the start.
     is_complete: AtomicBool,
     /// Notified after each check.
@@ -79,6 +81,7 @@ impl Default for Trails {
     fn default() -> Self {
         Self {
             known: Mutex::default(),
+            changed: Mutex::default(),
             is_complete: AtomicBool::new(false),
             has_looked: Notify::new(),
             sought_lost: Mutex::default(),
@@ -93,7 +96,7 @@ impl Default for Trails {
 }
 
 impl Trails {
-    fn known(&self) -> MutexGuard<'_, BTreeMap<Key, Known>> {
+    fn known(&self) -> MutexGuard<'_, KnownTrails> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -167,17 +170,9 @@ impl App {
     }
 }
 
-/// Calls `visit` for each trail, with the current rows: all trails together may take longer than a view should be held.
-fn visit_trails(cluster: &Cluster, mut visit: impl FnMut(&View, Chain)) {
-    let mut last = None;
-    loop {
-        let rows = cluster.view();
-        let Some(account) = account::next(&rows, last) else { return };
-        for trail in [Trail::Acts, Trail::Checks] {
-            visit(&rows, Chain { account, trail });
-        }
-        last = Some(account);
-    }
+/// Both trails of an account.
+fn chains_of(account: AccountId) -> [Chain; 2] {
+    [Trail::Acts, Trail::Checks].map(|trail| Chain { account, trail })
 }
 
 /// Runs work that waits for the disk on a thread for blocking work.
@@ -194,7 +189,7 @@ async fn on_disk<T: Send + 'static>(
     }
 }
 
-/// The time between two checks of all trails.
+/// The time between two checks of the trails that have changed.
 const ROUND: Duration = Duration::from_secs(10);
 /// The timeout for a response of another node.
 const ANSWER: Duration = Duration::from_secs(1);

@@ -1,15 +1,11 @@
 //! Deletes users whose scheduled deletion is due, on the leader. Until then, they can be kept: see
 //! [`crate::domain::user::deletion`].
 
-use tokio::time::{Duration, Instant};
-
-use crate::app::{App, Failure, Request};
+use crate::app::{App, Failure};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::leader_work::{self, Work};
 use crate::domain::user::deletion::{self, DeletionCommand};
-use crate::domain::{AccountId, Action, Actor, Command, MAX_TRANSACTION, Origin, UserId};
-
-const ORDER_TIMEOUT: Duration = Duration::from_secs(5);
+use crate::domain::{AccountId, Action, MAX_TRANSACTION, UserId};
 
 impl App {
     /// Deletes all users whose deletion is due, as long as this node is the leader.
@@ -48,14 +44,8 @@ impl App {
             let command = DeletionCommand::Finish { user: *user };
             Action::Console(ConsoleCommand::Deletions(command))
         };
-        let command = Command {
-            account,
-            by: Actor::System,
-            origin: Origin::default(),
-            expect: Vec::new(),
-            action: Action::Transaction(users.iter().map(finish).collect()),
-        };
-        let request = Request::once(Instant::now() + ORDER_TIMEOUT, Origin::default());
-        self.execute(&command, &request).await.map(drop)
+        self.execute_as_system(account, Action::Transaction(users.iter().map(finish).collect()))
+            .await
+            .map(drop)
     }
 }

@@ -31,7 +31,7 @@ use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::webhook::{self, Webhook, WebhookCommand, WebhookState, WebhookStatus};
-use crate::domain::{AccountId, Action, Actor, Command, Origin, level};
+use crate::domain::{AccountId, Action, Origin, level};
 
 /// The state of one run that sends events to a receiver.
 struct Run {
@@ -299,14 +299,10 @@ impl App {
         let due = self.webhooks.lock().take_progress(is_last);
         let writing = stream::iter(due).map(|(account, progress)| async move {
             let command = WebhookCommand::Settle(progress.clone());
-            let command = Command {
-                account,
-                by: Actor::System,
-                origin: Origin::default(),
-                expect: Vec::new(),
-                action: Action::Console(ConsoleCommand::Webhooks(command)),
-            };
-            let done = self.execute(&command, &Request::once(deadline, Origin::default())).await;
+            let action = Action::Console(ConsoleCommand::Webhooks(command));
+            let done = self
+                .execute_as_system_for(account, action, &Request::once(deadline, Origin::default()))
+                .await;
             if let Err(failure) = &done {
                 tracing::info!(%account, %failure, "how far the webhooks have come is not written down yet");
             }

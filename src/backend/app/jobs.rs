@@ -1,0 +1,48 @@
+//! Starts the background jobs of a node. They are spawned here, so that this crate compiles them, not the last one.
+//!
+//! A job runs on every node, and checks for itself whether the node leads. It finds its accounts in
+//! [`leader_work`](crate::domain::leader_work), or by `ChangedAccounts`. It walks over all accounts at most once an hour.
+
+use std::sync::Arc;
+
+use tokio::task::{JoinHandle, JoinSet};
+
+use super::App;
+use crate::config::BackupSchedule;
+
+/// Starts the jobs that can be aborted at any point. They end with the set, and so do all event feeds.
+pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>) -> JoinSet<()> {
+    let app = || Arc::clone(app);
+    let mut jobs = JoinSet::new();
+    jobs.spawn(app().keep_nodes());
+    jobs.spawn(app().keep_level());
+    jobs.spawn(app().compare_token_secrets());
+    jobs.spawn(app().send_notices());
+    jobs.spawn(app().keep_trails());
+    jobs.spawn(app().keep_tidy());
+    jobs.spawn(app().watch_cluster());
+    jobs.spawn(app().wake_feeds());
+    if let Some(schedule) = backups {
+        let app = app();
+        jobs.spawn(async move { app.save_backups(&schedule).await });
+    }
+    jobs
+}
+
+/// The jobs that a node stops in order, so that they finish what they have begun.
+#[derive(Debug)]
+pub struct Senders {
+    pub audit: JoinHandle<()>,
+    pub emails: JoinHandle<()>,
+    pub webhooks: JoinHandle<()>,
+}
+
+impl Senders {
+    pub fn start(app: &Arc<App>) -> Self {
+        Self {
+            audit: tokio::spawn(Arc::clone(app).record()),
+            emails: tokio::spawn(Arc::clone(app).send_mails()),
+            webhooks: tokio::spawn(Arc::clone(app).send_webhooks()),
+        }
+    }
+}
