@@ -1,6 +1,6 @@
 //! Rejects event types that no webhook can ever receive, and suggests the nearest action.
 
-use super::console::audit::words;
+use super::console::audit::labels;
 use crate::domain::Label;
 use crate::domain::webhook::TEST;
 use crate::http::problem::Problem;
@@ -13,7 +13,7 @@ const CHECKS: [&str; 3] = ["check.", "audit.read", "token.introspect"];
 /// Rejects the first type that matches no event. The `stored` types of a webhook may be sent back.
 pub(super) fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Problem> {
     let events = || {
-        words::actions().filter(|action| !CHECKS.iter().any(|check| action.starts_with(check))).chain(OTHERS)
+        labels::actions().filter(|action| !CHECKS.iter().any(|check| action.starts_with(check))).chain(OTHERS)
     };
     let exists = |text: &str| match text.strip_suffix('*') {
         Some(beginning) => events().any(|action| action.starts_with(beginning)),

@@ -7,23 +7,21 @@ mod users;
 use std::cmp::Reverse;
 
 use askama::Template;
-use warp::http::StatusCode;
 
-use super::forms::{ask_first, by_api, execute};
-use super::frame::{Frame, Section, Undo, done, show};
-use super::listed::{Asked, Listed, MAX_ROWS};
+use super::forms::{ask_first, by_api};
+use super::frame::{Frame, Section, Undo};
+use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::quoted;
-use super::signed_in::SignedIn;
+use super::page::{Page, page};
 use super::time::Moment;
-use super::undo::{Reversible, may, must_hold, rows_for};
+use super::undo::Reversible;
 use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
-use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, GroupsClaim};
-use crate::domain::openid::secret;
+use crate::domain::openid::{OpenIdCommand, secret};
 use crate::domain::{AccountId, Action, Resource, Stored, self_service};
 use crate::http::problem::Problem;
 use secrets::SecretRow;
@@ -31,23 +29,23 @@ use users::Users;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/applications", SignedIn => list),
-        route!(GET "/console/{account}/new-application", SignedIn => edit::new_form),
-        route!(POST "/console/{account}/new-application", SignedIn => edit::create),
-        route!(GET "/console/{account}/applications/{client}", SignedIn => application_page),
-        route!(GET "/console/{account}/applications/{client}/edit", SignedIn => edit::edit_form),
-        route!(POST "/console/{account}/applications/{client}/edit", SignedIn => edit::save),
-        route!(POST "/console/{account}/applications/{client}/restore", SignedIn => edit::restore),
-        route!(POST "/console/{account}/applications/{client}/disable", SignedIn => disable),
-        route!(POST "/console/{account}/applications/{client}/enable", SignedIn => enable),
-        route!(GET "/console/{account}/applications/{client}/delete", SignedIn => ask_to_delete),
-        route!(POST "/console/{account}/applications/{client}/delete", SignedIn => delete),
-        route!(POST "/console/{account}/applications/{client}/add-secret", SignedIn => secrets::add),
-        route!(GET "/console/{account}/applications/{client}/secrets/{secret}", SignedIn => secrets::ask),
-        route!(POST "/console/{account}/applications/{client}/secrets/{secret}", SignedIn => secrets::revoke),
-        route!(POST "/console/{account}/applications/{client}/withdraw", SignedIn => users::withdraw),
-        route!(GET "/console/{account}/consents", SignedIn => users::consents),
-        route!(POST "/console/{account}/consents/withdraw", SignedIn => users::withdraw),
+        page!(GET "/console/{account}/applications", permission::READ_CLIENTS => list),
+        page!(GET "/console/{account}/new-application", permission::WRITE_CLIENTS => edit::new_form),
+        page!(POST "/console/{account}/new-application", permission::WRITE_CLIENTS => edit::create),
+        page!(GET "/console/{account}/applications/{client}", permission::READ_CLIENTS => application_page),
+        page!(GET "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => edit::edit_form),
+        page!(POST "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => edit::save),
+        page!(POST "/console/{account}/applications/{client}/restore", by_apply => edit::restore),
+        page!(POST "/console/{account}/applications/{client}/disable", permission::READ_CLIENTS => set_enabled, false),
+        page!(POST "/console/{account}/applications/{client}/enable", permission::READ_CLIENTS => set_enabled, true),
+        page!(GET "/console/{account}/applications/{client}/delete", permission::WRITE_CLIENTS => ask_to_delete),
+        page!(POST "/console/{account}/applications/{client}/delete", by_apply => delete),
+        page!(POST "/console/{account}/applications/{client}/add-secret", permission::WRITE_CLIENTS => secrets::add),
+        page!(GET "/console/{account}/applications/{client}/secrets/{secret}", permission::WRITE_CLIENTS => secrets::ask),
+        page!(POST "/console/{account}/applications/{client}/secrets/{secret}", by_apply => secrets::revoke),
+        page!(POST "/console/{account}/applications/{client}/withdraw", permission::WRITE_CLIENTS => users::withdraw),
+        page!(GET "/console/{account}/consents", permission::READ_CLIENTS => users::consents),
+        page!(POST "/console/{account}/consents/withdraw", permission::WRITE_CLIENTS => users::withdraw),
     ]
 }
 
@@ -66,7 +64,7 @@ struct ApplicationRow {
     name: String,
     is_enabled: bool,
     /// The host or scheme to which users return after the sign-in.
-    place: String,
+    host: String,
     created: Moment,
 }
 
@@ -104,61 +102,61 @@ fn existing(permit: &Permit<ReadClients>, call: &Call) -> Result<Stored<Client>,
 }
 
 /// The host or scheme of the first redirect URI.
-fn place(client: &Client) -> String {
+fn host(client: &Client) -> String {
     let Some(first) = client.redirect_uris.first() else { return String::new() };
     let uri = first.as_str();
-    let host = uri.split_once("://").map_or(uri, |(_, rest)| rest).split(['/', '?']).next();
-    host.filter(|host| !host.is_empty()).unwrap_or(uri).to_owned()
+    let authority = uri.split_once("://").map_or(uri, |(_, rest)| rest).split(['/', '?']).next();
+    authority.filter(|host| !host.is_empty()).unwrap_or(uri).to_owned()
 }
 
-async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadClients>(&signed.view, &signed.view)?;
-    let now = signed.now(api);
+async fn list(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadClients>()?;
+    let now = page.now();
     let found = client::list(permit.rows(), permit.account(), None, MAX_ROWS + 1)?;
     let is_cut = found.len() > MAX_ROWS;
     // Several applications may have the same name. The search finds them by their id too.
     let named = found.into_iter().map(|row| (format!("{} {}", row.value.name, row.value.id), row.value));
-    let (path, asked) = (call.path(), call.query::<Asked>()?);
-    let list = Listed::sorted(&path, &asked, named.collect(), |(key, _)| key.as_str());
+    let (path, query) = (page.call.path(), page.call.query::<ListQuery>()?);
+    let list = Listed::sorted(&path, &query, named.collect(), |(key, _)| key.as_str());
     let list = list.show(|(_, client)| {
         Ok(ApplicationRow {
             name: client.name.to_string(),
             is_enabled: client.is_enabled,
-            place: place(&client),
+            host: host(&client),
             created: Moment::new(client.created_at, now),
             id: client.id,
         })
     });
-    let page = Applications {
-        frame: Frame::new(api, call, signed, Section::Applications, "Applications")?,
+    let template = Applications {
+        frame: Frame::new(page, Section::Applications, "Applications")?,
         list: list?,
         is_cut,
-        may_write: signed.holds(permission::WRITE_CLIENTS)?,
+        may_write: page.holds(permission::WRITE_CLIENTS)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn application_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadClients>(&signed.view, &signed.view)?;
-    let client = existing(&permit, call)?.value;
-    let (rows, account, now) = (permit.rows(), permit.account(), signed.now(api));
-    let users = Users::of(&permit, call, signed, Some(client.id.clone()), now).await?;
+async fn application_page(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadClients>()?;
+    let client = existing(&permit, page.call)?.value;
+    let (rows, account, now) = (permit.rows(), permit.account(), page.now());
+    let users = Users::of(&permit, page, Some(client.id.clone()), now).await?;
     let mut secrets = secret::list(rows, account, &client.id)?;
     secrets.sort_by_key(|secret| (!secret.is_good(now), Reverse(secret.created_at)));
-    let page = ApplicationPage {
-        frame: Frame::new(api, call, signed, Section::Applications, client.name.to_string())?,
+    let template = ApplicationPage {
+        frame: Frame::new(page, Section::Applications, client.name.to_string())?,
         here: page_of(account, &client.id),
         is_public: client.client_type == ClientType::Public,
         created: Moment::new(client.created_at, now),
-        issuer: signed.place.issuer.clone(),
+        issuer: page.issuer.issuer.clone(),
         secrets: secrets.into_iter().map(|secret| SecretRow::new(secret, now)).collect(),
         users,
-        may_write: signed.holds(permission::WRITE_CLIENTS)?,
-        may_wake: may(api, signed, rows, &enabling(&client.id, true))?,
+        may_write: page.holds(permission::WRITE_CLIENTS)?,
+        may_wake: page.may(rows, &enabling(&client.id, true))?,
         users_change_names: self_service::of(rows, account)?.changes_names,
         client,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 fn enabling(client: &ClientId, is_enabled: bool) -> Action {
@@ -166,48 +164,36 @@ fn enabling(client: &ClientId, is_enabled: bool) -> Action {
     Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings })
 }
 
-async fn disable(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_enabled(api, call, signed, false).await
-}
-
-async fn enable(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_enabled(api, call, signed, true).await
-}
-
-async fn set_enabled(api: &Api, call: &Call, signed: &SignedIn, is_enabled: bool) -> Answer {
-    let permit = signed.caller.authorize::<ReadClients>(&signed.view, &signed.view)?;
-    let client = existing(&permit, call)?.value;
-    let (page, name) = (page_of(signed.account, &client.id), quoted(client.name.as_str()));
-    let (said, verb) = if is_enabled {
+async fn set_enabled(page: &Page<'_>, is_enabled: bool) -> Answer {
+    let client = existing(&page.current_permit()?, page.call)?.value;
+    let (path, name) = (page_of(page.account, &client.id), quoted(client.name.as_str()));
+    let (message, verb) = if is_enabled {
         (format!("{name} is enabled: its users can sign in again."), "disable")
     } else {
         (format!("{name} is disabled: nobody can sign in to it, and its tokens are revoked."), "enable")
     };
     let (action, opposite) = (enabling(&client.id, is_enabled), enabling(&client.id, !is_enabled));
-    let undo = Undo { action: format!("{page}/{verb}"), fields: Vec::new() };
+    let undo = Undo { action: format!("{path}/{verb}"), fields: Vec::new() };
     let resource = Some(Resource::Client(client.id));
-    Reversible { action, said, opposite, undo, resource }.make(api, call, signed, &page).await
+    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
 }
 
-async fn ask_to_delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_CLIENTS)?;
-    let permit = signed.caller.authorize::<ReadClients>(&signed.view, &signed.view)?;
-    let client = existing(&permit, call)?.value;
+async fn ask_to_delete(page: &Page<'_>) -> Answer {
+    let client = existing(&page.permit()?, page.call)?.value;
     let question = format!("Delete the application {}?", quoted(client.name.as_str()));
-    let frame = Frame::new(api, call, signed, Section::Applications, question)?;
+    let frame = Frame::new(page, Section::Applications, question)?;
     let text = "Nobody can sign in to it any more, and its secrets and sessions end at once. To shut it for \
                 a time, disable it instead.";
     let same = by_api(&frame, "DELETE", &format!("clients/{}", client.id));
-    ask_first(signed, call, frame, text, "Delete application", page_of(signed.account, &client.id), same)
+    ask_first(page, frame, text, "Delete application", page_of(page.account, &client.id), same)
 }
 
-async fn delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let rows = rows_for(api, signed, &signed.request(call)?);
-    let client = existing(&signed.caller.authorize::<ReadClients>(&signed.view, &rows)?, call)?.value;
+async fn delete(page: &Page<'_>) -> Answer {
+    let client = existing(&page.permit()?, page.call)?.value;
     let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.id });
-    execute(api, call, signed, Vec::new(), action).await?;
-    let said = format!("The application {} was deleted.", quoted(client.name.as_str()));
-    done(signed, &format!("/console/{}/applications", signed.account), &said, None)
+    page.execute(action).await?;
+    let message = format!("The application {} was deleted.", quoted(client.name.as_str()));
+    page.done(&format!("/console/{}/applications", page.account), &message, None)
 }
 
 #[cfg(test)]
@@ -226,7 +212,7 @@ mod tests {
             let (id, name) = (ClientId::parse("a").unwrap(), Label::parse("Orders").unwrap());
             let mut client = Client::new(id, name, ClientType::Public, Timestamp(1));
             client.redirect_uris.push(RedirectUri::of_administrator(uri).unwrap());
-            assert_eq!(place(&client), expected);
+            assert_eq!(host(&client), expected);
         }
     }
 }

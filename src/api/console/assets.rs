@@ -39,16 +39,16 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn asset(_: &Api, call: &Call, file: &str) -> Answer {
-    let wanted = match file.rsplit_once('.') {
+    let asset = match file.rsplit_once('.') {
         Some((_, "css")) => &STYLE,
         Some((_, "js")) => &SCRIPT,
         Some(_) | None => return Err(Problem::not_found("There is no such file.")),
     };
-    let mut response = Response::new(wanted.text.into());
+    let mut response = Response::new(asset.text.into());
     let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(wanted.content_type));
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(asset.content_type));
     // During an upgrade, a page of another release may request its own file. No cache may store ours under that name.
-    let kept = if call.path() == wanted.path() { "public, max-age=31536000, immutable" } else { "no-store" };
+    let kept = if call.path() == asset.path() { "public, max-age=31536000, immutable" } else { "no-store" };
     headers.insert(CACHE_CONTROL, HeaderValue::from_static(kept));
     Ok(response)
 }

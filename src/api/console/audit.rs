@@ -1,28 +1,27 @@
 //! `/console/{account}/audit`: the audit log, newest records first.
 
 mod export;
+pub(in crate::api) mod labels;
 mod record;
 mod verify;
-pub(in crate::api) mod words;
 
 use askama::Template;
 use serde::Deserialize;
-use warp::http::StatusCode;
 
-use super::frame::{Frame, Section, show};
+use super::frame::{Frame, Section};
 use super::members::Names;
-use super::signed_in::{LONGEST, SignedIn, is_refresh};
+use super::page::{Page, page};
+use super::signed_in::{LONGEST, is_refresh};
 use super::time::Moment;
-use crate::api::call::Call;
 use crate::api::native::audit::Filters;
 use crate::api::native::events;
-use crate::api::{Answer, Api, Route, reply, route};
+use crate::api::{Answer, Route, reply};
 use crate::app::feed::{Listener, Position};
 use crate::app::permit::ReadAudit;
 use crate::app::record::TrailName;
 use crate::app::{Failure, Permit};
 use crate::clock::{self, DATE_LENGTH};
-use crate::domain::audit::search::{By, Found, Order, Wanted, page, things};
+use crate::domain::audit::search::{By, Found, Order, Wanted, things};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::authority::permission;
 use crate::domain::{Actor, Lifetime, Principal, Timestamp, group, named};
@@ -31,17 +30,17 @@ use crate::http::query::encode;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/audit", SignedIn => list),
-        route!(GET "/console/{account}/audit/export", SignedIn => export::export),
-        route!(GET "/console/{account}/audit/verify", SignedIn => verify::verify),
-        route!(GET "/console/{account}/audit/{sequence}", SignedIn => record::record, sequence),
-        route!(GET "/console/{account}/events", SignedIn => follow),
+        page!(GET "/console/{account}/audit", permission::READ_AUDIT => list),
+        page!(GET "/console/{account}/audit/export", permission::READ_AUDIT => export::export),
+        page!(GET "/console/{account}/audit/verify", permission::READ_AUDIT => verify::verify),
+        page!(GET "/console/{account}/audit/{sequence}", permission::READ_AUDIT => record::record, sequence),
+        page!(GET "/console/{account}/events", permission::READ_AUDIT => follow),
     ]
 }
 
 /// The query: the filters, and the record after which the page starts.
 #[derive(Clone, Debug, Default, Deserialize)]
-struct Asked {
+struct AuditQuery {
     trail: Option<TrailName>,
     action: Option<String>,
     /// A name, an e-mail address or an id; the same for `about`.
@@ -64,7 +63,7 @@ struct Asked {
 #[template(path = "audit.html", config = "src/api/console/pages/askama.toml")]
 struct Audit {
     frame: Frame,
-    asked: Asked,
+    query: AuditQuery,
     /// The kinds of actions to choose from: value, label, and whether it is selected.
     kinds: Vec<(String, String, bool)>,
     chips: Vec<Chip>,
@@ -113,7 +112,7 @@ struct Part {
 const PAGE: usize = 30;
 const DAY: Lifetime = Lifetime::from_secs(86_400);
 
-impl Asked {
+impl AuditQuery {
     fn trail(&self) -> TrailName {
         self.trail.unwrap_or_default()
     }
@@ -163,8 +162,8 @@ impl Asked {
     }
 
     /// The search for these filters.
-    fn wanted(&self, signed: &SignedIn) -> Result<Wanted, Problem> {
-        let (rows, account, caller) = (&signed.view, signed.account, Some(signed.caller.principal()));
+    fn filter(&self, page: &Page<'_>) -> Result<Wanted, Problem> {
+        let (rows, account, caller) = (page.view, page.account, Some(page.caller.principal()));
         // Users type a name, but records contain ids.
         let about = self.about.as_deref().map(|text| {
             named::user(rows, account, caller, text).map_or_else(|_| text.to_owned(), |id| id.to_string())
@@ -194,121 +193,119 @@ fn moment(text: &str, within: Lifetime) -> Result<Timestamp, Problem> {
 
 /// What the list needs to create links and names.
 struct Links<'s> {
-    asked: &'s Asked,
+    query: &'s AuditQuery,
     names: Names<'s>,
-    signed: &'s SignedIn,
+    page: &'s Page<'s>,
     /// The address of the list.
     path: String,
 }
 
-async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadAudit>(&signed.view, &signed.view)?;
-    let asked: Asked = call.query()?;
-    let wanted = asked.wanted(signed)?;
+async fn list(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadAudit>()?;
+    let query: AuditQuery = page.call.query()?;
+    let filter = query.filter(page)?;
     let (mut found, mut lost) = (Found::default(), None);
-    match find(api, call, &permit, &asked, wanted.clone()).await {
+    match find(page, &permit, &query, filter.clone()).await {
         Ok(records) => found = records,
         Err(Failure::RecordsLost { first, last }) => (lost, found.next) = (Some((first, last)), Some(first)),
         Err(failure) => return Err(failure.into()),
     }
-    let can_follow = asked.live && asked.after.is_none() && !asked.is_checks();
+    let can_follow = query.live && query.after.is_none() && !query.is_checks();
     // If a page refreshes itself, its first request and its feed are already in the audit log.
-    if !(can_follow && is_refresh(call)) {
-        api.saw(call, signed.caller.asks(), "audit.read", asked.trail().text().to_owned(), true);
+    if !(can_follow && is_refresh(page.call)) {
+        page.audit("audit.read", query.trail().text().to_owned(), true);
     }
-    let path = format!("/console/{}/audit", signed.account);
-    let links = Links { asked: &asked, names: Names::new(signed)?, signed, path: path.clone() };
-    let now = signed.now(api);
+    let path = format!("/console/{}/audit", page.account);
+    let links = Links { query: &query, names: Names::new(page)?, page, path: path.clone() };
+    let now = page.now();
     let rows = found.records.iter().map(|record| links.row(record, now)).collect::<Result<Vec<_>, _>>()?;
     let empty = if !rows.is_empty() || lost.is_some() {
         None
-    } else if wanted.by == Some(By::Principals(Vec::new())) {
+    } else if filter.by == Some(By::Principals(Vec::new())) {
         Some("Nobody here has that name.")
     } else if found.next.is_some() {
         Some("No match among the records searched so far.")
-    } else if asked.pairs().is_empty() {
+    } else if query.pairs().is_empty() {
         Some("Nothing has been written down yet.")
     } else {
         Some("No record matches all filters. Remove one.")
     };
     // The API and the feed take ids.
-    let exact = Asked { about: wanted.about, ..asked.clone() };
+    let exact = AuditQuery { about: filter.about, ..query.clone() };
     let feed = can_follow.then(|| feed(&exact, &permit));
     let next = found.next.map(|next| next.to_string());
-    let page = Audit {
-        frame: Frame::new(api, call, signed, Section::Audit, "Audit log")?,
-        kinds: kinds(asked.action.as_deref().unwrap_or_default()),
+    let template = Audit {
+        frame: Frame::new(page, Section::Audit, "Audit log")?,
+        kinds: kinds(query.action.as_deref().unwrap_or_default()),
         chips: links.chips()?,
         rows,
         empty,
         lost,
-        next: next.map(|next| asked.link(&path, "after", &next)),
+        next: next.map(|next| query.link(&path, "after", &next)),
         live: feed.transpose()?,
-        toggle: asked.link(&path, "live", if asked.live { "" } else { "true" }),
-        csv: asked.link(&format!("{path}/export"), "format", "csv"),
-        json: asked.link(&format!("{path}/export"), "format", "jsonl"),
-        verify: format!("{path}/verify?trail={}", asked.trail().text()),
+        toggle: query.link(&path, "live", if query.live { "" } else { "true" }),
+        csv: query.link(&format!("{path}/export"), "format", "csv"),
+        json: query.link(&format!("{path}/export"), "format", "jsonl"),
+        verify: format!("{path}/verify?trail={}", query.trail().text()),
         api_query: api_query(&exact)?,
-        asked,
+        query,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 async fn find(
-    api: &Api,
-    call: &Call,
+    page: &Page<'_>,
     permit: &Permit<ReadAudit>,
-    asked: &Asked,
-    wanted: Wanted,
+    query: &AuditQuery,
+    filter: Wanted,
 ) -> Result<Found, Failure> {
-    let (rows, account, trail) = (permit.rows(), permit.account(), Trail::from(asked.trail()));
+    let (rows, account, trail) = (permit.rows(), permit.account(), Trail::from(query.trail()));
     let head = audit::head(rows, account, trail)?;
-    let at = (Order::NewestFirst, asked.after);
-    let reading = api.app.read_trail(rows, account, trail, call.context.deadline, move |records| {
-        page(records, &head, &wanted, at, PAGE)
+    let at = (Order::NewestFirst, query.after);
+    let reading = page.app.read_trail(rows, account, trail, page.deadline, move |records| {
+        audit::search::page(records, &head, &filter, at, PAGE)
     });
     reading.await
 }
 
 /// The address of the feed that starts after the newest record of this page.
-fn feed(asked: &Asked, permit: &Permit<ReadAudit>) -> Result<String, Problem> {
+fn feed(query: &AuditQuery, permit: &Permit<ReadAudit>) -> Result<String, Problem> {
     let head = audit::head(permit.rows(), permit.account(), Trail::Acts)?;
-    let filters = Asked { since: None, until: None, ..asked.clone() };
+    let filters = AuditQuery { since: None, until: None, ..query.clone() };
     let path = format!("/console/{}/events", permit.account());
     Ok(filters.link(&path, "after", &Position::end(&head).to_string()))
 }
 
 /// The query with which the API returns the same records.
-fn api_query(asked: &Asked) -> Result<String, Problem> {
+fn api_query(query: &AuditQuery) -> Result<String, Problem> {
     let time = |text: &Option<String>, within| -> Result<Option<String>, Problem> {
         let at = text.as_deref().map(|text| moment(text, within)).transpose()?;
         Ok(at.map(reply::time))
     };
-    let (since, until) = (time(&asked.since, Lifetime(0))?, time(&asked.until, DAY)?);
-    Ok(Asked { since, until, ..asked.clone() }.link("", "order", "desc"))
+    let (since, until) = (time(&query.since, Lifetime(0))?, time(&query.until, DAY)?);
+    Ok(AuditQuery { since, until, ..query.clone() }.link("", "order", "desc"))
 }
 
 fn kinds(chosen: &str) -> Vec<(String, String, bool)> {
-    let known = words::KINDS.iter().map(|(name, words)| (*name, *words));
-    let other = Some((chosen, words::done(chosen)));
-    let other = other.filter(|_| !chosen.is_empty() && words::KINDS.iter().all(|(name, _)| *name != chosen));
+    let known = labels::KINDS.iter().map(|(name, label)| (*name, *label));
+    let other = Some((chosen, labels::done(chosen)));
+    let other = other.filter(|_| !chosen.is_empty() && labels::KINDS.iter().all(|(name, _)| *name != chosen));
     let all = known.chain(other);
-    all.map(|(name, words)| (name.to_owned(), words.to_owned(), name == chosen)).collect()
+    all.map(|(name, label)| (name.to_owned(), label.to_owned(), name == chosen)).collect()
 }
 
-async fn follow(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    signed.caller.authorize::<ReadAudit>(&signed.view, &signed.view)?;
-    let until = signed.browser.authenticated_at.plus(LONGEST);
-    let listener = Listener::SignedIn { caller: signed.caller.clone(), until };
-    events::open(api, call, signed.account, listener).await
+async fn follow(page: &Page<'_>) -> Answer {
+    let until = page.browser.authenticated_at.plus(LONGEST);
+    let listener = Listener::SignedIn { caller: page.caller.clone(), until };
+    events::open(page.api, page.call, page.account, listener).await
 }
 
 impl Links<'_> {
     /// The list at `path` with one filter more or less. If the page follows the log, the next one does too.
     fn list(&self, path: &str, name: &str, value: &str) -> String {
-        let link = self.asked.link(path, name, value);
+        let link = self.query.link(path, name, value);
         let sign = if link.contains('?') { '&' } else { '?' };
-        if self.asked.live { format!("{link}{sign}live=true") } else { link }
+        if self.query.live { format!("{link}{sign}live=true") } else { link }
     }
 
     fn part(&self, text: impl Into<String>, name: &str, value: &str) -> Part {
@@ -317,11 +314,11 @@ impl Links<'_> {
     }
 
     fn row(&self, record: &AuditRecord, now: Timestamp) -> Result<Row, Problem> {
-        let trail = if self.asked.is_checks() { "?trail=checks" } else { "" };
+        let trail = if self.query.is_checks() { "?trail=checks" } else { "" };
         Ok(Row {
             to: format!("audit/{}{trail}", record.sequence),
             at: Moment::new(record.at, now),
-            what: self.part(words::done(&record.action), "action", &record.action),
+            what: self.part(labels::done(&record.action), "action", &record.action),
             detail: record.detail.clone(),
             who: self.who(&record.by)?,
             target: self.target(&record.target)?,
@@ -367,10 +364,10 @@ impl Links<'_> {
 
     fn group(&self, id: &str) -> Result<String, Problem> {
         let Ok(id) = id.parse() else { return Ok(id.to_owned()) };
-        if !self.signed.holds(permission::READ_GROUPS)? {
+        if !self.page.holds(permission::READ_GROUPS)? {
             return Ok(format!("group {id}"));
         }
-        let found = group::find(&self.signed.view, self.signed.account, id)?;
+        let found = group::find(self.page.view, self.page.account, id)?;
         Ok(found.map_or_else(|| format!("group {id}"), |row| row.value.name.to_string()))
     }
 
@@ -391,7 +388,7 @@ impl Links<'_> {
             };
             Ok(Some(Chip { label, value, to: self.list(&self.path, name, "") }))
         };
-        let all = self.asked.pairs().into_iter().map(chip).collect::<Result<Vec<_>, _>>()?;
+        let all = self.query.pairs().into_iter().map(chip).collect::<Result<Vec<_>, _>>()?;
         Ok(all.into_iter().flatten().collect())
     }
 }
@@ -422,9 +419,9 @@ mod tests {
     #[test]
     fn a_link_has_all_filters_and_one_more() {
         let by = Some("user/1".to_owned());
-        let asked = Asked { by, success: Some(false), after: Some(9), ..Asked::default() };
-        assert_eq!(asked.link("/audit", "action", "a&b"), "/audit?by=user%2F1&success=false&action=a%26b");
-        assert_eq!(asked.link("/audit", "by", ""), "/audit?success=false");
-        assert_eq!(Asked::default().link("/audit", "by", ""), "/audit");
+        let query = AuditQuery { by, success: Some(false), after: Some(9), ..AuditQuery::default() };
+        assert_eq!(query.link("/audit", "action", "a&b"), "/audit?by=user%2F1&success=false&action=a%26b");
+        assert_eq!(query.link("/audit", "by", ""), "/audit?success=false");
+        assert_eq!(AuditQuery::default().link("/audit", "by", ""), "/audit");
     }
 }

@@ -2,38 +2,36 @@
 //! the data that the next one needs.
 
 mod export;
-mod words;
+mod messages;
 
 use askama::Template;
 use serde::Deserialize;
 use tokio::time::{Duration, Instant, sleep_until};
 use warp::http::StatusCode;
 
-use super::frame::{Frame, Section, Undo, done, show};
-use super::members::{Typed, called, find_role, some_roles};
-use super::signed_in::{SIGN_IN_FIRST, SignedIn};
-use super::undo::must_hold;
+use super::frame::{Frame, Section, Undo};
+use super::members::{FieldInput, called, find_role, some_roles};
+use super::page::{Page, page};
+use super::signed_in::SIGN_IN_FIRST;
 use super::users::{Filters, with};
-use crate::api::call::Call;
 use crate::api::openid::redirect;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::console::bulk::{Change, Changed, Preview, Run, Whom};
 use crate::app::permit::ReadUsers;
 use crate::domain::audit::{self, Trail};
 use crate::domain::authority::permission;
 use crate::domain::{Rejection, RoleName, UserId, mail, user};
-use crate::http::form;
 use crate::http::problem::Problem;
-use crate::http::query;
-use words::{kind, question, refusal, result, text_of, warning, why_not};
+use crate::http::{form, query};
+use messages::{kind, question, refusal, result, text_of, warning, why_not};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/users.csv", SignedIn => export::all),
-        route!(GET "/console/{account}/bulk", SignedIn => reopened),
-        route!(POST "/console/{account}/bulk", SignedIn => preview),
-        route!(GET "/console/{account}/bulk/run", SignedIn => reopened),
-        route!(POST "/console/{account}/bulk/run", SignedIn => run),
+        page!(GET "/console/{account}/users.csv", permission::READ_USERS => export::all),
+        page!(GET "/console/{account}/bulk", signed_in => reopened),
+        page!(POST "/console/{account}/bulk", permission::READ_USERS => preview),
+        page!(GET "/console/{account}/bulk/run", signed_in => reopened),
+        page!(POST "/console/{account}/bulk/run", permission::READ_USERS => run),
     ]
 }
 
@@ -45,7 +43,7 @@ struct Question {
     /// The fields that the next page needs.
     hidden: Vec<(&'static str, String)>,
     /// The roles to choose from and the typed text, as long as the role is unknown.
-    role: Option<(Vec<String>, Typed)>,
+    role: Option<(Vec<String>, FieldInput)>,
     warning: String,
     first: Vec<(UserId, String)>,
     more: usize,
@@ -131,12 +129,12 @@ const NEW_PASSWORD: &str = "new-password";
 const EXPORT: &str = "export";
 
 /// The changes that the signed-in user can make.
-pub(super) fn offers(signed: &SignedIn) -> Result<Vec<(&'static str, &'static str)>, Problem> {
-    let has_mail = mail::is_configured(&signed.view)?;
+pub(super) fn offers(page: &Page<'_>) -> Result<Vec<(&'static str, &'static str)>, Problem> {
+    let has_mail = mail::is_configured(page.view)?;
     let mut offers = Vec::new();
-    for (value, words, permission) in OFFERS {
-        if signed.holds(permission)? && (has_mail || value != NEW_PASSWORD) {
-            offers.push((value, words));
+    for (value, label, permission) in OFFERS {
+        if page.holds(permission)? && (has_mail || value != NEW_PASSWORD) {
+            offers.push((value, label));
         }
     }
     Ok(offers)
@@ -144,7 +142,7 @@ pub(super) fn offers(signed: &SignedIn) -> Result<Vec<(&'static str, &'static st
 
 impl BulkCommand {
     /// The change, or the error in the role of the form.
-    fn change(&self, signed: &SignedIn) -> Result<Result<Change, Typed>, Problem> {
+    fn change(&self, page: &Page<'_>) -> Result<Result<Change, FieldInput>, Problem> {
         let role: fn(RoleName) -> Change = match self.what.as_str() {
             "disable" => return Ok(Ok(Change::Disable)),
             "enable" => return Ok(Ok(Change::Enable)),
@@ -156,20 +154,14 @@ impl BulkCommand {
             "remove-role" => Change::Unassign,
             _ => return Err(Rejection::invalid("do", "a change that the list of users offers").into()),
         };
-        let Some(name) = &self.with else { return Ok(Err(Typed::default())) };
-        Ok(find_role(&signed.view, signed.account, name)?.map(|found| role(found.value.name)))
+        let Some(name) = &self.with else { return Ok(Err(FieldInput::default())) };
+        Ok(find_role(page.view, page.account, name)?.map(|found| role(found.value.name)))
     }
 
-    fn whom(
-        &self,
-        api: &Api,
-        signed: &SignedIn,
-        filters: &Filters,
-        users: &[String],
-    ) -> Result<Whom, Problem> {
+    fn whom(&self, page: &Page<'_>, filters: &Filters, users: &[String]) -> Result<Whom, Problem> {
         if self.all {
             let after = self.after.as_deref().and_then(|id| id.parse().ok());
-            return Ok(Whom::Matching(filters.wanted(signed.now(api))?, after));
+            return Ok(Whom::Matching(filters.filter(page.now())?, after));
         }
         Ok(Whom::These(users.iter().filter_map(|id| id.parse().ok()).collect()))
     }
@@ -201,49 +193,49 @@ fn fields_of(whom: &Whom, filters: &Filters) -> Vec<(&'static str, String)> {
 }
 
 /// The user has reloaded a page that was the result of a form. The data of the form is gone.
-async fn reopened(_: &Api, _: &Call, signed: &SignedIn) -> Answer {
-    redirect(&format!("/console/{}/users", signed.account))
+async fn reopened(page: &Page<'_>) -> Answer {
+    redirect(&format!("/console/{}/users", page.account))
 }
 
-async fn preview(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadUsers>(&signed.view, &signed.view)?;
-    let (users, rest) = query::split_off(call.form_text()?, "user");
+async fn preview(page: &Page<'_>) -> Answer {
+    let permit = page.current_permit::<ReadUsers>()?;
+    let (users, rest) = query::split_off(page.call.form_text()?, "user");
     let (command, filters): (BulkCommand, Filters) =
         (form::parse(rest.as_bytes())?, form::parse(rest.as_bytes())?);
-    let list = format!("/console/{}/users", signed.account);
+    let list = format!("/console/{}/users", page.account);
     if users.is_empty() && !command.all {
-        return done(signed, &list, "Nothing was changed: choose users first.", None);
+        return page.done(&list, "Nothing was changed: choose users first.", None);
     }
     if command.what == EXPORT {
         if command.all {
             return redirect(&with(&format!("{list}.csv"), &filters.pairs()));
         }
-        return export::these(api, signed, &permit, &users);
+        return export::these(page, &permit, &users);
     }
-    let whom = command.whom(api, signed, &filters, &users)?;
+    let whom = command.whom(page, &filters, &users)?;
     let mut hidden = fields_of(&whom, &filters);
     hidden.push(("do", command.what.clone()));
-    let change = match command.change(signed)? {
+    let change = match command.change(page)? {
         Ok(change) => change,
-        Err(typed) => return ask_role(api, call, signed, hidden, typed),
+        Err(input) => return ask_role(page, hidden, input),
     };
-    let _reading = signed.begin_long_read(api, call)?;
-    let (caller, asked, now) = (signed.caller.clone(), change.clone(), signed.now(api));
+    let _reading = page.begin_long_read()?;
+    let (caller, previewed, now) = (page.caller.clone(), change.clone(), page.now());
     let until = Instant::now() + PREVIEW_TIMEOUT;
     let looking =
-        tokio::task::spawn_blocking(move || Preview::new(&permit, &caller, &asked, whom, now, until));
+        tokio::task::spawn_blocking(move || Preview::new(&permit, &caller, &previewed, whom, now, until));
     let found = looking.await.map_err(|error| {
         tracing::error!(%error, "the preview of a change failed");
         Problem::internal()
     })??;
     hidden.extend(command.with.map(|role| ("with", role)));
-    hidden.push(("since", audit::head(&signed.view, signed.account, Trail::Acts)?.sequence.to_string()));
+    hidden.push(("since", audit::head(page.view, page.account, Trail::Acts)?.sequence.to_string()));
     if !found.is_partial {
         hidden.push(("total", found.count.to_string()));
     }
     let title = question(&change, found.count, found.is_partial);
-    let page = Question {
-        frame: Frame::new(api, call, signed, Section::Users, title)?,
+    let template = Question {
+        frame: Frame::new(page, Section::Users, title)?,
         hidden,
         role: None,
         warning: warning(&change, found.lasting),
@@ -252,41 +244,34 @@ async fn preview(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         left_out: found.skipped.iter().map(|(why, count)| why_not(why, *count)).collect(),
         is_partial: found.is_partial,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 /// Asks for the role to assign or remove.
-fn ask_role(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    hidden: Vec<(&'static str, String)>,
-    typed: Typed,
-) -> Answer {
-    let status = if typed.error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let page = Question {
-        frame: Frame::new(api, call, signed, Section::Users, "Which role?")?,
+fn ask_role(page: &Page<'_>, hidden: Vec<(&'static str, String)>, input: FieldInput) -> Answer {
+    let status = if input.error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let template = Question {
+        frame: Frame::new(page, Section::Users, "Which role?")?,
         hidden,
-        role: Some((some_roles(signed, &signed.view)?, typed)),
+        role: Some((some_roles(page, page.view)?, input)),
         warning: String::new(),
         first: Vec::new(),
         more: 0,
         left_out: Vec::new(),
         is_partial: false,
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
-async fn run(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::READ_USERS)?;
-    let (users, rest) = query::split_off(call.form_text()?, "user");
+async fn run(page: &Page<'_>) -> Answer {
+    let (users, rest) = query::split_off(page.call.form_text()?, "user");
     let (earlier, rest) = query::split_off(&rest, "why");
     let (command, filters): (BulkCommand, Filters) =
         (form::parse(rest.as_bytes())?, form::parse(rest.as_bytes())?);
-    let change = command.change(signed)?.map_err(|typed| Problem::not_found(typed.sentence()))?;
+    let change = command.change(page)?.map_err(|input| Problem::not_found(input.sentence()))?;
     let whom = match command.changed(&change) {
         Some(whom) => whom,
-        None => command.whom(api, signed, &filters, &users)?,
+        None => command.whom(page, &filters, &users)?,
     };
     let mut run = Run { may_undo: command.may_undo, ..Run::new(change, whom) };
     let until = Instant::now() + WORK_TIMEOUT;
@@ -297,12 +282,12 @@ async fn run(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         Ok(())
     } else {
         // If a form is sent twice, the second request skips the users who are already changed. So it needs no idempotency key.
-        api.app.change_users(&signed.caller, &mut run, until, &call.request_once()).await
+        page.app.change_users(page.caller, &mut run, until, &page.call.request_once()).await
     };
     let stopped = match changed {
         Ok(()) => None,
         Err(failure) => {
-            let problem = signed.refused(call, failure);
+            let problem = page.problem(failure);
             // If some users are already changed, the page must offer the undo.
             let is_first = command.done == 0 && run.done == 0;
             if problem.code() == SIGN_IN_FIRST || (is_first && problem.status().is_client_error()) {
@@ -311,15 +296,13 @@ async fn run(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
             Some(problem.detail().to_owned())
         }
     };
-    let page = Progress::new(api, call, signed, &command, &filters, &run, (earlier, stopped))?;
-    show(signed, call, StatusCode::OK, &page)
+    let template = Progress::new(page, &command, &filters, &run, (earlier, stopped))?;
+    page.show(&template)
 }
 
 impl Progress {
     fn new(
-        api: &Api,
-        call: &Call,
-        signed: &SignedIn,
+        page: &Page<'_>,
         command: &BulkCommand,
         filters: &Filters,
         run: &Run,
@@ -346,30 +329,30 @@ impl Progress {
         });
         let title = if is_over { result(&run.change, done) } else { kind(&run.change) };
         Ok(Self {
-            frame: Frame::new(api, call, signed, Section::Users, title)?,
+            frame: Frame::new(page, Section::Users, title)?,
             count: text_of(done, command.total),
             is_stopped: command.stop,
             skipped,
             more_refused: refused.saturating_sub(named.len()),
-            refused: named.iter().filter_map(|text| refused_user(signed, text)).collect::<Result<_, _>>()?,
+            refused: named.iter().filter_map(|text| refused_user(page, text)).collect::<Result<_, _>>()?,
             stopped,
-            undo: if is_over && run.may_undo { undo(api, signed, command, run)? } else { None },
+            undo: if is_over && run.may_undo { undo(page, command, run)? } else { None },
             next,
         })
     }
 }
 
 /// A user of a rejected change, from a text with the id and the reason.
-fn refused_user(signed: &SignedIn, text: &str) -> Option<Result<(UserId, String, String), Problem>> {
+fn refused_user(page: &Page<'_>, text: &str) -> Option<Result<(UserId, String, String), Problem>> {
     let (id, why) = text.split_once(' ')?;
     let id: UserId = id.parse().ok()?;
-    let found = user::find(&signed.view, signed.account, id).map_err(Problem::from);
+    let found = user::find(page.view, page.account, id).map_err(Problem::from);
     let name = found.map(|row| row.map(|row| called(&row.value)).unwrap_or_default());
     Some(name.map(|name| (id, name, why.to_owned())))
 }
 
 /// The form that undoes a change. It contains the range of the change's audit records, from which the users are found.
-fn undo(api: &Api, signed: &SignedIn, command: &BulkCommand, run: &Run) -> Result<Option<Undo>, Problem> {
+fn undo(page: &Page<'_>, command: &BulkCommand, run: &Run) -> Result<Option<Undo>, Problem> {
     let what = match run.change.opposite() {
         Some(Change::Enable) => "enable",
         Some(Change::Disable) => "disable",
@@ -380,15 +363,15 @@ fn undo(api: &Api, signed: &SignedIn, command: &BulkCommand, run: &Run) -> Resul
         Some(Change::EndSessions | Change::NewPassword) | None => return Ok(None),
     };
     // This node has already applied the user's change.
-    let last = audit::head(&api.app.cluster.view(), signed.account, Trail::Acts)?.sequence;
+    let last = audit::head(&page.app.cluster.view(), page.account, Trail::Acts)?.sequence;
     // If this was an undo, its records start after those of the original change.
     let since = if command.of.is_some() { command.last } else { command.since };
     let mut fields = vec![
         ("do".to_owned(), what.to_owned()),
-        ("of".to_owned(), signed.caller.session().to_string()),
+        ("of".to_owned(), page.caller.session().to_string()),
         ("since".to_owned(), since.to_string()),
         ("last".to_owned(), last.to_string()),
     ];
     fields.extend(command.with.clone().map(|role| ("with".to_owned(), role)));
-    Ok(Some(Undo { action: format!("/console/{}/bulk/run", signed.account), fields }))
+    Ok(Some(Undo { action: format!("/console/{}/bulk/run", page.account), fields }))
 }

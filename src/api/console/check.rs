@@ -6,13 +6,12 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::frame::{Frame, Section, show};
-use super::members::{Names, Somebody, Typed, find, quoted};
-use super::role_form::known;
-use super::signed_in::SignedIn;
-use crate::api::call::Call;
+use super::frame::{Frame, Section};
+use super::members::{FieldInput, Names, Somebody, find, quoted};
+use super::page::{Page, page};
+use super::roles::form::known;
 use crate::api::permissions::nearest;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::checks::{Verdict, verdict, who_can};
 use crate::app::permit::{Check, ReadRoles};
 use crate::app::{Failure, Permit};
@@ -22,18 +21,18 @@ use crate::http::problem::Problem;
 use crate::http::query::encode;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![route!(GET "/console/{account}/check", SignedIn => check)]
+    vec![page!(GET "/console/{account}/check", permission::CHECK => check)]
 }
 
 #[derive(Template)]
 #[template(path = "check.html", config = "src/api/console/pages/askama.toml")]
 struct CheckPage {
     frame: Frame,
-    who: Typed,
-    permission: Typed,
+    who: FieldInput,
+    permission: FieldInput,
     /// Similar names that the user may have meant, each with the address of the corrected question.
-    meant: Vec<(String, String)>,
-    answer: Option<Told>,
+    resolved: Vec<(String, String)>,
+    answer: Option<CheckResult>,
     /// Permissions to choose from.
     known: Vec<String>,
     /// The same question as an API path below the account.
@@ -41,7 +40,7 @@ struct CheckPage {
 }
 
 /// An answer.
-struct Told {
+struct CheckResult {
     /// The CSS class: `bad` for a no, `off` if there is nothing to judge, or empty.
     state: &'static str,
     sentence: String,
@@ -69,71 +68,74 @@ struct Question {
 /// The maximum number of rows in an answer, and of permissions to choose from.
 const MOST: usize = 200;
 
-async fn check(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<Check>(&signed.view, &signed.view)?;
-    let Question { who, permission } = call.query()?;
-    let all = known_to(signed)?;
-    let meant = who.as_deref().map(|who| find(signed, who)).transpose()?.transpose();
-    let wanted = permission.as_deref().map(|text| read(text, &all)).transpose();
-    let is_wrong = meant.is_err() || wanted.is_err();
+async fn check(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<Check>()?;
+    let Question { who, permission } = page.call.query()?;
+    let all = known_to(page)?;
+    let resolved = who.as_deref().map(|who| find(page, who)).transpose()?.transpose();
+    let requested = permission.as_deref().map(|text| read(text, &all)).transpose();
+    let is_wrong = resolved.is_err() || requested.is_err();
     let status = if is_wrong { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let typed = |text: Option<String>| Typed { text: text.unwrap_or_default(), ..Typed::default() };
-    let mut page = CheckPage {
-        frame: Frame::new(api, call, signed, Section::Check, "Check")?,
-        who: typed(who),
-        permission: typed(permission),
-        meant: Vec::new(),
+    let input = |text: Option<String>| FieldInput { text: text.unwrap_or_default(), ..FieldInput::default() };
+    let mut template = CheckPage {
+        frame: Frame::new(page, Section::Check, "Check")?,
+        who: input(who),
+        permission: input(permission),
+        resolved: Vec::new(),
         answer: None,
         api: same_by_api(
-            meant.as_ref().ok().copied().flatten(),
-            wanted.as_ref().ok().and_then(Option::as_ref),
+            resolved.as_ref().ok().copied().flatten(),
+            requested.as_ref().ok().and_then(Option::as_ref),
         ),
         known: Vec::new(),
     };
-    match (meant, wanted) {
-        (Ok(who), Ok(wanted)) => {
-            page.permission.nearest = wanted.as_ref().and_then(|wanted| unheard_of(wanted, &all));
-            page.answer = match (who, wanted) {
-                (Some(who), Some(wanted)) => Some(may_do(api, call, signed, &permit, &who, &wanted)?),
-                (None, Some(wanted)) => Some(who_may(api, call, signed, &permit, &wanted)?),
-                (Some(who), None) => Some(what_may(signed, &who)?),
+    match (resolved, requested) {
+        (Ok(who), Ok(requested)) => {
+            template.permission.nearest =
+                requested.as_ref().and_then(|requested| unheard_of(requested, &all));
+            template.answer = match (who, requested) {
+                (Some(who), Some(requested)) => Some(may_do(page, &permit, &who, &requested)?),
+                (None, Some(requested)) => Some(who_may(page, &permit, &requested)?),
+                (Some(who), None) => Some(what_may(page, &who)?),
                 (None, None) => None,
             };
         }
-        (who, wanted) => {
-            page.who = who.err().unwrap_or(page.who);
-            page.permission = wanted.err().unwrap_or(page.permission);
+        (who, requested) => {
+            template.who = who.err().unwrap_or(template.who);
+            template.permission = requested.err().unwrap_or(template.permission);
         }
     }
-    let ask = |who: &str, wanted: &str| format!("?{}", encode(&[("who", who), ("permission", wanted)]));
-    if let Some(who) = page.who.nearest.take() {
-        page.meant.push((who.clone(), ask(&who, &page.permission.text)));
+    let ask = |who: &str, requested: &str| format!("?{}", encode(&[("who", who), ("permission", requested)]));
+    if let Some(who) = template.who.nearest.take() {
+        template.resolved.push((who.clone(), ask(&who, &template.permission.text)));
     }
-    if let Some(known) = page.permission.nearest.take() {
-        page.meant.push((known.clone(), ask(&page.who.text, &known)));
+    if let Some(known) = template.permission.nearest.take() {
+        template.resolved.push((known.clone(), ask(&template.who.text, &known)));
     }
-    page.known = all.into_iter().take(MOST).collect();
-    show(signed, call, status, &page)
+    template.known = all.into_iter().take(MOST).collect();
+    page.render(status, &template)
 }
 
-fn same_by_api(who: Option<Principal>, wanted: Option<&Permission>) -> String {
-    let wanted = wanted.map(Permission::as_str);
+fn same_by_api(who: Option<Principal>, requested: Option<&Permission>) -> String {
+    let requested = requested.map(Permission::as_str);
     let (kind, field) = match who {
         Some(Principal::Service(_)) => ("service-accounts", "service_account"),
         Some(Principal::User(_) | Principal::Subject(_)) | None => ("users", "user"),
     };
-    match (who, wanted) {
-        (Some(who), Some(wanted)) => {
-            format!("check?{}", encode(&[(field, who.id().as_str()), ("permission", wanted)]))
+    match (who, requested) {
+        (Some(who), Some(requested)) => {
+            format!("check?{}", encode(&[(field, who.id().as_str()), ("permission", requested)]))
         }
         (Some(who), None) => format!("{kind}/{}/permissions", who.id()),
-        (None, wanted) => format!("who-can?{}", encode(&[("permission", wanted.unwrap_or("orders:read"))])),
+        (None, requested) => {
+            format!("who-can?{}", encode(&[("permission", requested.unwrap_or("orders:read"))]))
+        }
     }
 }
 
 /// The permissions in the account, as far as the user may see them.
-fn known_to(signed: &SignedIn) -> Result<Vec<String>, Problem> {
-    match signed.caller.authorize::<ReadRoles>(&signed.view, &signed.view) {
+fn known_to(page: &Page<'_>) -> Result<Vec<String>, Problem> {
+    match page.caller.authorize::<ReadRoles>(page.view, page.view) {
         Ok(permit) => Ok(known(&permit)?.into_iter().collect()),
         Err(Failure::Rejected(Rejection::Forbidden(_))) => {
             Ok(permission::ALL.into_iter().map(str::to_owned).collect())
@@ -142,8 +144,8 @@ fn known_to(signed: &SignedIn) -> Result<Vec<String>, Problem> {
     }
 }
 
-fn read(text: &str, known: &[String]) -> Result<Permission, Typed> {
-    Permission::parse(text.trim()).map_err(|_| Typed {
+fn read(text: &str, known: &[String]) -> Result<Permission, FieldInput> {
+    Permission::parse(text.trim()).map_err(|_| FieldInput {
         text: text.to_owned(),
         error: Some("A permission has ASCII letters, digits and _ - . : / only, as orders:read.".to_owned()),
         nearest: nearest(text, 2, known.iter().map(String::as_str)).map(str::to_owned),
@@ -151,50 +153,48 @@ fn read(text: &str, known: &[String]) -> Result<Permission, Typed> {
 }
 
 /// The most similar known permission, if no role contains the wanted one.
-fn unheard_of(wanted: &Permission, known: &[String]) -> Option<String> {
-    let is_known = known.iter().any(|known| known == wanted.as_str());
-    let nearest = nearest(wanted.as_str(), 2, known.iter().map(String::as_str)).filter(|_| !is_known);
+fn unheard_of(requested: &Permission, known: &[String]) -> Option<String> {
+    let is_known = known.iter().any(|known| known == requested.as_str());
+    let nearest = nearest(requested.as_str(), 2, known.iter().map(String::as_str)).filter(|_| !is_known);
     nearest.map(str::to_owned)
 }
 
 fn may_do(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
+    page: &Page<'_>,
     permit: &Permit<Check>,
     who: &Principal,
-    wanted: &Permission,
-) -> Result<Told, Problem> {
-    let found = verdict(permit, who, wanted)?;
+    requested: &Permission,
+) -> Result<CheckResult, Problem> {
+    let found = verdict(permit, who, requested)?;
     let is_allowed = found.is_allowed();
-    api.saw(call, signed.caller.asks(), "check.permission", format!("{wanted} for {who}"), is_allowed);
-    let name = quoted(&Names::new(signed)?.of(who)?.name);
+    page.audit("check.permission", format!("{requested} for {who}"), is_allowed);
+    let name = quoted(&Names::new(page)?.of(who)?.name);
     let (sentence, roles) = match found {
         Verdict::Root => (format!("Yes. {name} is the root user, who may do everything."), Vec::new()),
         Verdict::Disabled => (format!("No. {name} is disabled, and may do nothing."), Vec::new()),
         Verdict::Roles(roles) if roles.is_empty() => {
-            (format!("No. {name} has no role that allows {wanted}."), roles)
+            (format!("No. {name} has no role that allows {requested}."), roles)
         }
-        Verdict::Roles(roles) => (format!("Yes. {name} may do {wanted}, by"), roles),
+        Verdict::Roles(roles) => (format!("Yes. {name} may do {requested}, by"), roles),
     };
-    Ok(Told { state: if is_allowed { "" } else { "bad" }, sentence, roles, rows: Vec::new(), note: "" })
+    Ok(CheckResult {
+        state: if is_allowed { "" } else { "bad" },
+        sentence,
+        roles,
+        rows: Vec::new(),
+        note: "",
+    })
 }
 
-fn who_may(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    permit: &Permit<Check>,
-    wanted: &Permission,
-) -> Result<Told, Problem> {
-    let found = who_can(permit, wanted, MOST)?;
+fn who_may(page: &Page<'_>, permit: &Permit<Check>, requested: &Permission) -> Result<CheckResult, Problem> {
+    let found = who_can(permit, requested, MOST)?;
     let is_yes = !found.holders.is_empty();
-    api.saw(call, signed.caller.asks(), "check.who-can", wanted.to_string(), is_yes);
+    page.audit("check.who-can", requested.to_string(), is_yes);
     let mut holders: BTreeMap<Principal, Vec<RoleName>> = BTreeMap::new();
     for (principal, role) in found.holders {
         holders.entry(principal).or_default().push(role);
     }
-    let names = Names::new(signed)?;
+    let names = Names::new(page)?;
     let mut rows = Vec::new();
     for (principal, roles) in holders {
         let Somebody { name, about, page, .. } = names.of(&principal)?;
@@ -202,32 +202,32 @@ fn who_may(
     }
     rows.sort_by_cached_key(|row| row.name.to_lowercase());
     let sentence = match rows.len() {
-        0 => format!("Nobody has a role that allows {wanted}."),
-        1 => format!("1 user or service account may do {wanted}."),
-        count if found.is_cut => format!("More than {count} may do {wanted}. These are the first."),
-        count => format!("{count} users and service accounts may do {wanted}."),
+        0 => format!("Nobody has a role that allows {requested}."),
+        1 => format!("1 user or service account may do {requested}."),
+        count if found.is_cut => format!("More than {count} may do {requested}. These are the first."),
+        count => format!("{count} users and service accounts may do {requested}."),
     };
     let state = if is_yes { "" } else { "off" };
     let note = "The root user of the account may do everything, and is not listed.";
-    Ok(Told { state, sentence, roles: Vec::new(), rows, note })
+    Ok(CheckResult { state, sentence, roles: Vec::new(), rows, note })
 }
 
 /// The permissions of a principal.
-fn what_may(signed: &SignedIn, who: &Principal) -> Result<Told, Problem> {
-    let name = quoted(&Names::new(signed)?.of(who)?.name);
-    let told = |state, sentence, rows| Told { state, sentence, roles: Vec::new(), rows, note: "" };
+fn what_may(page: &Page<'_>, who: &Principal) -> Result<CheckResult, Problem> {
+    let name = quoted(&Names::new(page)?.of(who)?.name);
+    let result = |state, sentence, rows| CheckResult { state, sentence, roles: Vec::new(), rows, note: "" };
     // To see all permissions of a principal requires more than to check a single one.
-    if !signed.holds(permission::READ_USERS)? {
-        return Ok(told("off", "Enter a permission too.".to_owned(), Vec::new()));
+    if !page.holds(permission::READ_USERS)? {
+        return Ok(result("off", "Enter a permission too.".to_owned(), Vec::new()));
     }
-    let (view, account) = (&signed.view, signed.account);
+    let (view, account) = (page.view, page.account);
     match who.standing(view, account) {
         Ok(standing) if standing.is_root => {
-            return Ok(told("", format!("{name} is the root user, who may do everything."), Vec::new()));
+            return Ok(result("", format!("{name} is the root user, who may do everything."), Vec::new()));
         }
         Ok(_) => {}
         Err(Rejection::NotFound(_)) => {
-            return Ok(told("bad", format!("{name} is disabled, and may do nothing."), Vec::new()));
+            return Ok(result("bad", format!("{name} is disabled, and may do nothing."), Vec::new()));
         }
         Err(rejection) => return Err(rejection.into()),
     }
@@ -239,7 +239,7 @@ fn what_may(signed: &SignedIn, who: &Principal) -> Result<Told, Problem> {
         }
     }
     if held.is_empty() {
-        return Ok(told("off", format!("{name} has no role that allows anything."), Vec::new()));
+        return Ok(result("off", format!("{name} has no role that allows anything."), Vec::new()));
     }
     let row = |(permission, roles): (Permission, _)| Row {
         name: permission.to_string(),
@@ -247,7 +247,7 @@ fn what_may(signed: &SignedIn, who: &Principal) -> Result<Told, Problem> {
         page: None,
         roles,
     };
-    Ok(told("", format!("{name} may do this:"), held.into_iter().map(row).collect()))
+    Ok(result("", format!("{name} may do this:"), held.into_iter().map(row).collect()))
 }
 
 #[cfg(test)]
@@ -259,14 +259,14 @@ mod tests {
     fn the_api_is_asked_the_same() {
         let id = uuid::Uuid::from_u128(7);
         let (user, service) = (Principal::User(UserId::new(id)), Principal::Service(ServiceId::new(id)));
-        let wanted = Permission::parse("a:*").unwrap();
-        for (who, wanted, path) in [
-            (Some(user), Some(&wanted), format!("check?user={id}&permission=a%3A%2A")),
-            (Some(service), Some(&wanted), format!("check?service_account={id}&permission=a%3A%2A")),
+        let requested = Permission::parse("a:*").unwrap();
+        for (who, requested, path) in [
+            (Some(user), Some(&requested), format!("check?user={id}&permission=a%3A%2A")),
+            (Some(service), Some(&requested), format!("check?service_account={id}&permission=a%3A%2A")),
             (Some(service), None, format!("service-accounts/{id}/permissions")),
-            (None, Some(&wanted), "who-can?permission=a%3A%2A".to_owned()),
+            (None, Some(&requested), "who-can?permission=a%3A%2A".to_owned()),
         ] {
-            assert_eq!(same_by_api(who, wanted), path);
+            assert_eq!(same_by_api(who, requested), path);
         }
     }
 }

@@ -1,22 +1,26 @@
 //! `/console/cluster`: the nodes, for operators. Operators are users of the account `default`, but these pages belong to no
 //! account.
 
+mod commands;
+mod labels;
+mod lists;
+mod operators;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use askama::Template;
 use conclave_cluster::Unavailable;
 use tokio::time::Instant;
-use warp::http::StatusCode;
 
-use super::cluster_words::{Fact, Need, class, facts, needs, standing, summary, voters};
-use super::frame::{Frame, Section, show};
+use super::frame::{Frame, Section};
+use super::page::{Page, page};
 use super::signed_in::{SignedIn, keep_own_form};
 use super::time::Moment;
 use crate::api::access::{Access, Authorized};
 use crate::api::call::Call;
 use crate::api::openid::not_configured;
-use crate::api::{Answer, Api, Route, reply, route};
+use crate::api::{Answer, Api, Route, reply};
 use crate::app::Failure;
 use crate::app::console::cluster::{Member, Overview};
 use crate::app::console::cluster_health::{Health, of_tolerance};
@@ -24,6 +28,7 @@ use crate::domain::operator::{self, Rights};
 use crate::domain::{AccountId, Rejection};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
+use labels::{Fact, Need, class, facts, needs, standing, summary, voters};
 
 /// A user who may see the cluster.
 #[derive(Debug)]
@@ -69,7 +74,26 @@ pub(super) type Tabs = [(&'static str, &'static str, bool); 6];
 const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![route!(GET "/console/cluster", Operator => cluster)]
+    vec![
+        page!(GET "/console/cluster", operator => cluster),
+        page!(GET "/console/cluster/accounts", operator => lists::accounts),
+        page!(GET "/console/cluster/backups", operator => lists::backups),
+        page!(GET "/console/cluster/audit", operator => lists::audit_log),
+        page!(GET "/console/cluster/operators", operator => operators::list),
+        page!(POST "/console/cluster/operators/set", operator => operators::set),
+        page!(POST "/console/cluster/operators/remove", operator => operators::remove),
+        page!(GET "/console/cluster/add", operator => commands::ask, "add"),
+        page!(POST "/console/cluster/add", operator => commands::execute, "add"),
+        page!(GET "/console/cluster/step-down", operator => commands::ask, "step-down"),
+        page!(POST "/console/cluster/step-down", operator => commands::execute, "step-down"),
+        page!(GET "/console/cluster/members/{node}/replace", operator => commands::ask, "replace"),
+        page!(POST "/console/cluster/members/{node}/replace", operator => commands::execute, "replace"),
+        page!(GET "/console/cluster/members/{node}/remove", operator => commands::ask, "remove"),
+        page!(POST "/console/cluster/members/{node}/remove", operator => commands::execute, "remove"),
+        page!(GET "/console/cluster/members/{node}/renew", operator => commands::ask, "renew"),
+        page!(POST "/console/cluster/members/{node}/renew", operator => commands::execute, "renew"),
+        page!(GET "/console/cluster/joining/{id}", operator => commands::joining, id),
+    ]
 }
 
 impl Authorized for Operator {
@@ -87,8 +111,8 @@ impl Authorized for Operator {
             Err(failure) => return Err(keep_own_form(api, call, failure.into())),
         };
         let account = AccountId::DEFAULT;
-        let place = api.app.openid_place(&view, account)?.ok_or_else(not_configured)?;
-        let signed = SignedIn::by_rows(api, call, view, account, place)?;
+        let issuer = api.app.openid_place(&view, account)?.ok_or_else(not_configured)?;
+        let signed = SignedIn::by_rows(api, call, view, account, issuer)?;
         let rights = operator::rights(&signed.view, account, &signed.caller.principal())?;
         let rights = rights.ok_or_else(|| Rejection::Forbidden("an operator".to_owned()))?;
         Ok(Self { signed, rights, has_leader })
@@ -133,19 +157,18 @@ pub(super) fn tabs(here: &str) -> Tabs {
         ("/console/cluster/mail", "Mail"),
         ("/console/cluster/operators", "Operators"),
     ]
-    .map(|(to, words)| (to, words, words == here))
+    .map(|(to, label)| (to, label, label == here))
 }
 
 /// How many nodes may fail after one healthy voter is added.
-pub(super) fn with_another(overview: &Overview) -> Option<String> {
+fn with_another(overview: &Overview) -> Option<String> {
     let (all, spare) = (voters(overview), overview.tolerance?);
     let healthy = spare + all / 2 + 1;
     Some(standing("Afterwards", all + 1, (healthy + 1).saturating_sub(all.div_ceil(2) + 1)))
 }
 
-async fn cluster(api: &Api, call: &Call, operator: &Operator) -> Answer {
-    let signed = &operator.signed;
-    let mut overview = Arc::unwrap_or_clone(api.app.cluster_overview(call.context.deadline).await?);
+async fn cluster(page: &Page<'_>, operator: &Operator) -> Answer {
+    let mut overview = Arc::unwrap_or_clone(page.app.cluster_overview(page.deadline).await?);
     if !operator.has_leader {
         // A leader without contact to the majority may not know yet that it is no longer the leader.
         overview.tolerance = None;
@@ -156,8 +179,8 @@ async fn cluster(api: &Api, call: &Call, operator: &Operator) -> Answer {
         let time: String = exact.chars().skip(11).take(8).collect();
         (exact, format!("{time} UTC"))
     });
-    let page = Cluster {
-        frame: Frame::new(api, call, signed, Section::Cluster, "Cluster")?,
+    let template = Cluster {
+        frame: Frame::new(page, Section::Cluster, "Cluster")?,
         tabs: tabs("Nodes"),
         summary: summary(&overview),
         is_bad: of_tolerance(overview.tolerance) == Health::Bad,
@@ -168,7 +191,7 @@ async fn cluster(api: &Api, call: &Call, operator: &Operator) -> Answer {
         may_order: operator.may_order(),
         afterwards: with_another(&overview),
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 #[cfg(test)]
@@ -201,8 +224,8 @@ mod tests {
             (3, 1, "4 nodes vote, and 1"),
             (4, 1, "5 nodes vote, and 2"),
         ] {
-            let said = of(nodes, Some(tolerance)).unwrap();
-            assert!(said.contains(after), "{nodes}: {said}");
+            let message = of(nodes, Some(tolerance)).unwrap();
+            assert!(message.contains(after), "{nodes}: {message}");
         }
         assert_eq!(of(3, None), None);
     }

@@ -41,7 +41,7 @@ struct Enter<'p> {
 }
 
 #[derive(Deserialize)]
-struct Given {
+struct LinkInput {
     #[serde(default)]
     link: String,
     #[serde(default)]
@@ -54,7 +54,7 @@ async fn create(api: &Api, call: &Call, account: &str) -> Answer {
 }
 
 async fn ask(api: &Api, call: &Call, account: &str) -> Answer {
-    let (account, Given { link, .. }) = (account_id(account)?, call.query()?);
+    let (account, LinkInput { link, .. }) = (account_id(account)?, call.query()?);
     let once = api.app.draw_id(&call.request_once())?.to_string();
     let page =
         Enter { style: assets::STYLE.path(), account: account.as_str(), link: &link, once, over: None };
@@ -62,15 +62,15 @@ async fn ask(api: &Api, call: &Call, account: &str) -> Answer {
 }
 
 async fn enter(api: &Api, call: &Call, account: &str) -> Answer {
-    let (_, account, place) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
-    check_form(call, &place.endpoints)?;
-    let said = call.form_text()?.as_bytes();
-    let Given { link, once } = form::parse(said)?;
+    let (_, account, issuer) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
+    check_form(call, &issuer.endpoints)?;
+    let body = call.form_text()?.as_bytes();
+    let LinkInput { link, once } = form::parse(body)?;
     let request = match once.as_str() {
         "" => call.request_once(),
-        once => call.request_once().keyed(account.as_str(), "", once, call.route, said).attempt(0),
+        once => call.request_once().keyed(account.as_str(), "", once, call.route, body).attempt(0),
     };
-    let sign_in = with_query(&format!("{}/sign-in", place.endpoints), &[("page", "console")]);
+    let sign_in = with_query(&format!("{}/sign-in", issuer.endpoints), &[("page", "console")]);
     let tokens = match api.app.sign_in_by_link(account, &link, &request).await {
         Ok(tokens) => tokens,
         Err(Failure::FactorNeeded(_)) => return redirect(&sign_in),
@@ -83,6 +83,6 @@ async fn enter(api: &Api, call: &Call, account: &str) -> Answer {
     };
     let secret = tokens.refresh.ok_or(Failure::Internal("a browser session without a secret"))?;
     let mut response = redirect("/")?;
-    set_cookie(&mut response, &place, account.as_str(), secret.expose(), None)?;
+    set_cookie(&mut response, &issuer, account.as_str(), secret.expose(), None)?;
     Ok(response)
 }

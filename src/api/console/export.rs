@@ -11,10 +11,10 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
-use super::signed_in::SignedIn;
-use crate::api::call::{Call, bad_id};
+use super::page::{Page, page};
+use crate::api::call::bad_id;
 use crate::api::native::whole_user::WholeUser;
-use crate::api::{Answer, Api, Route, reply, route};
+use crate::api::{Answer, Route, reply};
 use crate::app::admit::reads::LongRead;
 use crate::app::console::export::{Found, RecordsOf};
 use crate::app::feed::SLOWEST;
@@ -30,8 +30,8 @@ use crate::http::stream;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/me/{account}/export", SignedIn => export),
-        route!(GET "/console/{account}/users/{user}/export", SignedIn => export),
+        page!(GET "/me/{account}/export", signed_in => export),
+        page!(GET "/console/{account}/users/{user}/export", by_handler => export),
     ]
 }
 
@@ -70,28 +70,28 @@ pub(super) fn must_see(caller: &Caller, rows: &View, user: UserId) -> Result<(),
 }
 
 /// Without a user in the path, exports the signed-in user.
-async fn export(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let (caller, rows) = (&signed.caller, &signed.view);
+async fn export(page: &Page<'_>) -> Answer {
+    let (caller, rows) = (page.caller, page.view);
     let own = caller.principal();
-    let named = Some(call.parameter("user")).filter(|id| !id.is_empty());
+    let named = Some(page.call.parameter("user")).filter(|id| !id.is_empty());
     let id: UserId = named.map_or_else(|| own.id(), str::to_owned).parse().map_err(|_| bad_id())?;
     must_see(caller, rows, id)?;
-    signed.must_be_sure(api, call)?;
-    let reading = signed.begin_long_read(api, call)?;
-    api.saw(call, caller.asks(), "audit.read", Principal::User(id).to_string(), true);
-    let (account, now) = (signed.account, signed.now(api));
+    page.require_recent_factor()?;
+    let reading = page.begin_long_read()?;
+    page.audit("audit.read", Principal::User(id).to_string(), true);
+    let (account, now) = (page.account, page.now());
     let found = user::find(rows, account, id)?.map(|row| row.value);
     let found = found.filter(|user| user.status != UserStatus::Deleted).ok_or_else(bad_id)?;
     let beginning = Beginning {
         format: FORMAT,
         account: account.to_string(),
         exported_at: reply::time(now),
-        user: WholeUser::new(rows, account, &found, signed.caller.session(), now)?,
+        user: WholeUser::new(rows, account, &found, page.caller.session(), now)?,
     };
     let beginning = serde_json::to_string(&beginning).map_err(|_| Problem::internal())?;
     let (to, parts) = mpsc::channel(2);
-    let tells_others = signed.holds(permission::READ_AUDIT)?;
-    let (app, session) = (Arc::clone(&api.app), caller.session());
+    let tells_others = page.holds(permission::READ_AUDIT)?;
+    let (app, session) = (Arc::clone(page.app), caller.session());
     let export = Export { app, account, user: id, session, tells_others, to };
     tokio::spawn(export.run(beginning, reading));
     let mut response = stream::reply("application/json", parts);

@@ -2,20 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
-use warp::http::StatusCode;
 
-use super::frame::{Frame, Undo, show};
-use super::signed_in::SignedIn;
+use super::frame::{Frame, Undo};
+use super::page::Page;
 use super::undo::Irreversible;
-use crate::api::call::Call;
-use crate::api::{Answer, Api};
+use crate::api::Answer;
 use crate::app::{Done, Failure};
-use crate::domain::{Action, Expectation, Rejection};
-use crate::http::form;
+use crate::domain::Rejection;
 use crate::http::problem::Problem;
 
 /// The errors in a form, by the name of the field. The empty name is for errors of the whole form.
@@ -75,8 +70,8 @@ impl Errors {
 
 impl Change {
     /// The rows before the change.
-    pub(super) fn before(&self, signed: &SignedIn) -> Result<View, Problem> {
-        Ok(signed.view.as_of(self.revision.saturating_sub(1)).map_err(Failure::from)?)
+    pub(super) fn before(&self, page: &Page<'_>) -> Result<View, Problem> {
+        Ok(page.view.as_of(self.revision.saturating_sub(1)).map_err(Failure::from)?)
     }
 }
 
@@ -88,28 +83,6 @@ pub(super) fn rule(rejection: Rejection) -> String {
     } else {
         Problem::from(rejection).detail().to_owned()
     }
-}
-
-/// The fields of the submitted form.
-pub(super) fn fields_of<T: DeserializeOwned>(call: &Call) -> Result<T, Problem> {
-    form::parse(call.form_text()?.as_bytes())
-}
-
-/// The form again, with its errors.
-pub(super) fn again(signed: &SignedIn, call: &Call, page: &impl Template) -> Answer {
-    show(signed, call, StatusCode::UNPROCESSABLE_ENTITY, page)
-}
-
-/// Runs the command of a form that has no fields to correct.
-pub(super) async fn execute(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    expect: Vec<Expectation>,
-    action: Action,
-) -> Result<Done, Problem> {
-    let done = signed.execute(api, &signed.request(call)?, expect, action).await;
-    done.map_err(|failure| signed.refused(call, failure))
 }
 
 /// The form behind "Undo". Its address is `action`, which reads it as a [`Change`].
@@ -124,15 +97,14 @@ pub(super) fn by_api(frame: &Frame, method: &str, path: &str) -> String {
 
 /// The page before an irreversible change. The title of the frame is the question; `same` is the equivalent shell command.
 pub(super) fn ask_first(
-    signed: &SignedIn,
-    call: &Call,
+    page: &Page<'_>,
     frame: Frame,
     text: impl Into<String>,
     button: &'static str,
     back: String,
     same: String,
 ) -> Answer {
-    let (text, told, fields) = (text.into(), None, Vec::new());
-    let page = Irreversible { frame, text, told, fields, button, back, same };
-    show(signed, call, StatusCode::OK, &page)
+    let (text, preview, fields) = (text.into(), None, Vec::new());
+    let template = Irreversible { frame, text, preview, fields, button, back, same };
+    page.show(&template)
 }

@@ -8,12 +8,12 @@ use warp::http::header::{HeaderValue, RETRY_AFTER};
 use warp::reply::Response;
 
 use super::assets;
-use super::audit::words;
-use super::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST, SignedIn, all_here};
-use crate::api::call::Call;
+use super::audit::labels;
+use super::page::Page;
+use super::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST, all_here};
 use crate::api::openid::redirect;
 use crate::api::openid::visit::{cookie, cookie_name, host_of, is_secure, set_cookie};
-use crate::api::{Answer, Api, reply};
+use crate::api::{Answer, reply};
 use crate::app::Caller;
 use crate::app::openid::IssuerUrls;
 use crate::domain::authority::{self, permission};
@@ -92,7 +92,7 @@ struct Message<'p> {
     request: &'p str,
     sign_in: Option<&'p str>,
     /// A form to send again, after the sign-in if one is needed, with its address.
-    again: Option<(&'p str, Vec<(&'p str, &'p str)>)>,
+    retry: Option<(&'p str, Vec<(&'p str, &'p str)>)>,
     /// The page that shows the current state.
     about: Option<String>,
 }
@@ -127,47 +127,41 @@ impl Section {
 }
 
 impl Frame {
-    pub(super) fn new(
-        api: &Api,
-        call: &Call,
-        signed: &SignedIn,
-        section: Section,
-        title: impl Into<String>,
-    ) -> Result<Self, Problem> {
-        let account = signed.account;
+    pub(super) fn new(page: &Page<'_>, section: Section, title: impl Into<String>) -> Result<Self, Problem> {
+        let account = page.account;
         let mut sections = Vec::new();
-        for (of, path, words, permission) in Section::ALL {
+        for (of, path, label, permission) in Section::ALL {
             // The overview is useful for every user who has another section.
-            if of == Section::Overview || signed.holds(permission)? {
-                sections.push((format!("/console/{account}{path}"), words, of == section));
+            if of == Section::Overview || page.holds(permission)? {
+                sections.push((format!("/console/{account}{path}"), label, of == section));
             }
         }
         if sections.len() == 1 {
             sections.clear();
         }
-        if operator::rights(&signed.view, account, &signed.caller.principal())?.is_some() {
+        if operator::rights(page.view, account, &page.caller.principal())?.is_some() {
             sections.push((CLUSTER.to_owned(), "Cluster", section == Section::Cluster));
         }
         let mut elsewhere = Vec::new();
-        for caller in all_here(api, call, &signed.view, is_secure(&signed.place))? {
+        for caller in all_here(page.api, page.call, page.view, is_secure(page.issuer))? {
             if caller.account() != account {
-                let site = brand(&signed.view, caller.account())?;
+                let site = brand(page.view, caller.account())?;
                 let site = site.unwrap_or_else(|| caller.account().to_string());
-                elsewhere.push((home(&signed.view, &caller)?, format!("{}, {site}", caller.name())));
+                elsewhere.push((home(page.view, &caller)?, format!("{}, {site}", caller.name())));
             }
         }
-        let endpoints = &signed.place.endpoints;
+        let endpoints = &page.issuer.endpoints;
         Ok(Self {
             title: title.into(),
-            site: brand(&signed.view, account)?.unwrap_or_else(|| host_of(endpoints).to_owned()),
+            site: brand(page.view, account)?.unwrap_or_else(|| host_of(endpoints).to_owned()),
             account,
-            user: signed.caller.name().to_owned(),
-            home: home(&signed.view, &signed.caller)?,
+            user: page.caller.name().to_owned(),
+            home: home(page.view, page.caller)?,
             sections,
             is_own: section == Section::Me,
             elsewhere,
-            notice: notice(call, signed),
-            once: api.app.draw_id(&call.request_once())?.to_string(),
+            notice: notice(page),
+            once: page.app.draw_id(&page.call.request_once())?.to_string(),
             api: format!("{}/v1/accounts/{account}", endpoints.split("/oidc/").next().unwrap_or_default()),
             style: assets::STYLE.path(),
             script: assets::SCRIPT.path(),
@@ -175,8 +169,8 @@ impl Frame {
     }
 
     /// Whether the navigation has a section with this label, so that links to its pages work.
-    pub(super) fn leads_to(&self, words: &str) -> bool {
-        self.sections.iter().any(|(_, own, _)| *own == words)
+    pub(super) fn leads_to(&self, label: &str) -> bool {
+        self.sections.iter().any(|(_, own, _)| *own == label)
     }
 }
 
@@ -199,19 +193,21 @@ pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
     }
 }
 
-/// Sends a page.
-pub(super) fn show(signed: &SignedIn, call: &Call, status: StatusCode, page: &impl Template) -> Answer {
-    let mut response = html(status, page)?;
-    signed.remember_use(&mut response)?;
-    // The notice is shown only once.
-    if cookie(call, &cookie_name(is_secure(&signed.place), NOTICE)).is_some() {
-        set_cookie(&mut response, &signed.place, NOTICE, "", Some(0))?;
+/// Removes the notice, because this response shows it.
+pub(super) fn clear_notice(page: &Page<'_>, response: &mut Response) -> Result<(), Problem> {
+    if cookie(page.call, &cookie_name(is_secure(page.issuer), NOTICE)).is_some() {
+        set_cookie(response, page.issuer, NOTICE, "", Some(0))?;
     }
-    Ok(response)
+    Ok(())
 }
 
-/// Redirects after a change to a page that shows the result once.
-pub(super) fn done(signed: &SignedIn, to: &str, text: &str, undo: Option<Undo>) -> Answer {
+/// Sets the notice that the next page shows once.
+pub(super) fn set_notice(
+    response: &mut Response,
+    issuer: &IssuerUrls,
+    text: &str,
+    undo: Option<Undo>,
+) -> Result<(), Problem> {
     let mut fields = vec![("text".to_owned(), text.to_owned())];
     if let Some(undo) = undo {
         fields.push(("action".to_owned(), undo.action));
@@ -219,22 +215,19 @@ pub(super) fn done(signed: &SignedIn, to: &str, text: &str, undo: Option<Undo>) 
     }
     let pairs: Vec<(&str, &str)> =
         fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    let mut response = redirect(to)?;
-    set_cookie(&mut response, &signed.place, NOTICE, &encode(&pairs), Some(60))?;
-    Ok(response)
+    set_cookie(response, issuer, NOTICE, &encode(&pairs), Some(60))
 }
 
 /// Makes the next page show that the password was changed. Users change it on a page of the OpenID Provider.
 pub(in crate::api) fn say_password_changed(
     response: &mut Response,
-    place: &IssuerUrls,
+    issuer: &IssuerUrls,
 ) -> Result<(), Problem> {
-    let said = encode(&[("text", words::done("user.set-password"))]);
-    set_cookie(response, place, NOTICE, &said, Some(60))
+    set_notice(response, issuer, labels::done("user.set-password"), None)
 }
 
-fn notice(call: &Call, signed: &SignedIn) -> Option<Notice> {
-    let pairs = all_pairs(cookie(call, &cookie_name(is_secure(&signed.place), NOTICE))?);
+fn notice(page: &Page<'_>) -> Option<Notice> {
+    let pairs = all_pairs(cookie(page.call, &cookie_name(is_secure(page.issuer), NOTICE))?);
     let mut notice = Notice::default();
     for (name, value) in pairs {
         match (name.as_str(), &mut notice.undo) {
@@ -256,7 +249,7 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     if let (Some(to), None) = (sign_in, fields) {
         return redirect(to).unwrap_or_default();
     }
-    let again = fields.map(|fields| (asked.path, fields.iter().filter_map(pair).collect()));
+    let retry = fields.map(|fields| (asked.path, fields.iter().filter_map(pair).collect()));
     let is_unknown = problem.extra().get(OUTCOME_UNKNOWN) == Some(&Value::Bool(true));
     let is_stale = problem.status() == StatusCode::PRECONDITION_FAILED;
     let title = match problem.status() {
@@ -279,7 +272,7 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
         problem.detail()
     };
     let (style, about) = (assets::STYLE.path(), (is_unknown || is_stale).then(|| page_about(asked.path)));
-    let page = Message { style, title, text, request: asked.request_id, sign_in, again, about };
+    let page = Message { style, title, text, request: asked.request_id, sign_in, retry, about };
     let mut response = html(problem.status(), &page).unwrap_or_default();
     if let Some(seconds) = problem.seconds_to_wait() {
         response.headers_mut().insert(RETRY_AFTER, HeaderValue::from(seconds));

@@ -3,21 +3,24 @@
 //! A group itself grants no permissions. A role that is assigned here goes to each current member; members who join later do not
 //! get it.
 
+mod form;
+
 use std::collections::BTreeMap;
 
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::forms::fields_of;
-use super::frame::{Frame, Section, Undo, done, show};
-use super::listed::{Asked, Listed, MAX_ROWS};
-use super::members::{Adding, Behind, Members, Names, PAGE, Typed, Who, find, find_role, quoted, some_roles};
+use super::frame::{Frame, Section, Undo};
+use super::listed::{ListQuery, Listed, MAX_ROWS};
+use super::members::{
+    Adding, Cursor, FieldInput, MemberInput, Members, Names, PAGE, find, find_role, quoted, some_roles,
+};
+use super::page::{Page, page};
 use super::roles::{COUNTED, counted};
-use super::signed_in::SignedIn;
-use super::undo::{Reversible, may, must_hold, rows_for};
+use super::undo::Reversible;
 use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::permit::ReadGroups;
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
@@ -27,13 +30,20 @@ use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/groups", SignedIn => list),
-        route!(GET "/console/{account}/groups/{group}", SignedIn => group_page),
-        route!(POST "/console/{account}/groups/{group}/add", SignedIn => add),
-        route!(POST "/console/{account}/groups/{group}/remove", SignedIn => remove),
-        route!(POST "/console/{account}/groups/{group}/add-role", SignedIn => add_role),
-        route!(POST "/console/{account}/groups/{group}/remove-role", SignedIn => remove_role),
-        route!(POST "/console/{account}/groups/{group}/restore-role", SignedIn => restore_role),
+        page!(GET "/console/{account}/groups", permission::READ_GROUPS => list),
+        page!(GET "/console/{account}/groups/{group}", permission::READ_GROUPS => group_page),
+        page!(POST "/console/{account}/groups/{group}/add", permission::WRITE_GROUPS => change_member, true),
+        page!(POST "/console/{account}/groups/{group}/remove", permission::WRITE_GROUPS => change_member, false),
+        page!(POST "/console/{account}/groups/{group}/add-role", permission::ASSIGN_ROLES => add_role),
+        page!(POST "/console/{account}/groups/{group}/remove-role", permission::ASSIGN_ROLES => remove_role),
+        page!(POST "/console/{account}/groups/{group}/restore-role", by_handler => restore_role),
+        page!(GET "/console/{account}/new-group", permission::WRITE_GROUPS => form::new_form),
+        page!(POST "/console/{account}/new-group", permission::WRITE_GROUPS => form::create),
+        page!(GET "/console/{account}/groups/{group}/edit", permission::WRITE_GROUPS => form::edit_form),
+        page!(POST "/console/{account}/groups/{group}/edit", permission::WRITE_GROUPS => form::update),
+        page!(POST "/console/{account}/groups/{group}/restore", by_apply => form::restore),
+        page!(GET "/console/{account}/groups/{group}/delete", permission::WRITE_GROUPS => form::ask_to_delete),
+        page!(POST "/console/{account}/groups/{group}/delete", by_apply => form::delete),
     ]
 }
 
@@ -74,9 +84,9 @@ struct Roles {
 }
 
 /// A typed value that was rejected.
-enum Wrong {
-    Member(Typed),
-    Role(Typed),
+enum InvalidInput {
+    Member(FieldInput),
+    Role(FieldInput),
 }
 
 #[derive(Deserialize)]
@@ -90,7 +100,7 @@ struct OneRole {
 
 /// The members who should have a role.
 #[derive(Clone, Copy)]
-enum Wanted {
+enum Holders {
     All,
     Nobody,
     /// The members who had the role at this revision.
@@ -102,10 +112,10 @@ const MAX_MEMBERS: usize = 1_000;
 
 impl Roles {
     /// `None` if the user may not see roles, or if the group has too many members.
-    fn new(signed: &SignedIn, group: GroupId, typed: Option<Typed>) -> Result<Option<Self>, Problem> {
-        let (view, account) = (&signed.view, signed.account);
+    fn new(page: &Page<'_>, group: GroupId, input: Option<FieldInput>) -> Result<Option<Self>, Problem> {
+        let (view, account) = (page.view, page.account);
         let members = group::members_of(view, account, group, None, MAX_MEMBERS + 1)?;
-        if members.len() > MAX_MEMBERS || !signed.holds(permission::READ_ROLES)? {
+        if members.len() > MAX_MEMBERS || !page.holds(permission::READ_ROLES)? {
             return Ok(None);
         }
         let mut roles: BTreeMap<RoleName, usize> = BTreeMap::new();
@@ -114,13 +124,13 @@ impl Roles {
                 *roles.entry(role).or_default() += 1;
             }
         }
-        let adding = if signed.holds(permission::ASSIGN_ROLES)? && !members.is_empty() {
+        let adding = if page.holds(permission::ASSIGN_ROLES)? && !members.is_empty() {
             Some(Adding {
-                to: format!("{}/add-role", page_of(signed, group)),
+                to: format!("{}/add-role", page_of(page, group)),
                 field: "role",
                 label: "Role for all members",
-                typed: typed.unwrap_or_default(),
-                known: some_roles(signed, view)?,
+                input: input.unwrap_or_default(),
+                known: some_roles(page, view)?,
             })
         } else {
             None
@@ -129,23 +139,25 @@ impl Roles {
     }
 }
 
-pub(super) fn page_of(signed: &SignedIn, group: GroupId) -> String {
-    format!("/console/{}/groups/{group}", signed.account)
+fn page_of(page: &Page<'_>, group: GroupId) -> String {
+    format!("/console/{}/groups/{group}", page.account)
 }
 
 /// The group in the path.
-pub(super) fn existing(permit: &Permit<ReadGroups>, call: &Call) -> Result<Stored<Group>, Problem> {
+fn existing(permit: &Permit<ReadGroups>, call: &Call) -> Result<Stored<Group>, Problem> {
     let id = call.parameter("group").parse().map_err(|_| bad_id())?;
     let missing = || Problem::not_found("There is no such group any more, or there never was.");
     group::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)
 }
 
-async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadGroups>(&signed.view, &signed.view)?;
+async fn list(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadGroups>()?;
     let (rows, account) = (permit.rows(), permit.account());
     let found = group::list(rows, account, None, MAX_ROWS + 1)?;
     let is_cut = found.len() > MAX_ROWS;
-    let list = Listed::sorted(&call.path(), &call.query::<Asked>()?, found, |row| row.value.name.as_str());
+    let list = Listed::sorted(&page.call.path(), &page.call.query::<ListQuery>()?, found, |row| {
+        row.value.name.as_str()
+    });
     let list = list.show(|Stored { value: Group { id, name, description, .. }, .. }| {
         let members = group::members_of(rows, account, id, None, COUNTED + 1)?;
         Ok(GroupRow {
@@ -155,114 +167,104 @@ async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
             members: counted(members.len()),
         })
     });
-    let page = Groups {
-        frame: Frame::new(api, call, signed, Section::Groups, "Groups")?,
+    let template = Groups {
+        frame: Frame::new(page, Section::Groups, "Groups")?,
         list: list?,
         is_cut,
-        may_write: signed.holds(permission::WRITE_GROUPS)?,
+        may_write: page.holds(permission::WRITE_GROUPS)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn group_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    show_group(api, call, signed, None)
+async fn group_page(page: &Page<'_>) -> Answer {
+    show_group(page, None)
 }
 
-fn show_group(api: &Api, call: &Call, signed: &SignedIn, wrong: Option<Wrong>) -> Answer {
-    let permit = signed.caller.authorize::<ReadGroups>(&signed.view, &signed.view)?;
-    let group = existing(&permit, call)?.value;
-    let after = call.query::<Behind>()?.principal();
+fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
+    let permit = page.current_permit::<ReadGroups>()?;
+    let group = existing(&permit, page.call)?.value;
+    let after = page.call.query::<Cursor>()?.principal();
     let found = group::members_of(permit.rows(), permit.account(), group.id, after.as_ref(), PAGE + 1)?;
-    let status = if wrong.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let (member, role) = match wrong {
-        Some(Wrong::Member(typed)) => (Some(typed), None),
-        Some(Wrong::Role(typed)) => (None, Some(typed)),
+    let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let (member, role) = match invalid {
+        Some(InvalidInput::Member(input)) => (Some(input), None),
+        Some(InvalidInput::Role(input)) => (None, Some(input)),
         None => (None, None),
     };
-    let may_write = signed.holds(permission::WRITE_GROUPS)?;
+    let may_write = page.holds(permission::WRITE_GROUPS)?;
     let member = may_write.then(|| member.unwrap_or_default());
-    let page = GroupPage {
-        frame: Frame::new(api, call, signed, Section::Groups, group.name.to_string())?,
-        members: Members::new(signed, page_of(signed, group.id), found, member)?,
-        roles: Roles::new(signed, group.id, role)?,
+    let template = GroupPage {
+        frame: Frame::new(page, Section::Groups, group.name.to_string())?,
+        members: Members::new(page, page_of(page, group.id), found, member)?,
+        roles: Roles::new(page, group.id, role)?,
         group,
         may_write,
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
-async fn add(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    change_member(api, call, signed, true).await
-}
-
-async fn remove(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    change_member(api, call, signed, false).await
-}
-
-async fn change_member(api: &Api, call: &Call, signed: &SignedIn, is_added: bool) -> Answer {
-    must_hold(signed, permission::WRITE_GROUPS)?;
-    let permit = signed.caller.authorize::<ReadGroups>(&signed.view, &signed.view)?;
-    let Stored { value: Group { id: group, name, .. }, .. } = existing(&permit, call)?;
-    let Who { who } = fields_of(call)?;
-    let member = match find(signed, &who)? {
+async fn change_member(page: &Page<'_>, is_added: bool) -> Answer {
+    let Stored { value: Group { id: group, name, .. }, .. } = existing(&page.current_permit()?, page.call)?;
+    let MemberInput { who } = page.form()?;
+    let member = match find(page, &who)? {
         Ok(member) => member,
-        Err(typed) => return show_group(api, call, signed, Some(Wrong::Member(typed))),
+        Err(input) => return show_group(page, Some(InvalidInput::Member(input))),
     };
-    let (who, name) = (quoted(&Names::new(signed)?.of(&member)?.name), quoted(name.as_str()));
+    let (who, name) = (quoted(&Names::new(page)?.of(&member)?.name), quoted(name.as_str()));
     let join = Action::Group(GroupCommand::AddMember { group, member });
     let leave = Action::Group(GroupCommand::RemoveMember { group, member });
-    let (action, opposite, said, verb) = if is_added {
+    let (action, opposite, message, verb) = if is_added {
         (join, leave, format!("{who} is in the group {name} now."), "remove")
     } else {
         (leave, join, format!("{who} is no longer in the group {name}."), "add")
     };
-    let page = page_of(signed, group);
+    let path = page_of(page, group);
     let fields = vec![("who".to_owned(), member.to_string())];
-    let undo = Undo { action: format!("{page}/{verb}"), fields };
-    Reversible { action, said, opposite, undo, resource: None }.make(api, call, signed, &page).await
+    let undo = Undo { action: format!("{path}/{verb}"), fields };
+    Reversible { action, message, opposite, undo, resource: None }.execute(page, &path).await
 }
 
-async fn add_role(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_role(api, call, signed, Wanted::All).await
+async fn add_role(page: &Page<'_>) -> Answer {
+    set_role(page, Holders::All).await
 }
 
-async fn remove_role(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_role(api, call, signed, Wanted::Nobody).await
+async fn remove_role(page: &Page<'_>) -> Answer {
+    set_role(page, Holders::Nobody).await
 }
 
-async fn restore_role(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let OneRole { then, .. } = fields_of(call)?;
-    set_role(api, call, signed, Wanted::AsOf(then)).await
+async fn restore_role(page: &Page<'_>) -> Answer {
+    let OneRole { then, .. } = page.form()?;
+    page.require(permission::ASSIGN_ROLES)?;
+    set_role(page, Holders::AsOf(then)).await
 }
 
 /// Assigns a role to members of a group and removes it from the others, a hundred at a time.
-async fn set_role(api: &Api, call: &Call, signed: &SignedIn, wanted: Wanted) -> Answer {
-    must_hold(signed, permission::ASSIGN_ROLES)?;
-    let request = signed.request(call)?;
-    let rows = rows_for(api, signed, &request);
-    let permit = signed.caller.authorize::<ReadGroups>(&signed.view, &rows)?;
-    let group = existing(&permit, call)?.value.id;
-    let OneRole { role, .. } = fields_of(call)?;
-    let role = match find_role(&rows, signed.account, &role)? {
+async fn set_role(page: &Page<'_>, holders: Holders) -> Answer {
+    let request = page.request()?;
+    let rows = page.rows_for(&request);
+    let permit = page.permit_at::<ReadGroups>(&rows)?;
+    let group = existing(&permit, page.call)?.value.id;
+    let OneRole { role, .. } = page.form()?;
+    let role = match find_role(&rows, page.account, &role)? {
         Ok(role) => role.value.name,
-        Err(typed) => return show_group(api, call, signed, Some(Wrong::Role(typed))),
+        Err(input) => return show_group(page, Some(InvalidInput::Role(input))),
     };
-    let changes = changes(&permit, group, &role, wanted)?;
-    let page = page_of(signed, group);
+    let changes = changes(&permit, group, &role, holders)?;
+    let path = page_of(page, group);
     let Some((member, is_given)) = changes.first().copied() else {
-        return done(signed, &page, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "Nothing was changed: it was so already.", None);
     };
     let (mut changed, mut before, mut rest) = (0, None, String::new());
     for (step, part) in (0..).zip(changes.chunks(MAX_TRANSACTION)) {
         let request = if step == 0 { request.clone() } else { request.step(step) };
         let actions = part.iter().map(|(member, is_given)| assignment(*member, &role, *is_given)).collect();
-        match signed.execute(api, &request, Vec::new(), Action::Transaction(actions)).await {
+        match page.submit(&request, Action::Transaction(actions)).await {
             Ok(done) => {
                 changed += part.len();
                 before = before.or(Some(done.revision.saturating_sub(1)));
             }
             Err(failure) => {
-                let problem = signed.refused(call, failure);
+                let problem = page.problem(failure);
                 if changed == 0 {
                     return Err(problem);
                 }
@@ -272,18 +274,18 @@ async fn set_role(api: &Api, call: &Call, signed: &SignedIn, wanted: Wanted) -> 
         }
     }
     let members = if changed == 1 { "1 member".to_owned() } else { format!("{changed} members") };
-    let said = match wanted {
-        Wanted::All => format!("The role {role} was given to {members}.{rest}"),
-        Wanted::Nobody => format!("The role {role} was taken from {members}.{rest}"),
-        Wanted::AsOf(_) => format!("The role {role} is with those again who had it.{rest}"),
+    let message = match holders {
+        Holders::All => format!("The role {role} was given to {members}.{rest}"),
+        Holders::Nobody => format!("The role {role} was taken from {members}.{rest}"),
+        Holders::AsOf(_) => format!("The role {role} is with those again who had it.{rest}"),
     };
     let opposite = assignment(member, &role, !is_given);
-    let is_allowed = may(api, signed, &signed.view, &opposite).unwrap_or_default();
+    let is_allowed = page.may(page.view, &opposite).unwrap_or_default();
     let undo = before.filter(|_| is_allowed).map(|before| Undo {
-        action: format!("{page}/restore-role"),
+        action: format!("{path}/restore-role"),
         fields: vec![("role".to_owned(), role.to_string()), ("then".to_owned(), before.to_string())],
     });
-    done(signed, &page, &said, undo)
+    page.done(&path, &message, undo)
 }
 
 /// The members whose roles must change, and whether they get the role.
@@ -291,7 +293,7 @@ fn changes(
     permit: &Permit<ReadGroups>,
     group: GroupId,
     role: &RoleName,
-    wanted: Wanted,
+    holders: Holders,
 ) -> Result<Vec<(Principal, bool)>, Problem> {
     let (rows, account) = (permit.rows(), permit.account());
     let members = group::members_of(rows, account, group, None, MAX_MEMBERS + 1)?;
@@ -300,16 +302,16 @@ fn changes(
             format!("More than {MAX_MEMBERS} are in this group. Give them the role on the page of users.");
         return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "limit_reached", why));
     }
-    let then = match wanted {
-        Wanted::AsOf(revision) => Some(rows.as_of(revision).map_err(Failure::from)?),
-        Wanted::All | Wanted::Nobody => None,
+    let then = match holders {
+        Holders::AsOf(revision) => Some(rows.as_of(revision).map_err(Failure::from)?),
+        Holders::All | Holders::Nobody => None,
     };
-    let is_wanted = |member: &Principal| match (&then, wanted) {
+    let should_hold = |member: &Principal| match (&then, holders) {
         (Some(then), _) => membership::is_member(then, account, member, role),
-        (None, wanted) => matches!(wanted, Wanted::All),
+        (None, holders) => matches!(holders, Holders::All),
     };
     let changes = members.into_iter().filter_map(|member| {
-        let is_given = is_wanted(&member);
+        let is_given = should_hold(&member);
         (membership::is_member(rows, account, &member, role) != is_given).then_some((member, is_given))
     });
     Ok(changes.collect())

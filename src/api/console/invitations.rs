@@ -8,15 +8,14 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::frame::{Frame, Section, Undo, done, show};
+use super::frame::{Frame, Section, Undo};
 use super::members::Names;
-use super::signed_in::{SIGN_IN_FIRST, SignedIn};
+use super::page::{Page, page};
+use super::signed_in::SIGN_IN_FIRST;
 use super::time::Moment;
-use super::undo::{must_hold, rows_for};
 use super::users::RoleFields;
-use crate::api::call::Call;
 use crate::api::people::{addresses, must_be_new};
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::permit::ReadUsers;
 use crate::app::{Done, Failure, Request};
 use crate::domain::authority::permission;
@@ -29,10 +28,10 @@ use crate::http::query::{self, encode};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/invitations", SignedIn => invitations),
-        route!(POST "/console/{account}/invitations/send", SignedIn => send),
-        route!(POST "/console/{account}/invitations/again", SignedIn => send_again),
-        route!(POST "/console/{account}/invitations/withdraw", SignedIn => withdraw),
+        page!(GET "/console/{account}/invitations", permission::READ_USERS => invitations),
+        page!(POST "/console/{account}/invitations/send", permission::WRITE_USERS => send),
+        page!(POST "/console/{account}/invitations/again", by_handler => send_again),
+        page!(POST "/console/{account}/invitations/withdraw", by_handler => withdraw),
     ]
 }
 
@@ -84,7 +83,7 @@ struct Report {
 }
 
 #[derive(Deserialize)]
-struct Behind {
+struct Cursor {
     after: Option<String>,
 }
 
@@ -93,21 +92,21 @@ const PAGE: usize = 50;
 /// The maximum number of fields in the form behind "Undo".
 const MAX_UNDO: usize = 20;
 
-fn path_of(signed: &SignedIn) -> String {
-    format!("/console/{}/invitations", signed.account)
+fn path_of(page: &Page<'_>) -> String {
+    format!("/console/{}/invitations", page.account)
 }
 
-async fn invitations(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let page = Invitations::new(api, call, signed, &signed.view, "")?;
-    show(signed, call, StatusCode::OK, &page)
+async fn invitations(page: &Page<'_>) -> Answer {
+    let template = Invitations::new(page, page.view, "")?;
+    page.show(&template)
 }
 
 impl Invitations {
     /// `text` is a submitted form.
-    fn new(api: &Api, call: &Call, signed: &SignedIn, view: &View, text: &str) -> Result<Self, Problem> {
-        let permit = signed.caller.authorize::<ReadUsers>(&signed.view, view)?;
-        let (rows, account, now) = (permit.rows(), permit.account(), signed.now(api));
-        let Behind { after } = call.query()?;
+    fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
+        let permit = page.permit_at::<ReadUsers>(view)?;
+        let (rows, account, now) = (permit.rows(), permit.account(), page.now());
+        let Cursor { after } = page.call.query()?;
         let after = after.and_then(|after| after.parse().ok());
         let mut found = invitation::list(rows, account, after, PAGE + 1, now)?;
         found.extend(expired::list(rows, account, after, PAGE + 1, now)?);
@@ -115,19 +114,19 @@ impl Invitations {
         let has_more = found.len() > PAGE;
         found.truncate(PAGE);
         let last = found.last().filter(|_| has_more).map(|last| last.id.to_string());
-        let names = Names::new(signed)?;
-        let list = found.iter().map(|one| Invited::new(&names, rows, signed, one, now));
+        let names = Names::new(page)?;
+        let list = found.iter().map(|one| Invited::new(&names, rows, page, one, now));
         Ok(Self {
-            frame: Frame::new(api, call, signed, Section::Users, "Invitations")?,
-            may_write: signed.holds(permission::WRITE_USERS)?,
+            frame: Frame::new(page, Section::Users, "Invitations")?,
+            may_write: page.holds(permission::WRITE_USERS)?,
             has_mail: mail::is_configured(rows)?,
             emails: query::split_off(text, "emails").0.join("\n"),
             error: None,
             note: None,
-            roles: RoleFields::new(signed, rows, text)?,
+            roles: RoleFields::new(page, rows, text)?,
             links: Vec::new(),
             list: list.collect::<Result<_, _>>()?,
-            next: last.map(|last| format!("{}?{}", path_of(signed), encode(&[("after", &last)]))),
+            next: last.map(|last| format!("{}?{}", path_of(page), encode(&[("after", &last)]))),
         })
     }
 }
@@ -136,16 +135,16 @@ impl Invited {
     fn new(
         names: &Names<'_>,
         rows: &View,
-        signed: &SignedIn,
+        page: &Page<'_>,
         invitation: &Invitation,
         now: Timestamp,
     ) -> Result<Self, Problem> {
         let fault = if invitation.expires_at <= now {
             Some("Expired")
-        } else if invitation::find(rows, signed.account, invitation.id, now)?.is_none() {
+        } else if invitation::find(rows, page.account, invitation.id, now)?.is_none() {
             Some("Inviter lost access")
         } else {
-            user::find_by_login(rows, signed.account, invitation.email.as_str())?.map(|_| "Already a user")
+            user::find_by_login(rows, page.account, invitation.email.as_str())?.map(|_| "Already a user")
         };
         let roles: Vec<&str> = invitation.roles.iter().map(RoleName::as_str).collect();
         Ok(Self {
@@ -162,38 +161,37 @@ impl Invited {
     }
 }
 
-async fn send(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_USERS)?;
-    let mut page = Invitations::new(api, call, signed, &signed.view, call.form_text()?)?;
-    let (roles, request) = (page.roles.meant(signed)?, signed.request(call)?);
-    let emails = match people(api, signed, &page.emails, &request) {
+async fn send(page: &Page<'_>) -> Answer {
+    let mut template = Invitations::new(page, page.view, page.call.form_text()?)?;
+    let (roles, request) = (template.roles.meant(page)?, page.request()?);
+    let emails = match people(page, &template.emails, &request) {
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) => {
             let mut letters = problem.detail().trim_start_matches("emails: ").chars();
-            page.error =
+            template.error =
                 Some(letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect());
             Vec::new()
         }
         Ok(emails) => emails,
     };
-    if page.error.is_some() || page.roles.error.is_some() {
-        return show(signed, call, StatusCode::UNPROCESSABLE_ENTITY, &page);
+    if template.error.is_some() || template.roles.error.is_some() {
+        return page.invalid(&template);
     }
     let mut report = Report::default();
-    report.invite(api, signed, &emails, &roles, None, &request).await?;
-    report.tell(api, call, signed, call.form_text()?)
+    report.invite(page, &emails, &roles, None, &request).await?;
+    report.respond(page, page.call.form_text()?)
 }
 
 /// The typed addresses. None of them may belong to a user, and all must fit into the daily limit: a long list takes several
 /// commands, and must not stop halfway.
-fn people(api: &Api, signed: &SignedIn, typed: &str, request: &Request) -> Result<Vec<Email>, Problem> {
-    let rows = rows_for(api, signed, &request.step(1));
-    let emails = addresses(&rows, &[typed.to_owned()])?;
+fn people(page: &Page<'_>, input: &str, request: &Request) -> Result<Vec<Email>, Problem> {
+    let rows = page.rows_for(&request.step(1));
+    let emails = addresses(&rows, &[input.to_owned()])?;
     if emails.is_empty() {
         return Err(Rejection::invalid("emails", "Enter at least one email address").into());
     }
-    must_be_new(&rows, signed.account, &emails)?;
-    let left = invitation::left_today(&rows, signed.account, signed.now(api))?;
+    must_be_new(&rows, page.account, &emails)?;
+    let left = invitation::left_today(&rows, page.account, page.now())?;
     if emails.len() > left {
         let rule = format!(
             "Nobody was invited: the list has {} addresses, and {left} of {MAX_A_DAY} invitations in 24 hours are left. Shorten the \
@@ -209,8 +207,7 @@ impl Report {
     /// Invites people, unless an earlier command has failed.
     async fn invite(
         &mut self,
-        api: &Api,
-        signed: &SignedIn,
+        page: &Page<'_>,
         emails: &[Email],
         roles: &[RoleName],
         language: Option<&Label>,
@@ -224,10 +221,10 @@ impl Report {
             };
             let result = match self.failure.take() {
                 Some(failure) => Err(failure),
-                None => signed.execute(api, &request.step(step), Vec::new(), Action::Link(command)).await,
+                None => page.submit(&request.step(step), Action::Link(command)).await,
             };
             match result {
-                Ok(made) => self.add(api, signed, emails, &made)?,
+                Ok(made) => self.add(page, emails, &made)?,
                 Err(failure) => {
                     self.failure = Some(failure);
                     self.left.extend_from_slice(emails);
@@ -237,21 +234,22 @@ impl Report {
         Ok(())
     }
 
-    fn add(&mut self, api: &Api, signed: &SignedIn, asked: &[Email], made: &Done) -> Result<(), Problem> {
+    fn add(&mut self, page: &Page<'_>, requested: &[Email], made: &Done) -> Result<(), Problem> {
         // The id of an invitation contains the revision of the command that created it.
         let before = ItemId { revision: made.revision.saturating_sub(1), number: u16::MAX };
-        let mut new = invitation::list(&made.view, signed.account, Some(before), MAX_AT_ONCE, made.at)?;
+        let mut new = invitation::list(&made.view, page.account, Some(before), MAX_AT_ONCE, made.at)?;
         new.retain(|one| one.id.revision == made.revision);
-        self.skipped.extend(asked.iter().filter(|email| new.iter().all(|one| one.email != **email)).cloned());
+        self.skipped
+            .extend(requested.iter().filter(|email| new.iter().all(|one| one.email != **email)).cloned());
         for Invitation { id, email, .. } in new {
-            let link = api.app.shown_link(&made.view, signed.account, id)?;
+            let link = page.app.shown_link(&made.view, page.account, id)?;
             self.sent.push(Sent { id, email, link: link.map(|link| link.address.expose().clone()) });
         }
         Ok(())
     }
 
     /// Shows who was invited, and the links that are not mailed. The submitted `form`, if there is one, keeps the other addresses.
-    fn tell(self, api: &Api, call: &Call, signed: &SignedIn, form: &str) -> Answer {
+    fn respond(self, page: &Page<'_>, form: &str) -> Answer {
         let Self { sent, skipped, left, failure } = self;
         let mut text = match sent.as_slice() {
             [] => "Nobody was invited.".to_owned(),
@@ -263,10 +261,10 @@ impl Report {
         let is_whole = skipped.is_empty() && left.is_empty();
         if is_whole && links.is_empty() {
             let undo = (1..=MAX_UNDO).contains(&sent.len()).then(|| Undo {
-                action: format!("{}/withdraw", path_of(signed)),
+                action: format!("{}/withdraw", path_of(page)),
                 fields: sent.iter().map(|one| ("invitation".to_owned(), one.id.to_string())).collect(),
             });
-            return done(signed, &path_of(signed), &text, undo);
+            return page.done(&path_of(page), &text, undo);
         }
         if !skipped.is_empty() {
             let names: Vec<&str> = skipped.iter().map(Email::as_str).collect();
@@ -276,7 +274,7 @@ impl Report {
         }
         let mut status = StatusCode::OK;
         if let Some(failure) = failure {
-            let problem = signed.refused(call, failure);
+            let problem = page.problem(failure);
             // These pages keep the form, and send it again.
             if sent.is_empty() && (problem.code() == SIGN_IN_FIRST || problem.status().is_server_error()) {
                 return Err(problem);
@@ -289,42 +287,42 @@ impl Report {
             );
         }
         // This node has already applied the invitations.
-        let mut page =
-            Invitations::new(api, call, signed, &api.app.cluster.view(), if is_whole { "" } else { form })?;
+        let mut template =
+            Invitations::new(page, &page.app.cluster.view(), if is_whole { "" } else { form })?;
         if !form.is_empty() {
-            page.emails = skipped.iter().chain(&left).map(Email::as_str).collect::<Vec<_>>().join("\n");
+            template.emails = skipped.iter().chain(&left).map(Email::as_str).collect::<Vec<_>>().join("\n");
         }
-        (page.links, page.note) = (links, (!is_whole).then_some(text));
-        show(signed, call, status, &page)
+        (template.links, template.note) = (links, (!is_whole).then_some(text));
+        page.render(status, &template)
     }
 }
 
 /// The selected invitations that are still listed.
-fn chosen(api: &Api, call: &Call, signed: &SignedIn, request: &Request) -> Result<Vec<Invitation>, Problem> {
-    must_hold(signed, permission::WRITE_USERS)?;
-    let (rows, now) = (rows_for(api, signed, &request.step(1)), signed.now(api));
+fn chosen(page: &Page<'_>, request: &Request) -> Result<Vec<Invitation>, Problem> {
+    page.require(permission::WRITE_USERS)?;
+    let (rows, now) = (page.rows_for(&request.step(1)), page.now());
     let mut found = Vec::new();
-    for id in query::split_off(call.form_text()?, "invitation").0.iter().filter_map(|id| id.parse().ok()) {
-        found.extend(invitation::find(&rows, signed.account, id, now)?);
-        found.extend(expired::find(&rows, signed.account, id, now)?);
+    for id in query::split_off(page.call.form_text()?, "invitation").0.iter().filter_map(|id| id.parse().ok())
+    {
+        found.extend(invitation::find(&rows, page.account, id, now)?);
+        found.extend(expired::find(&rows, page.account, id, now)?);
     }
     Ok(found)
 }
 
-async fn send_again(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let request = signed.request(call)?;
-    let chosen = chosen(api, call, signed, &request)?;
+async fn send_again(page: &Page<'_>) -> Answer {
+    let request = page.request()?;
+    let chosen = chosen(page, &request)?;
     let mut alike: BTreeMap<(Vec<RoleName>, Option<Label>), Vec<Email>> = BTreeMap::new();
     // People who registered by themselves were not invited, and can request another mail.
     for Invitation { email, roles, language, .. } in chosen.into_iter().filter(|one| one.by.is_some()) {
-        if user::find_by_login(&signed.view, signed.account, email.as_str())?.is_none() {
+        if user::find_by_login(page.view, page.account, email.as_str())?.is_none() {
             alike.entry((roles, language)).or_default().push(email);
         }
     }
     if alike.is_empty() {
-        return done(
-            signed,
-            &path_of(signed),
+        return page.done(
+            &path_of(page),
             "Nothing was sent: choose invitations of people who are not users yet.",
             None,
         );
@@ -333,37 +331,40 @@ async fn send_again(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     for (((roles, language), emails), step) in alike.iter().zip(0..) {
         // The first command has the idempotency key of the form, by which a retry is recognized.
         let request = if step == 0 { request.clone() } else { request.step(1_000 + step) };
-        report.invite(api, signed, emails, roles, language.as_ref(), &request).await?;
+        report.invite(page, emails, roles, language.as_ref(), &request).await?;
     }
-    report.tell(api, call, signed, "")
+    report.respond(page, "")
 }
 
-async fn withdraw(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let request = signed.request(call)?;
-    let chosen = chosen(api, call, signed, &request)?;
+async fn withdraw(page: &Page<'_>) -> Answer {
+    let request = page.request()?;
+    let chosen = chosen(page, &request)?;
     for (Invitation { id, .. }, step) in chosen.iter().zip(1..) {
         let action = Action::Link(LinkCommand::Uninvite { invitation: *id });
-        match signed.execute(api, &request.step(step), Vec::new(), action).await {
+        match page.submit(&request.step(step), action).await {
             // Another request has already ended the invitation.
             Ok(_) | Err(Failure::Rejected(Rejection::NotFound(Noun::Invitation))) => {}
-            Err(failure) => return Err(signed.refused(call, failure)),
+            Err(failure) => return Err(page.problem(failure)),
         }
     }
     let (text, undo) = match chosen.as_slice() {
         [] => ("Nothing was changed: choose invitations first.".to_owned(), None),
-        [one] => (format!("{} is no longer invited: the link has ended.", one.email), again(signed, one)),
+        [one] => (
+            format!("{} is no longer invited: the link has ended.", one.email),
+            undo_of_withdrawal(page, one),
+        ),
         all => (format!("{} people are no longer invited: their links have ended.", all.len()), None),
     };
-    done(signed, &path_of(signed), &text, undo)
+    page.done(&path_of(page), &text, undo)
 }
 
 /// The form that repeats a withdrawn invitation.
-fn again(signed: &SignedIn, invitation: &Invitation) -> Option<Undo> {
+fn undo_of_withdrawal(page: &Page<'_>, invitation: &Invitation) -> Option<Undo> {
     invitation.by?;
     let roles = invitation.roles.iter().map(|role| ("role".to_owned(), role.to_string()));
     let email = ("emails".to_owned(), invitation.email.to_string());
     let fields: Vec<_> = [email].into_iter().chain(roles).take(MAX_UNDO).collect();
     // An undo must restore all roles.
     let is_whole = fields.len() == invitation.roles.len() + 1;
-    is_whole.then(|| Undo { action: format!("{}/send", path_of(signed)), fields })
+    is_whole.then(|| Undo { action: format!("{}/send", path_of(page)), fields })
 }

@@ -6,26 +6,24 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::assets;
-use super::frame::{Frame, Section, html, show};
-use super::signed_in::SignedIn;
+use super::frame::{Frame, Section, html};
+use super::page::{Page, page};
 use super::time::Moment;
-use super::undo::may;
-use crate::api::call::{Call, bad_id};
+use crate::api::call::bad_id;
 use crate::api::openid::{redirect, with_query};
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::user::UserStatus;
 use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::{Action, Principal, UserId};
-use crate::http::form;
 use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/me/{account}/delete", SignedIn => ask),
-        route!(POST "/me/{account}/delete", SignedIn => leave),
-        route!(GET "/me/{account}/stay", SignedIn => offer),
-        route!(POST "/me/{account}/stay", SignedIn => stay),
+        page!(GET "/me/{account}/delete", signed_in => ask),
+        page!(POST "/me/{account}/delete", signed_in => leave),
+        page!(GET "/me/{account}/stay", signed_in => offer),
+        page!(POST "/me/{account}/stay", signed_in => stay),
     ]
 }
 
@@ -64,19 +62,19 @@ struct Purpose {
 
 impl Purpose {
     /// The address to continue at. It must be an address of this cluster, because anybody may have made the link.
-    fn address(self, signed: &SignedIn) -> String {
-        let base = signed.place.endpoints.split("/oidc/").next().unwrap_or_default();
+    fn address(self, page: &Page<'_>) -> String {
+        let base = page.issuer.endpoints.split("/oidc/").next().unwrap_or_default();
         let is_ours = |to: &String| {
             let rest = to.strip_prefix(base);
             rest.is_some_and(|rest| rest.starts_with('/')) && to.bytes().all(|byte| byte.is_ascii_graphic())
         };
-        self.then.filter(is_ours).unwrap_or_else(|| format!("{base}/me/{}", signed.account))
+        self.then.filter(is_ours).unwrap_or_else(|| format!("{base}/me/{}", page.account))
     }
 }
 
 /// The signed-in user.
-fn own(signed: &SignedIn) -> Result<UserId, Problem> {
-    match signed.caller.principal() {
+fn own(page: &Page<'_>) -> Result<UserId, Problem> {
+    match page.caller.principal() {
         Principal::User(user) => Ok(user),
         Principal::Service(_) | Principal::Subject(_) => Err(bad_id()),
     }
@@ -87,48 +85,44 @@ pub(super) fn schedule(user: UserId) -> Action {
     Action::Console(ConsoleCommand::Deletions(DeletionCommand::Schedule { user }))
 }
 
-async fn ask(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = own(signed)?;
-    if signed.caller.is_root() {
-        return redirect(&format!("/console/{}/users/{user}/delete-now", signed.account));
+async fn ask(page: &Page<'_>) -> Answer {
+    let user = own(page)?;
+    if page.caller.is_root() {
+        return redirect(&format!("/console/{}/users/{user}/delete-now", page.account));
     }
-    let frame = Frame::new(api, call, signed, Section::Me, "Delete my account")?;
-    let is_allowed = may(api, signed, &signed.view, &schedule(user))?;
-    show(signed, call, StatusCode::OK, &Leave { frame, is_allowed })
+    let frame = Frame::new(page, Section::Me, "Delete my account")?;
+    let is_allowed = page.may(page.view, &schedule(user))?;
+    page.show(&Leave { frame, is_allowed })
 }
 
 /// Ends all sessions, including this one. So the response itself shows the result, without a redirect.
-async fn leave(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let (user, request) = (own(signed)?, signed.request(call)?);
-    let done = signed.execute(api, &request, Vec::new(), schedule(user)).await;
-    let done = done.map_err(|failure| signed.refused(call, failure))?;
-    let deletion = deletion::find(&done.view, signed.account, user)?;
-    let page = Left {
+async fn leave(page: &Page<'_>) -> Answer {
+    let user = own(page)?;
+    let done = page.execute(schedule(user)).await?;
+    let deletion = deletion::find(&done.view, page.account, user)?;
+    let template = Left {
         style: assets::STYLE.path(),
         due: deletion.map(|deletion| Moment::new(deletion.due, done.at)),
-        sign_in: with_query(&format!("{}/sign-in", signed.place.endpoints), &[("page", "console")]),
+        sign_in: with_query(&format!("{}/sign-in", page.issuer.endpoints), &[("page", "console")]),
     };
-    html(StatusCode::OK, &page)
+    html(StatusCode::OK, &template)
 }
 
-async fn offer(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let then = call.query::<Purpose>()?.address(signed);
-    let deletion = deletion::find(&signed.view, signed.account, own(signed)?)?;
-    let page = Stay {
+async fn offer(page: &Page<'_>) -> Answer {
+    let then = page.call.query::<Purpose>()?.address(page);
+    let deletion = deletion::find(page.view, page.account, own(page)?)?;
+    let template = Stay {
         style: assets::STYLE.path(),
-        due: deletion.map(|deletion| Moment::new(deletion.due, signed.now(api))),
-        once: api.app.draw_id(&call.request_once())?.to_string(),
+        due: deletion.map(|deletion| Moment::new(deletion.due, page.now())),
+        once: page.app.draw_id(&page.call.request_once())?.to_string(),
         then,
     };
-    html(StatusCode::OK, &page)
+    html(StatusCode::OK, &template)
 }
 
 /// Redirects to a page with a link to continue: after a form, the CSP (`form-action`) blocks redirects to an application.
-async fn stay(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let purpose: Purpose = form::parse(call.form_text()?.as_bytes())?;
-    let (user, request) = (own(signed)?, signed.request(call)?);
-    let action = Action::SetUserStatus { user, status: UserStatus::Active };
-    let done = signed.execute(api, &request, Vec::new(), action).await;
-    done.map_err(|failure| signed.refused(call, failure))?;
-    redirect(&with_query(&format!("/me/{}/stay", signed.account), &[("then", &purpose.address(signed))]))
+async fn stay(page: &Page<'_>) -> Answer {
+    let purpose: Purpose = page.form()?;
+    page.execute(Action::SetUserStatus { user: own(page)?, status: UserStatus::Active }).await?;
+    redirect(&with_query(&format!("/me/{}/stay", page.account), &[("then", &purpose.address(page))]))
 }

@@ -8,7 +8,7 @@ use crate::http::query::encode;
 
 /// The query of a list.
 #[derive(Debug, Default, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct ListQuery {
     /// A part of the name.
     pub(super) q: Option<String>,
     /// The last name on the previous page.
@@ -30,8 +30,14 @@ const PAGE: usize = 50;
 
 impl<T> Listed<T> {
     /// The first page of sorted rows. `goes_on` means that there are more rows after them.
-    pub(super) fn new(path: &str, asked: &Asked, rows: Vec<T>, goes_on: bool, name: fn(&T) -> &str) -> Self {
-        let q = asked.q.clone().unwrap_or_default();
+    pub(super) fn new(
+        path: &str,
+        query: &ListQuery,
+        rows: Vec<T>,
+        goes_on: bool,
+        name: fn(&T) -> &str,
+    ) -> Self {
+        let q = query.q.clone().unwrap_or_default();
         let wanted = Search::new(&q);
         let mut last = rows.last().filter(|_| goes_on).map(|row| name(row).to_owned());
         let found = rows.into_iter().filter(|row| wanted.matches(name(row)));
@@ -45,11 +51,11 @@ impl<T> Listed<T> {
     }
 
     /// The same for unsorted rows.
-    pub(super) fn sorted(path: &str, asked: &Asked, mut rows: Vec<T>, name: fn(&T) -> &str) -> Self {
-        let after = asked.after.as_deref().map(str::to_lowercase);
+    pub(super) fn sorted(path: &str, query: &ListQuery, mut rows: Vec<T>, name: fn(&T) -> &str) -> Self {
+        let after = query.after.as_deref().map(str::to_lowercase);
         rows.retain(|row| after.as_ref().is_none_or(|after| name(row).to_lowercase() > *after));
         rows.sort_by_cached_key(|row| name(row).to_lowercase());
-        Self::new(path, asked, rows, false, name)
+        Self::new(path, query, rows, false, name)
     }
 
     /// Converts the rows of the page.
@@ -66,12 +72,12 @@ mod tests {
     #[test]
     fn pages_follow_each_other_by_name() {
         let names: Vec<String> = (0..120).rev().map(|number| format!("Role-{number:03}")).collect();
-        let (mut seen, mut asked) = (Vec::new(), Asked::default());
+        let (mut seen, mut query) = (Vec::new(), ListQuery::default());
         loop {
-            let page = Listed::sorted("/roles", &asked, names.clone(), String::as_str);
+            let page = Listed::sorted("/roles", &query, names.clone(), String::as_str);
             seen.extend(page.rows);
             let Some(next) = page.next else { break };
-            asked.after = next.rsplit_once("after=").map(|(_, after)| after.to_owned());
+            query.after = next.rsplit_once("after=").map(|(_, after)| after.to_owned());
         }
         let mut sorted = names;
         sorted.sort();
@@ -80,10 +86,10 @@ mod tests {
 
     #[test]
     fn a_search_that_finds_nothing_in_the_first_rows_goes_on() {
-        let asked = Asked { q: Some("FÉ".to_owned()), after: None };
-        let page = Listed::new("/roles", &asked, vec!["café", "tea"], false, |name| name);
+        let query = ListQuery { q: Some("FÉ".to_owned()), after: None };
+        let page = Listed::new("/roles", &query, vec!["café", "tea"], false, |name| name);
         assert_eq!((page.rows, page.next), (vec!["café"], None));
-        let page = Listed::new("/roles", &asked, vec!["tea"], true, |name| name);
+        let page = Listed::new("/roles", &query, vec!["tea"], true, |name| name);
         assert_eq!((page.rows.len(), page.next.as_deref()), (0, Some("/roles?q=F%C3%89&after=tea")));
     }
 }

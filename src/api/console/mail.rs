@@ -1,46 +1,43 @@
 //! `/console/{account}/mail`: the sent mails with their delivery status, and the texts of mails.
 
+mod labels;
 mod server;
 mod texts;
-mod words;
 
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::cluster::Operator;
-use super::frame::{Frame, Section, done, show};
+use super::frame::{Frame, Section};
+use super::page::{Page, page};
 use super::settings::rule_of;
-use super::signed_in::SignedIn;
 use super::time::Moment;
-use super::undo::must_hold;
-use crate::api::call::{Call, bad_id};
+use crate::api::call::bad_id;
 use crate::api::names::masked;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::permit::ReadUsers;
 use crate::domain::authority::permission;
 use crate::domain::mail::outbox::{self, Mail, MailCommand, MailState};
 use crate::domain::mail::{self, ItemId};
 use crate::domain::{AccountId, Action, Timestamp, operator};
-use crate::http::form;
 use crate::http::query::encode;
 use texts::TextRow;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/mail", SignedIn => mail_page),
-        route!(POST "/console/{account}/mail/test", SignedIn => test),
-        route!(POST "/console/{account}/mail/retry", SignedIn => retry),
-        route!(GET "/console/{account}/mail/texts/{kind}/{language}", SignedIn => texts::text_page),
-        route!(POST "/console/{account}/mail/texts/{kind}/{language}", SignedIn => texts::save),
-        route!(POST "/console/{account}/mail/texts/{kind}/{language}/preview", SignedIn => texts::preview),
-        route!(POST "/console/{account}/mail/texts/{kind}/{language}/try", SignedIn => texts::try_out),
-        route!(POST "/console/{account}/mail/texts/{kind}/{language}/reset", SignedIn => texts::reset),
-        route!(POST "/console/{account}/mail/texts/{kind}/{language}/restore", SignedIn => texts::restore),
-        route!(GET "/console/cluster/mail", Operator => server::server_page),
-        route!(POST "/console/cluster/mail", Operator => server::save),
-        route!(GET "/console/cluster/mail/remove", Operator => server::ask_to_remove),
-        route!(POST "/console/cluster/mail/remove", Operator => server::remove),
+        page!(GET "/console/{account}/mail", permission::READ_USERS => mail_page),
+        page!(POST "/console/{account}/mail/test", permission::WRITE_SETTINGS => test),
+        page!(POST "/console/{account}/mail/retry", permission::WRITE_USERS => retry),
+        page!(GET "/console/{account}/mail/texts/{kind}/{language}", by_handler => texts::text_page),
+        page!(POST "/console/{account}/mail/texts/{kind}/{language}", permission::WRITE_SETTINGS => texts::save),
+        page!(POST "/console/{account}/mail/texts/{kind}/{language}/preview", permission::WRITE_SETTINGS => texts::preview),
+        page!(POST "/console/{account}/mail/texts/{kind}/{language}/try", permission::WRITE_SETTINGS => texts::try_out),
+        page!(POST "/console/{account}/mail/texts/{kind}/{language}/reset", by_apply => texts::reset),
+        page!(POST "/console/{account}/mail/texts/{kind}/{language}/restore", by_apply => texts::restore),
+        page!(GET "/console/cluster/mail", operator => server::server_page),
+        page!(POST "/console/cluster/mail", operator => server::save),
+        page!(GET "/console/cluster/mail/remove", operator => server::ask_to_remove),
+        page!(POST "/console/cluster/mail/remove", operator => server::remove),
     ]
 }
 
@@ -82,7 +79,7 @@ struct MailRow {
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct MailQuery {
     /// Whether the page shows only mails that were not delivered.
     #[serde(default)]
     missing: bool,
@@ -90,7 +87,7 @@ struct Asked {
 }
 
 #[derive(Deserialize)]
-struct Chosen {
+struct RetryInput {
     mail: String,
 }
 
@@ -110,7 +107,7 @@ impl MailRow {
         };
         Self {
             id: mail.id,
-            what: words::of(mail.content.text_kind()).0,
+            what: labels::of(mail.content.text_kind()).0,
             to: masked(&mail.to),
             user: mail.user.map(|id| format!("/console/{account}/users/{id}")),
             class,
@@ -126,14 +123,14 @@ fn is_missing(mail: &Mail) -> bool {
     !matches!(mail.state, MailState::Sent { .. } | MailState::Shown { .. })
 }
 
-async fn mail_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    show_mail(api, call, signed, None)
+async fn mail_page(page: &Page<'_>) -> Answer {
+    show_mail(page, None)
 }
 
-fn show_mail(api: &Api, call: &Call, signed: &SignedIn, error: Option<String>) -> Answer {
-    let permit = signed.caller.authorize::<ReadUsers>(&signed.view, &signed.view)?;
-    let (rows, account, now) = (permit.rows(), permit.account(), signed.now(api));
-    let Asked { missing, after } = call.query()?;
+fn show_mail(page: &Page<'_>, error: Option<String>) -> Answer {
+    let permit = page.current_permit::<ReadUsers>()?;
+    let (rows, account, now) = (permit.rows(), permit.account(), page.now());
+    let MailQuery { missing, after } = page.call.query()?;
     let after = after.and_then(|after| after.parse().ok());
     let most = if missing { LOOKED_AT } else { PAGE + 1 };
     let mut found = outbox::list(rows, account, after, most)?;
@@ -151,46 +148,44 @@ fn show_mail(api: &Api, call: &Call, signed: &SignedIn, error: Option<String>) -
         format!("/console/{account}/mail?{}", encode(&pairs))
     });
     let status = if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let page = MailPage {
-        frame: Frame::new(api, call, signed, Section::Mail, "Mail")?,
+    let template = MailPage {
+        frame: Frame::new(page, Section::Mail, "Mail")?,
         is_sending: mail::is_configured(rows)?,
-        is_operator: operator::rights(rows, account, &signed.caller.principal())?.is_some(),
+        is_operator: operator::rights(rows, account, &page.caller.principal())?.is_some(),
         rows: found.iter().map(|mail| MailRow::new(mail, account, now)).collect(),
         only_missing: missing,
         next,
-        texts: texts::list(signed)?,
+        texts: texts::list(page)?,
         may: Powers {
-            test: signed.holds(permission::WRITE_SETTINGS)?,
-            retry: signed.holds(permission::WRITE_USERS)?,
+            test: page.holds(permission::WRITE_SETTINGS)?,
+            retry: page.holds(permission::WRITE_USERS)?,
         },
         error,
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
 /// Sends a test mail to the signed-in user.
-async fn test(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_SETTINGS)?;
+async fn test(page: &Page<'_>) -> Answer {
     let action = Action::Mail(MailCommand::Test { language: None });
-    let said = "A mail is on its way to you. The list shows what the mail server says.";
-    send(api, call, signed, action, said).await
+    let message = "A mail is on its way to you. The list shows what the mail server says.";
+    send(page, action, message).await
 }
 
 /// Sends a waiting or failed mail now.
-async fn retry(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_USERS)?;
-    let Chosen { mail } = form::parse(call.form_text()?.as_bytes())?;
+async fn retry(page: &Page<'_>) -> Answer {
+    let RetryInput { mail } = page.form()?;
     let mail = mail.parse().map_err(|_| bad_id())?;
     let action = Action::Mail(MailCommand::Retry { mail });
-    send(api, call, signed, action, "The mail is tried again now.").await
+    send(page, action, "The mail is tried again now.").await
 }
 
-async fn send(api: &Api, call: &Call, signed: &SignedIn, action: Action, said: &str) -> Answer {
-    match signed.execute(api, &signed.request(call)?, Vec::new(), action).await {
-        Ok(_) => done(signed, &format!("/console/{}/mail", signed.account), said, None),
+async fn send(page: &Page<'_>, action: Action, message: &str) -> Answer {
+    match page.submit(&page.request()?, action).await {
+        Ok(_) => page.done(&format!("/console/{}/mail", page.account), message, None),
         Err(failure) => match rule_of(&failure) {
-            Some(rule) => show_mail(api, call, signed, Some(rule)),
-            None => Err(signed.refused(call, failure)),
+            Some(rule) => show_mail(page, Some(rule)),
+            None => Err(page.problem(failure)),
         },
     }
 }

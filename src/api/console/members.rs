@@ -3,7 +3,7 @@
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::signed_in::SignedIn;
+use super::page::Page;
 use crate::api::permissions::nearest;
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
@@ -26,7 +26,7 @@ pub(super) struct Somebody {
 
 /// The principals whose names a user may read. Others are shown by their id.
 pub(super) struct Names<'s> {
-    signed: &'s SignedIn,
+    page: &'s Page<'s>,
     users: bool,
     services: bool,
 }
@@ -38,14 +38,14 @@ pub(super) struct Adding {
     /// The name of the field.
     pub(super) field: &'static str,
     pub(super) label: &'static str,
-    pub(super) typed: Typed,
+    pub(super) input: FieldInput,
     /// Names to choose from.
     pub(super) known: Vec<String>,
 }
 
 /// The typed value of a field, and why it was rejected.
 #[derive(Debug, Default)]
-pub(super) struct Typed {
+pub(super) struct FieldInput {
     pub(super) text: String,
     pub(super) error: Option<String>,
     /// The known name that the user probably meant.
@@ -65,13 +65,13 @@ pub(super) struct Members {
 
 /// The member after which a page starts.
 #[derive(Deserialize)]
-pub(super) struct Behind {
+pub(super) struct Cursor {
     after: Option<String>,
 }
 
 /// A form with a member.
 #[derive(Deserialize)]
-pub(super) struct Who {
+pub(super) struct MemberInput {
     #[serde(default)]
     pub(super) who: String,
 }
@@ -84,13 +84,13 @@ const MAX_NAMES: usize = 5_000;
 const LONGEST_QUOTED: usize = 128;
 
 impl<'s> Names<'s> {
-    pub(super) fn new(signed: &'s SignedIn) -> Result<Self, Problem> {
-        let users = signed.holds(permission::READ_USERS)?;
-        Ok(Self { signed, users, services: signed.holds(permission::READ_SERVICES)? })
+    pub(super) fn new(page: &'s Page<'s>) -> Result<Self, Problem> {
+        let users = page.holds(permission::READ_USERS)?;
+        Ok(Self { page, users, services: page.holds(permission::READ_SERVICES)? })
     }
 
     pub(super) fn of(&self, principal: &Principal) -> Result<Somebody, Problem> {
-        let (view, account) = (&self.signed.view, self.signed.account);
+        let (view, account) = (self.page.view, self.page.account);
         let unnamed = |about: &str| Somebody {
             key: principal.to_string(),
             name: principal.id(),
@@ -127,7 +127,7 @@ impl<'s> Names<'s> {
 
     /// The most similar known name.
     fn nearest(&self, text: &str) -> Result<Option<String>, Problem> {
-        let (view, account) = (&self.signed.view, self.signed.account);
+        let (view, account) = (self.page.view, self.page.account);
         let mut known: Vec<String> = Vec::new();
         if self.users {
             for Stored { value: user, .. } in user::list(view, account, None, MAX_NAMES)? {
@@ -143,7 +143,7 @@ impl<'s> Names<'s> {
     }
 }
 
-impl Typed {
+impl FieldInput {
     fn unknown(text: &str, error: String, nearest: Option<String>) -> Self {
         Self { text: text.to_owned(), error: Some(error), nearest }
     }
@@ -161,29 +161,29 @@ impl Typed {
 impl Members {
     /// The first [`PAGE`] members of `found`, which has one more if there is another page.
     pub(super) fn new(
-        signed: &SignedIn,
+        page: &Page<'_>,
         of: String,
         mut found: Vec<Principal>,
-        typed: Option<Typed>,
+        input: Option<FieldInput>,
     ) -> Result<Self, Problem> {
         let has_more = found.len() > PAGE;
         found.truncate(PAGE);
         let last = found.last().filter(|_| has_more).map(ToString::to_string);
         let next = last.map(|last| format!("{of}?{}", encode(&[("after", &last)])));
-        let names = Names::new(signed)?;
+        let names = Names::new(page)?;
         let list = found.iter().map(|member| names.of(member)).collect::<Result<_, _>>()?;
-        let adding = typed.map(|typed| Adding {
+        let adding = input.map(|input| Adding {
             to: format!("{of}/add"),
             field: "who",
             label: "Name, e-mail address or id",
-            typed,
+            input,
             known: Vec::new(),
         });
         Ok(Self { of, list, next, adding })
     }
 }
 
-impl Behind {
+impl Cursor {
     pub(super) fn principal(&self) -> Option<Principal> {
         self.after.as_deref().and_then(by_key)
     }
@@ -209,13 +209,13 @@ pub(super) fn quoted(name: &str) -> String {
 }
 
 /// The user or service account that a text names, by name, e-mail address or id.
-pub(super) fn find(signed: &SignedIn, text: &str) -> Result<Result<Principal, Typed>, Problem> {
-    let (view, account, text) = (&signed.view, signed.account, text.trim());
+pub(super) fn find(page: &Page<'_>, text: &str) -> Result<Result<Principal, FieldInput>, Problem> {
+    let (view, account, text) = (page.view, page.account, text.trim());
     if text.is_empty() {
         let error = "Enter a name, an e-mail address or an id.".to_owned();
-        return Ok(Err(Typed::unknown(text, error, None)));
+        return Ok(Err(FieldInput::unknown(text, error, None)));
     }
-    let caller = Some(signed.caller.principal());
+    let caller = Some(page.caller.principal());
     let meant = match by_key(text) {
         Some(principal) => vec![Ok(principal)],
         None => vec![
@@ -236,11 +236,11 @@ pub(super) fn find(signed: &SignedIn, text: &str) -> Result<Result<Principal, Ty
         [one] if !is_ambiguous => Ok(Ok(*one)),
         [] if !is_ambiguous => {
             let error = format!("There is no user or service account {}.", quoted(text));
-            Ok(Err(Typed::unknown(text, error, Names::new(signed)?.nearest(text)?)))
+            Ok(Err(FieldInput::unknown(text, error, Names::new(page)?.nearest(text)?)))
         }
         _ => {
             let error = format!("{} means two. Enter the id of the one that is meant.", quoted(text));
-            Ok(Err(Typed::unknown(text, error, None)))
+            Ok(Err(FieldInput::unknown(text, error, None)))
         }
     }
 }
@@ -250,7 +250,7 @@ pub(super) fn find_role(
     view: &View,
     account: AccountId,
     text: &str,
-) -> Result<Result<Stored<Role>, Typed>, Problem> {
+) -> Result<Result<Stored<Role>, FieldInput>, Problem> {
     let text = text.trim();
     let found = match RoleName::parse(text) {
         Ok(name) => role::find(view, account, &name)?,
@@ -265,15 +265,15 @@ pub(super) fn find_role(
         "" => "Enter the name of a role.".to_owned(),
         _ => format!("There is no role {}.", quoted(text)),
     };
-    Ok(Err(Typed::unknown(text, error, nearest)))
+    Ok(Err(FieldInput::unknown(text, error, nearest)))
 }
 
 /// The names of the first roles, to choose from; empty if the user may not see them.
-pub(super) fn some_roles(signed: &SignedIn, view: &View) -> Result<Vec<String>, Problem> {
-    if !signed.holds(permission::READ_ROLES)? {
+pub(super) fn some_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Problem> {
+    if !page.holds(permission::READ_ROLES)? {
         return Ok(Vec::new());
     }
-    let roles = role::list(view, signed.account, None, 200)?;
+    let roles = role::list(view, page.account, None, 200)?;
     Ok(roles.into_iter().map(|row| String::from(row.value.name)).collect())
 }
 

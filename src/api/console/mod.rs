@@ -11,27 +11,22 @@ pub(super) mod audit;
 mod bulk;
 mod check;
 mod cluster;
-mod cluster_lists;
-mod cluster_operators;
-mod cluster_orders;
-mod cluster_words;
 mod csv;
 mod enter;
 mod export;
 mod forms;
 mod frame;
-mod group_form;
 mod groups;
 mod invitations;
 mod leaving;
 mod listed;
 mod mail;
 mod members;
+mod numbers;
 mod overview;
-mod role_form;
+mod page;
 mod roles;
 mod search;
-mod service_form;
 mod services;
 mod settings;
 mod signed_in;
@@ -41,7 +36,6 @@ mod time;
 mod undo;
 mod user;
 mod users;
-mod webhook_form;
 mod webhooks;
 
 use warp::reply::Response;
@@ -63,22 +57,15 @@ pub fn routes() -> Vec<Route> {
         search::routes(),
         user::routes(),
         groups::routes(),
-        group_form::routes(),
         roles::routes(),
-        role_form::routes(),
         applications::routes(),
         services::routes(),
-        service_form::routes(),
         check::routes(),
         audit::routes(),
         webhooks::routes(),
-        webhook_form::routes(),
         mail::routes(),
         settings::routes(),
         cluster::routes(),
-        cluster_lists::routes(),
-        cluster_orders::routes(),
-        cluster_operators::routes(),
         user::own::routes(),
         export::routes(),
         leaving::routes(),

@@ -3,21 +3,18 @@
 use askama::Template;
 use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant};
-use warp::http::StatusCode;
 
-use super::audit::words;
-use super::cluster_words::grouped;
-use super::frame::{Frame, Section, show};
+use super::audit::labels;
+use super::frame::{Frame, Section};
 use super::members::Names;
-use super::signed_in::SignedIn;
+use super::numbers::grouped;
+use super::page::{Page, page};
 use super::time::Moment;
-use super::undo::must_hold;
-use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::Period;
 use crate::app::user_list::State;
-use crate::domain::audit::search::{Order, Wanted, page};
+use crate::domain::audit::search::{Order, Wanted};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::authority::permission;
 use crate::domain::mail::outbox::{self, MailState};
@@ -27,7 +24,7 @@ use crate::domain::{AccountId, Actor, Lifetime, Principal, Rejection, Timestamp,
 use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![route!(GET "/console/{account}", SignedIn => overview)]
+    vec![page!(GET "/console/{account}", by_handler => overview)]
 }
 
 #[derive(Template)]
@@ -96,47 +93,46 @@ const CHANGES: [&str; 14] = [
     "webhook.",
 ];
 
-async fn overview(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let frame = Frame::new(api, call, signed, Section::Overview, "Overview")?;
+async fn overview(page: &Page<'_>) -> Answer {
+    let frame = Frame::new(page, Section::Overview, "Overview")?;
     // Every user who sees a section of the console may open this page.
     if !frame.sections.iter().any(|(.., is_here)| *is_here) {
-        must_hold(signed, permission::READ_USERS)?;
+        page.require(permission::READ_USERS)?;
     }
-    let now = signed.now(api);
+    let now = page.now();
     let mut needs = Vec::new();
-    if signed.holds(permission::READ_USERS)? {
-        needs = about_users(signed, now).await?;
+    if page.holds(permission::READ_USERS)? {
+        needs = about_users(page, now).await?;
     }
-    needs.extend(about_webhooks(signed)?);
-    let changes =
-        if signed.holds(permission::READ_AUDIT)? { changes(api, call, signed, now).await? } else { None };
-    let sign_ins = sign_ins(api, call, signed).await;
-    show(signed, call, StatusCode::OK, &Overview { frame, needs, sign_ins, changes })
+    needs.extend(about_webhooks(page)?);
+    let changes = if page.holds(permission::READ_AUDIT)? { changes(page, now).await? } else { None };
+    let sign_ins = sign_ins(page).await;
+    page.show(&Overview { frame, needs, sign_ins, changes })
 }
 
 /// `None` if the user may not read the audit log, or if it cannot be read now: the rest of the page works without it.
-async fn sign_ins(api: &Api, call: &Call, signed: &SignedIn) -> Option<String> {
-    let permit = signed.caller.authorize::<ReadAudit>(&signed.view, &signed.view).ok()?;
-    let soon = call.context.deadline.min(Instant::now() + COUNT_TIMEOUT);
-    let found = api.app.statistics(&permit, Period::Day, soon).await.ok()?;
+async fn sign_ins(page: &Page<'_>) -> Option<String> {
+    let permit = page.caller.authorize::<ReadAudit>(page.view, page.view).ok()?;
+    let soon = page.deadline.min(Instant::now() + COUNT_TIMEOUT);
+    let found = page.app.statistics(&permit, Period::Day, soon).await.ok()?;
     let sum = found.sum();
     let [done, refused] = [sum.all_sign_ins(), sum.all_refused()].map(grouped);
     let more = if found.counted_until.is_some() { " Still being counted." } else { "" };
     Some(format!("Sign-ins: {done}. Refused: {refused}.{more}"))
 }
 
-async fn about_users(signed: &SignedIn, now: Timestamp) -> Result<Vec<Need>, Problem> {
-    let (view, account) = (signed.view.clone(), signed.account);
+async fn about_users(page: &Page<'_>, now: Timestamp) -> Result<Vec<Need>, Problem> {
+    let (view, account) = (page.view.clone(), page.account);
     let counting = tokio::task::spawn_blocking(move || People::count(&view, account, now));
     let people = counting.await.unwrap_or_else(|error| {
         tracing::error!(%error, "counting users failed");
         Ok(People::default())
     })?;
-    let (view, at) = (&signed.view, |page: &str| format!("/console/{account}/{page}"));
+    let (view, at) = (page.view, |page: &str| format!("/console/{account}/{page}"));
     let mut needs = Vec::new();
     if people.waiting > 0 {
         needs.push(Need {
-            what: people.said(people.waiting, "person waits", "people wait"),
+            what: people.label(people.waiting, "person waits", "people wait"),
             why: "Registered, and let in only when somebody enables them.",
             to: at("users?state=waiting"),
             way: "Look at them",
@@ -144,7 +140,7 @@ async fn about_users(signed: &SignedIn, now: Timestamp) -> Result<Vec<Need>, Pro
     }
     if people.without_factor > 0 {
         needs.push(Need {
-            what: people.said(people.without_factor, "user lacks", "users lack") + " a second factor",
+            what: people.label(people.without_factor, "user lacks", "users lack") + " a second factor",
             why: "The account requires one. The sign-in page asks them to add it.",
             to: at("users?factor=none&state=active"),
             way: "Show them",
@@ -179,9 +175,9 @@ async fn about_users(signed: &SignedIn, now: Timestamp) -> Result<Vec<Need>, Pro
     Ok(needs)
 }
 
-fn about_webhooks(signed: &SignedIn) -> Result<Option<Need>, Problem> {
-    let (view, account) = (&signed.view, signed.account);
-    if !signed.holds(permission::READ_WEBHOOKS)? {
+fn about_webhooks(page: &Page<'_>) -> Result<Option<Need>, Problem> {
+    let (view, account) = (page.view, page.account);
+    if !page.holds(permission::READ_WEBHOOKS)? {
         return Ok(None);
     }
     let mut failing = 0;
@@ -222,7 +218,7 @@ impl People {
     }
 
     /// A count as text.
-    fn said(&self, count: usize, one: &str, many: &str) -> String {
+    fn label(&self, count: usize, one: &str, many: &str) -> String {
         let text = counted(count, one, many);
         if self.is_part { format!("At least {text}") } else { text }
     }
@@ -233,17 +229,12 @@ fn counted(count: usize, one: &str, many: &str) -> String {
 }
 
 /// The latest changes by users and service accounts. In an account with few changes, all records may be in files.
-async fn changes(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    now: Timestamp,
-) -> Result<Option<Vec<Change>>, Problem> {
-    let (view, account) = (&signed.view, signed.account);
+async fn changes(page: &Page<'_>, now: Timestamp) -> Result<Option<Vec<Change>>, Problem> {
+    let (view, account) = (page.view, page.account);
     let head = audit::head(view, account, Trail::Acts)?;
-    let soon = call.context.deadline.min(Instant::now() + READ_TIMEOUT);
-    let reading = api.app.read_trail(view, account, Trail::Acts, soon, move |records| {
-        page(records, &head, &Wanted::default(), (Order::NewestFirst, None), NEWEST)
+    let soon = page.deadline.min(Instant::now() + READ_TIMEOUT);
+    let reading = page.app.read_trail(view, account, Trail::Acts, soon, move |records| {
+        audit::search::page(records, &head, &Wanted::default(), (Order::NewestFirst, None), NEWEST)
     });
     let newest = match reading.await {
         Ok(found) => found.records,
@@ -252,10 +243,10 @@ async fn changes(
             return Ok(None);
         }
     };
-    let (names, mut changes) = (Names::new(signed)?, Vec::new());
+    let (names, mut changes) = (Names::new(page)?, Vec::new());
     for record in newest.iter().filter(|record| is_change(record)).take(SHOWN) {
         let Actor::SignedIn { principal, .. } = &record.by else { continue };
-        let what = words::done(&record.action);
+        let what = labels::done(&record.action);
         let whom = match user_in(&record.target) {
             Some(user) => format!("{what}: {}", names.of(&user)?.name),
             None => what.to_owned(),
@@ -303,6 +294,6 @@ mod tests {
         assert_eq!(counted(1, "mail has", "mails have"), "1 mail has");
         assert_eq!(counted(2, "mail has", "mails have"), "2 mails have");
         let people = People { is_part: true, ..People::default() };
-        assert_eq!(people.said(1, "person waits", "people wait"), "At least 1 person waits");
+        assert_eq!(people.label(1, "person waits", "people wait"), "At least 1 person waits");
     }
 }

@@ -1,17 +1,20 @@
 //! `/console/{account}/roles`: named sets of permissions, and their members.
 
+pub(super) mod form;
+
 use askama::Template;
 use warp::http::StatusCode;
 
-use super::cluster_words::grouped;
-use super::forms::{Change, by_api, execute, fields_of};
-use super::frame::{Frame, Section, Undo, done, show};
-use super::listed::{Asked, Listed, MAX_ROWS};
-use super::members::{Behind, Members, Names, PAGE, Somebody, Typed, Who, find, find_role, quoted};
-use super::signed_in::SignedIn;
-use super::undo::{Irreversible, Reversible, must_hold};
-use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use super::forms::{Change, by_api};
+use super::frame::{Frame, Section, Undo};
+use super::listed::{ListQuery, Listed, MAX_ROWS};
+use super::members::{
+    Cursor, FieldInput, MemberInput, Members, Names, PAGE, Somebody, find, find_role, quoted,
+};
+use super::numbers::grouped;
+use super::page::{Page, page};
+use super::undo::{Irreversible, Reversible};
+use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::console::effect::{Difference, Effect, of_role};
 use crate::app::permit::ReadRoles;
@@ -19,19 +22,24 @@ use crate::domain::authority::permission;
 use crate::domain::mail::invitation;
 use crate::domain::role::{self, Role};
 use crate::domain::{
-    Action, Expectation, Permission, Principal, Rejection, Resource, RoleName, Stored, level, membership,
-    settings, sign_in,
+    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, level, membership, settings,
+    sign_in,
 };
 use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/roles", SignedIn => list),
-        route!(GET "/console/{account}/roles/{role}", SignedIn => role_page, role),
-        route!(POST "/console/{account}/roles/{role}/add", SignedIn => add, role),
-        route!(POST "/console/{account}/roles/{role}/remove", SignedIn => remove, role),
-        route!(GET "/console/{account}/roles/{role}/delete", SignedIn => ask_to_delete, role),
-        route!(POST "/console/{account}/roles/{role}/delete", SignedIn => delete, role),
+        page!(GET "/console/{account}/roles", permission::READ_ROLES => list),
+        page!(GET "/console/{account}/roles/{role}", permission::READ_ROLES => role_page, role),
+        page!(POST "/console/{account}/roles/{role}/add", permission::ASSIGN_ROLES => add, role),
+        page!(POST "/console/{account}/roles/{role}/remove", permission::ASSIGN_ROLES => remove, role),
+        page!(GET "/console/{account}/roles/{role}/delete", permission::WRITE_ROLES => ask_to_delete, role),
+        page!(POST "/console/{account}/roles/{role}/delete", by_apply => delete, role),
+        page!(GET "/console/{account}/new-role", permission::WRITE_ROLES => form::new_form),
+        page!(POST "/console/{account}/new-role", permission::WRITE_ROLES => form::create),
+        page!(GET "/console/{account}/roles/{role}/edit", permission::WRITE_ROLES => form::edit_form, role),
+        page!(POST "/console/{account}/roles/{role}/edit", permission::WRITE_ROLES => form::update, role),
+        page!(POST "/console/{account}/roles/{role}/restore", by_apply => form::restore, role),
     ]
 }
 
@@ -64,7 +72,7 @@ struct RolePage {
 }
 
 /// The effect of a change on the members of a role, as text.
-pub(super) struct Told {
+pub(super) struct RolePreview {
     pub(super) members: String,
     pub(super) lines: Vec<Line>,
     /// What happens to the settings and invitations that refer to a role that is deleted.
@@ -106,9 +114,9 @@ pub(super) fn counted(found: usize) -> String {
     if found > COUNTED { format!("{COUNTED}+") } else { found.to_string() }
 }
 
-impl Told {
-    pub(super) fn new(signed: &SignedIn, effect: &Effect) -> Result<Self, Problem> {
-        let names = Names::new(signed)?;
+impl RolePreview {
+    pub(super) fn new(page: &Page<'_>, effect: &Effect) -> Result<Self, Problem> {
+        let names = Names::new(page)?;
         let line =
             |difference: &Difference, [one, several]: [&str; 2], altogether| -> Result<Line, Problem> {
                 let count = difference.who.len();
@@ -133,8 +141,8 @@ impl Told {
 }
 
 /// The places that refer to a role, each with the effect of deleting it.
-fn references(signed: &SignedIn, role: &RoleName) -> Result<Vec<String>, Problem> {
-    let (rows, account) = (&signed.view, signed.account);
+fn references(page: &Page<'_>, role: &RoleName) -> Result<Vec<String>, Problem> {
+    let (rows, account) = (page.view, page.account);
     let effect = if level::of(rows)? >= level::INVITATIONS {
         "The role is removed there."
     } else {
@@ -159,7 +167,7 @@ fn references(signed: &SignedIn, role: &RoleName) -> Result<Vec<String>, Problem
 
 fn have_it(effect: &Effect) -> String {
     let members = separated(effect.members);
-    let said = match (effect.members, effect.services) {
+    let message = match (effect.members, effect.services) {
         _ if effect.is_cut => format!("More than {members} have it."),
         (0, _) => "Nobody has it.".to_owned(),
         (1, 0) => "1 person has it.".to_owned(),
@@ -168,9 +176,9 @@ fn have_it(effect: &Effect) -> String {
         _ => format!("{members} people and service accounts have it."),
     };
     if effect.asked == effect.members {
-        return said;
+        return message;
     }
-    format!("{said} What follows is about {} of them.", separated(effect.asked))
+    format!("{message} What follows is about {} of them.", separated(effect.asked))
 }
 
 /// A number with separators.
@@ -179,21 +187,19 @@ fn separated(number: usize) -> String {
 }
 
 /// The role in the path. For an unknown name, the error contains the most similar one.
-pub(super) fn existing(permit: &Permit<ReadRoles>, name: &str) -> Result<Stored<Role>, Problem> {
-    find_role(permit.rows(), permit.account(), name)?.map_err(|typed| Problem::not_found(typed.sentence()))
+fn existing(permit: &Permit<ReadRoles>, name: &str) -> Result<Stored<Role>, Problem> {
+    find_role(permit.rows(), permit.account(), name)?.map_err(|input| Problem::not_found(input.sentence()))
 }
 
 /// The effect of a change on the members of a role. The inner error is the rule that will reject the change.
-pub(super) async fn effect_of(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
+async fn effect_of(
+    page: &Page<'_>,
     permit: Permit<ReadRoles>,
     role: &RoleName,
     action: Action,
 ) -> Result<Result<Effect, Rejection>, Problem> {
-    let command = signed.caller.command(&call.request_once(), Vec::new(), action);
-    let (now, role) = (signed.now(api), role.clone());
+    let command = page.caller.command(&page.call.request_once(), Vec::new(), action);
+    let (now, role) = (page.now(), role.clone());
     // The role may have many members.
     let found = tokio::task::spawn_blocking(move || of_role(&permit, &role, &command, now)).await;
     found.map_err(|error| {
@@ -202,118 +208,111 @@ pub(super) async fn effect_of(
     })
 }
 
-async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadRoles>(&signed.view, &signed.view)?;
-    let asked: Asked = call.query()?;
-    let after = asked.after.as_deref().and_then(|name| RoleName::parse(name).ok());
+async fn list(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadRoles>()?;
+    let query: ListQuery = page.call.query()?;
+    let after = query.after.as_deref().and_then(|name| RoleName::parse(name).ok());
     let rows = role::list(permit.rows(), permit.account(), after.as_ref(), MAX_ROWS)?;
     let goes_on = rows.len() == MAX_ROWS;
-    let list = Listed::new(&call.path(), &asked, rows, goes_on, |row| row.value.name.as_str());
-    let page = Roles {
-        frame: Frame::new(api, call, signed, Section::Roles, "Roles")?,
+    let list = Listed::new(&page.call.path(), &query, rows, goes_on, |row| row.value.name.as_str());
+    let template = Roles {
+        frame: Frame::new(page, Section::Roles, "Roles")?,
         list: list.show(|row| RoleRow::new(&permit, &row.value))?,
-        may_write: signed.holds(permission::WRITE_ROLES)?,
+        may_write: page.holds(permission::WRITE_ROLES)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn role_page(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    show_role(api, call, signed, name, None)
+async fn role_page(page: &Page<'_>, name: &str) -> Answer {
+    show_role(page, name, None)
 }
 
 /// The page, with the rejected value for a new member.
-fn show_role(api: &Api, call: &Call, signed: &SignedIn, name: &str, wrong: Option<Typed>) -> Answer {
-    let permit = signed.caller.authorize::<ReadRoles>(&signed.view, &signed.view)?;
+fn show_role(page: &Page<'_>, name: &str, invalid: Option<FieldInput>) -> Answer {
+    let permit = page.current_permit::<ReadRoles>()?;
     let (rows, account) = (permit.rows(), permit.account());
     let role = existing(&permit, name)?.value;
-    let after = call.query::<Behind>()?.principal();
+    let after = page.call.query::<Cursor>()?.principal();
     let found = membership::members_of(rows, account, &role.name, after.as_ref(), PAGE + 1)?;
-    let status = if wrong.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let typed = signed.holds(permission::ASSIGN_ROLES)?.then(|| wrong.unwrap_or_default());
-    let page = RolePage {
-        frame: Frame::new(api, call, signed, Section::Roles, role.name.to_string())?,
-        members: Members::new(signed, page_of(signed, &role.name), found, typed)?,
-        may_write: signed.holds(permission::WRITE_ROLES)?,
-        may_check: signed.holds(permission::CHECK)?,
+    let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let input = page.holds(permission::ASSIGN_ROLES)?.then(|| invalid.unwrap_or_default());
+    let template = RolePage {
+        frame: Frame::new(page, Section::Roles, role.name.to_string())?,
+        members: Members::new(page, page_of(page, &role.name), found, input)?,
+        may_write: page.holds(permission::WRITE_ROLES)?,
+        may_check: page.holds(permission::CHECK)?,
         role,
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
-pub(super) fn page_of(signed: &SignedIn, role: &RoleName) -> String {
-    format!("/console/{}/roles/{role}", signed.account)
+fn page_of(page: &Page<'_>, role: &RoleName) -> String {
+    format!("/console/{}/roles/{role}", page.account)
 }
 
-async fn add(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    must_hold(signed, permission::ASSIGN_ROLES)?;
-    let Who { who } = fields_of(call)?;
-    match find(signed, &who)? {
-        Ok(member) => change_member(api, call, signed, name, member, true).await,
-        Err(typed) => show_role(api, call, signed, name, Some(typed)),
+async fn add(page: &Page<'_>, name: &str) -> Answer {
+    let MemberInput { who } = page.form()?;
+    match find(page, &who)? {
+        Ok(member) => change_member(page, name, member, true).await,
+        Err(input) => show_role(page, name, Some(input)),
     }
 }
 
-async fn remove(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    must_hold(signed, permission::ASSIGN_ROLES)?;
-    let Who { who } = fields_of(call)?;
-    match find(signed, &who)? {
-        Ok(member) => change_member(api, call, signed, name, member, false).await,
-        Err(typed) => Err(Problem::not_found(typed.sentence())),
+async fn remove(page: &Page<'_>, name: &str) -> Answer {
+    let MemberInput { who } = page.form()?;
+    match find(page, &who)? {
+        Ok(member) => change_member(page, name, member, false).await,
+        Err(input) => Err(Problem::not_found(input.sentence())),
     }
 }
 
-async fn change_member(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    name: &str,
-    principal: Principal,
-    is_added: bool,
-) -> Answer {
+async fn change_member(page: &Page<'_>, name: &str, principal: Principal, is_added: bool) -> Answer {
     let role = RoleName::parse(name)?;
-    let page = page_of(signed, &role);
-    let who = quoted(&Names::new(signed)?.of(&principal)?.name);
+    let path = page_of(page, &role);
+    let who = quoted(&Names::new(page)?.of(&principal)?.name);
     let give = Action::AssignRole { principal, role: role.clone() };
     let take = Action::UnassignRole { principal, role: role.clone() };
-    let (action, opposite, said, verb) = if is_added {
+    let (action, opposite, message, verb) = if is_added {
         (give, take, format!("{who} has the role {role} now."), "remove")
     } else {
         (take, give, format!("{who} no longer has the role {role}."), "add")
     };
     let fields = vec![("who".to_owned(), principal.to_string())];
-    let undo = Undo { action: format!("{page}/{verb}"), fields };
-    let resource = Some(Resource::shown_with_roles(&signed.view, principal)?);
-    Reversible { action, said, opposite, undo, resource }.make(api, call, signed, &page).await
+    let undo = Undo { action: format!("{path}/{verb}"), fields };
+    let resource = Some(Resource::shown_with_roles(page.view, principal)?);
+    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
 }
 
-async fn ask_to_delete(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    must_hold(signed, permission::WRITE_ROLES)?;
-    let permit = signed.caller.authorize::<ReadRoles>(&signed.view, &signed.view)?;
+async fn ask_to_delete(page: &Page<'_>, name: &str) -> Answer {
+    let permit = page.permit::<ReadRoles>()?;
     let Stored { revision, value: Role { name: role, .. } } = existing(&permit, name)?;
     let action = Action::DeleteRole { role: role.clone() };
-    let effect = effect_of(api, call, signed, permit, &role, action).await??;
-    let frame = Frame::new(api, call, signed, Section::Roles, format!("Delete the role {role}?"))?;
+    let effect = effect_of(page, permit, &role, action).await??;
+    let frame = Frame::new(page, Section::Roles, format!("Delete the role {role}?"))?;
     let same = by_api(&frame, "DELETE", &format!("roles/{role}"));
-    let page = Irreversible {
+    let template = Irreversible {
         frame,
         text: "It is taken from everybody who has it, at once and on all nodes.".to_owned(),
-        told: Some(Told { references: references(signed, &role)?, ..Told::new(signed, &effect)? }),
+        preview: Some(RolePreview {
+            references: references(page, &role)?,
+            ..RolePreview::new(page, &effect)?
+        }),
         fields: vec![("revision", revision.to_string())],
         button: "Delete role",
-        back: page_of(signed, &role),
+        back: page_of(page, &role),
         same,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn delete(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    let Change { revision } = fields_of(call)?;
+async fn delete(page: &Page<'_>, name: &str) -> Answer {
+    let Change { revision } = page.form()?;
     let role = RoleName::parse(name)?;
     // Another user may have changed the permissions since the page showed the effect of the deletion.
-    let expect = vec![Expectation { resource: Resource::Role(role.clone()), revision }];
-    execute(api, call, signed, expect, Action::DeleteRole { role: role.clone() }).await?;
-    let roles = format!("/console/{}/roles", signed.account);
-    done(signed, &roles, &format!("The role {role} was deleted, and nobody has it any more."), None)
+    page.execute_if(Resource::Role(role.clone()), revision, Action::DeleteRole { role: role.clone() })
+        .await?;
+    let roles = format!("/console/{}/roles", page.account);
+    page.done(&roles, &format!("The role {role} was deleted, and nobody has it any more."), None)
 }
 
 #[cfg(test)]

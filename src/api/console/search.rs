@@ -6,15 +6,12 @@ use std::net::IpAddr;
 use askama::Template;
 use serde::Deserialize;
 use uuid::Uuid;
-use warp::http::StatusCode;
 
-use super::frame::{Frame, Section, show};
+use super::frame::{Frame, Section};
 use super::members::{Names, page_of};
-use super::signed_in::SignedIn;
-use super::undo::{may, must_hold};
+use super::page::{Page, page};
 use super::users::{Row, with};
-use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{State, Wanted};
@@ -30,7 +27,7 @@ use crate::domain::{
 use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![route!(GET "/console/{account}/search", SignedIn => search)]
+    vec![page!(GET "/console/{account}/search", by_handler => search)]
 }
 
 #[derive(Template)]
@@ -65,7 +62,7 @@ struct Verb {
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct SearchQuery {
     q: Option<String>,
 }
 
@@ -94,7 +91,7 @@ const LOOKED_AT: usize = 5_000;
 impl Frame {
     /// Whether the user of this page may search.
     pub(super) fn has_search(&self) -> bool {
-        SEARCHED.iter().any(|words| self.leads_to(words))
+        SEARCHED.iter().any(|label| self.leads_to(label))
     }
 }
 
@@ -109,45 +106,45 @@ impl Verb {
     }
 
     /// Whether the command would change the user, and the signed-in user may run it.
-    fn is_offered(&self, api: &Api, signed: &SignedIn, user: &User, now: Timestamp) -> Result<bool, Problem> {
-        let is_own = signed.caller.principal() == Principal::User(user.id);
+    fn is_offered(&self, page: &Page<'_>, user: &User, now: Timestamp) -> Result<bool, Problem> {
+        let is_own = page.caller.principal() == Principal::User(user.id);
         // A wrong click must not lock out the signed-in user or the root user.
         if self.state == State::Active && (is_own || user.is_root) {
             return Ok(false);
         }
-        let is_needed = self.state.is_of(&signed.view, signed.account, user, now)?;
-        Ok(is_needed && may(api, signed, &signed.view, &(self.action)(user.id))?)
+        let is_needed = self.state.is_of(page.view, page.account, user, now)?;
+        Ok(is_needed && page.may(page.view, &(self.action)(user.id))?)
     }
 }
 
-async fn search(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let frame = Frame::new(api, call, signed, Section::Users, "Search")?;
+async fn search(page: &Page<'_>) -> Answer {
+    let frame = Frame::new(page, Section::Users, "Search")?;
     if !frame.has_search() {
-        must_hold(signed, permission::READ_USERS)?;
+        page.require(permission::READ_USERS)?;
     }
-    let Asked { q } = call.query()?;
+    let SearchQuery { q } = page.call.query()?;
     let q = q.unwrap_or_default().trim().to_owned();
-    let (view, account, now) = (&signed.view, signed.account, signed.now(api));
+    let (view, account, now) = (page.view, page.account, page.now());
     let mut others = Vec::new();
     if !q.is_empty() {
-        others.extend(address(signed, &q)?);
-        others.extend(by_id(signed, &q, now)?);
-        others.extend(by_name(signed, &q)?);
+        others.extend(address(page, &q)?);
+        others.extend(by_id(page, &q, now)?);
+        others.extend(by_name(page, &q)?);
     }
     let (mut users, mut more) = (Vec::new(), None);
-    if !q.is_empty() && signed.holds(permission::READ_USERS)? {
-        let permit = signed.caller.authorize::<ReadUsers>(view, view)?;
+    if !q.is_empty() && page.holds(permission::READ_USERS)? {
+        let permit = page.permit()?;
         let (verb, name) = Verb::split(&q);
         let (found, has_more) = users_named(&permit, name, now).await?;
         for Stored { value: user, .. } in found {
-            let is_offered = verb.map(|verb| verb.is_offered(api, signed, &user, now)).transpose()?;
+            let is_offered = verb.map(|verb| verb.is_offered(page, &user, now)).transpose()?;
             let verb = verb.filter(|_| is_offered == Some(true));
             users.push((Row::new(view, account, &user, now)?, verb));
         }
         more = has_more.then(|| with(&format!("/console/{account}/users"), &[("q", name.to_owned())]));
     }
-    let may_change = signed.holds(permission::WRITE_USERS)?;
-    show(signed, call, StatusCode::OK, &Results { frame, q, may_change, users, more, others })
+    let may_change = page.holds(permission::WRITE_USERS)?;
+    page.show(&Results { frame, q, may_change, users, more, others })
 }
 
 /// The first users whose names contain the text, and whether there are more.
@@ -157,8 +154,8 @@ async fn users_named(
     now: Timestamp,
 ) -> Result<(Vec<Stored<User>>, bool), Problem> {
     let (permit, text) = (permit.clone(), Search::new(text));
-    let wanted = Wanted { search: Some(text), ..Wanted::default() };
-    let looking = tokio::task::spawn_blocking(move || wanted.part(&permit, None, SHOWN, now));
+    let filter = Wanted { search: Some(text), ..Wanted::default() };
+    let looking = tokio::task::spawn_blocking(move || filter.part(&permit, None, SHOWN, now));
     let found = looking.await.map_err(|error| {
         tracing::error!(%error, "a search failed");
         Problem::internal()
@@ -167,47 +164,47 @@ async fn users_named(
 }
 
 /// The link to all audit records from an IP address.
-fn address(signed: &SignedIn, text: &str) -> Result<Option<Hit>, Problem> {
+fn address(page: &Page<'_>, text: &str) -> Result<Option<Hit>, Problem> {
     let Ok(address) = text.parse::<IpAddr>() else { return Ok(None) };
-    if !signed.holds(permission::READ_AUDIT)? {
+    if !page.holds(permission::READ_AUDIT)? {
         return Ok(None);
     }
     let address = address.to_string();
-    let to = with(&format!("/console/{}/audit", signed.account), &[("address", address.clone())]);
+    let to = with(&format!("/console/{}/audit", page.account), &[("address", address.clone())]);
     let name = format!("Everything from {address}");
     Ok(Some(Hit { kind: "Audit log", name, about: String::new(), to }))
 }
 
 /// The results for an id of any kind.
-fn by_id(signed: &SignedIn, text: &str, now: Timestamp) -> Result<Vec<Hit>, Problem> {
+fn by_id(page: &Page<'_>, text: &str, now: Timestamp) -> Result<Vec<Hit>, Problem> {
     // Log lines contain the id as `user/…` or `session/…`.
     let text = text.rsplit('/').next().unwrap_or(text);
     let Ok(id) = text.parse::<Uuid>() else { return Ok(Vec::new()) };
-    let (view, account) = (&signed.view, signed.account);
+    let (view, account) = (page.view, page.account);
     let mut hits = Vec::new();
-    hits.extend(of_principal(signed, "User", &Principal::User(UserId::new(id)), "")?);
-    hits.extend(of_principal(signed, "Service account", &Principal::Service(ServiceId::new(id)), "")?);
+    hits.extend(of_principal(page, "User", &Principal::User(UserId::new(id)), "")?);
+    hits.extend(of_principal(page, "Service account", &Principal::Service(ServiceId::new(id)), "")?);
     if let Some(owner) = service::owner_of(view, account, ApiKeyId::new(id)) {
-        hits.extend(of_principal(signed, "API key", &Principal::Service(owner), "")?);
+        hits.extend(of_principal(page, "API key", &Principal::Service(owner), "")?);
     }
-    if signed.holds(permission::READ_SESSIONS)?
+    if page.holds(permission::READ_SESSIONS)?
         && let Some(Stored { value, .. }) = session::find(view, account, SessionId::new(id))?
     {
         let is_live = session::live(view, account, value.id, now).is_ok();
         let about = if is_live { "signed in" } else { "the session has ended" };
-        hits.extend(of_principal(signed, "Session", &value.principal, about)?);
+        hits.extend(of_principal(page, "Session", &value.principal, about)?);
     }
-    if signed.holds(permission::READ_GROUPS)? {
+    if page.holds(permission::READ_GROUPS)? {
         let found = group::find(view, account, GroupId::new(id))?;
         hits.extend(found.map(|row| of_group(account, &row.value)));
     }
-    if signed.holds(permission::READ_CLIENTS)?
+    if page.holds(permission::READ_CLIENTS)?
         && let Ok(id) = ClientId::parse(text)
     {
         let found = client::find(view, account, &id)?;
         hits.extend(found.map(|row| of_application(account, &row.value)));
     }
-    if signed.holds(permission::READ_AUDIT)? {
+    if page.holds(permission::READ_AUDIT)? {
         // Only applications have ids without hyphens.
         let id = if text.contains('-') { id.to_string() } else { format!("client/{}", id.simple()) };
         let to = with(&format!("/console/{account}/audit"), &[("about", id.clone())]);
@@ -219,12 +216,12 @@ fn by_id(signed: &SignedIn, text: &str, now: Timestamp) -> Result<Vec<Hit>, Prob
 
 /// The page of the principal to whom the result belongs, if the user may see it.
 fn of_principal(
-    signed: &SignedIn,
+    page: &Page<'_>,
     kind: &'static str,
     principal: &Principal,
     about: &str,
 ) -> Result<Option<Hit>, Problem> {
-    let owner = Names::new(signed)?.of(principal)?;
+    let owner = Names::new(page)?.of(principal)?;
     let about = if about.is_empty() { owner.about } else { about.to_owned() };
     Ok(owner.page.map(|to| Hit { kind, name: owner.name, about, to }))
 }
@@ -248,15 +245,15 @@ fn of_application(account: AccountId, client: &Client) -> Hit {
 }
 
 /// All other results whose name contains the text.
-fn by_name(signed: &SignedIn, text: &str) -> Result<Vec<Hit>, Problem> {
-    let (view, account, text) = (&signed.view, signed.account, Search::new(text));
+fn by_name(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
+    let (view, account, text) = (page.view, page.account, Search::new(text));
     let mut hits = Vec::new();
-    if signed.holds(permission::READ_GROUPS)? {
+    if page.holds(permission::READ_GROUPS)? {
         let found = group::list(view, account, None, LOOKED_AT)?;
         let found = first(found, &text, |group| group.name.as_str());
         hits.extend(found.map(|group| of_group(account, &group)));
     }
-    if signed.holds(permission::READ_ROLES)? {
+    if page.holds(permission::READ_ROLES)? {
         let found = role::list(view, account, None, LOOKED_AT)?;
         let found = first(found, &text, |role| role.name.as_str());
         hits.extend(found.map(|role| Hit {
@@ -266,12 +263,12 @@ fn by_name(signed: &SignedIn, text: &str) -> Result<Vec<Hit>, Problem> {
             to: format!("/console/{account}/roles/{}", role.name),
         }));
     }
-    if signed.holds(permission::READ_CLIENTS)? {
+    if page.holds(permission::READ_CLIENTS)? {
         let found = client::list(view, account, None, LOOKED_AT)?;
         let found = first(found, &text, |client| client.name.as_str());
         hits.extend(found.map(|client| of_application(account, &client)));
     }
-    if signed.holds(permission::READ_SERVICES)? {
+    if page.holds(permission::READ_SERVICES)? {
         let found = service::list(view, account, None, LOOKED_AT)?;
         let found = first(found, &text, |service| service.name.as_str());
         hits.extend(found.map(|service| Hit {

@@ -1,20 +1,21 @@
 //! `/console/{account}/service-accounts`: service accounts, with their API keys and roles.
 
+mod form;
+
 use std::cmp::Reverse;
 
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::forms::fields_of;
-use super::frame::{Frame, Section, Undo, show};
-use super::listed::{Asked, Listed, MAX_ROWS};
-use super::members::{Adding, Typed, find_role, page_of, quoted, some_roles};
-use super::signed_in::SignedIn;
+use super::frame::{Frame, Section, Undo};
+use super::listed::{ListQuery, Listed, MAX_ROWS};
+use super::members::{Adding, FieldInput, find_role, page_of, quoted, some_roles};
+use super::page::{Page, page};
 use super::time::Moment;
-use super::undo::{Reversible, may, must_hold};
+use super::undo::Reversible;
 use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Api, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadServices;
 use crate::domain::authority::permission;
@@ -26,12 +27,19 @@ use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/service-accounts", SignedIn => list),
-        route!(GET "/console/{account}/service-accounts/{service}", SignedIn => service_page),
-        route!(POST "/console/{account}/service-accounts/{service}/disable", SignedIn => disable),
-        route!(POST "/console/{account}/service-accounts/{service}/enable", SignedIn => enable),
-        route!(POST "/console/{account}/service-accounts/{service}/add-role", SignedIn => add_role),
-        route!(POST "/console/{account}/service-accounts/{service}/remove-role", SignedIn => remove_role),
+        page!(GET "/console/{account}/service-accounts", permission::READ_SERVICES => list),
+        page!(GET "/console/{account}/service-accounts/{service}", permission::READ_SERVICES => service_page),
+        page!(POST "/console/{account}/service-accounts/{service}/disable", permission::READ_SERVICES => set_active, false),
+        page!(POST "/console/{account}/service-accounts/{service}/enable", permission::READ_SERVICES => set_active, true),
+        page!(POST "/console/{account}/service-accounts/{service}/add-role", permission::ASSIGN_ROLES => change_role, true),
+        page!(POST "/console/{account}/service-accounts/{service}/remove-role", permission::ASSIGN_ROLES => change_role, false),
+        page!(GET "/console/{account}/new-service-account", permission::WRITE_SERVICES => form::new_form),
+        page!(POST "/console/{account}/new-service-account", permission::WRITE_SERVICES => form::create),
+        page!(POST "/console/{account}/service-accounts/{service}/add-key", permission::WRITE_SERVICES => form::add_key),
+        page!(GET "/console/{account}/service-accounts/{service}/keys/{key}/revoke", permission::WRITE_SERVICES => form::ask_to_revoke),
+        page!(POST "/console/{account}/service-accounts/{service}/keys/{key}/revoke", permission::READ_SERVICES => form::revoke),
+        page!(GET "/console/{account}/service-accounts/{service}/delete", permission::WRITE_SERVICES => form::ask_to_delete),
+        page!(POST "/console/{account}/service-accounts/{service}/delete", by_apply => form::delete),
     ]
 }
 
@@ -117,18 +125,18 @@ impl KeyRow {
 
 impl Roles {
     /// `None` if the user may not see the roles.
-    fn new(signed: &SignedIn, of: &ServiceAccount, typed: Option<Typed>) -> Result<Option<Self>, Problem> {
-        if !signed.holds(permission::READ_USERS)? {
+    fn new(page: &Page<'_>, of: &ServiceAccount, input: Option<FieldInput>) -> Result<Option<Self>, Problem> {
+        if !page.holds(permission::READ_USERS)? {
             return Ok(None);
         }
-        let (view, account) = (&signed.view, signed.account);
-        let adding = if signed.holds(permission::ASSIGN_ROLES)? {
+        let (view, account) = (page.view, page.account);
+        let adding = if page.holds(permission::ASSIGN_ROLES)? {
             Some(Adding {
                 to: format!("{}/add-role", page_of(of, account)),
                 field: "role",
                 label: "Role",
-                typed: typed.unwrap_or_default(),
-                known: some_roles(signed, view)?,
+                input: input.unwrap_or_default(),
+                known: some_roles(page, view)?,
             })
         } else {
             None
@@ -138,18 +146,20 @@ impl Roles {
 }
 
 /// The service account in the path.
-pub(super) fn existing(permit: &Permit<ReadServices>, call: &Call) -> Result<ServiceAccount, Problem> {
+fn existing(permit: &Permit<ReadServices>, call: &Call) -> Result<ServiceAccount, Problem> {
     let id = call.parameter("service").parse().map_err(|_| bad_id())?;
     let missing = || Problem::not_found("There is no such service account any more, or there never was.");
     Ok(service::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)?.value)
 }
 
-async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadServices>(&signed.view, &signed.view)?;
-    let (rows, account, now) = (permit.rows(), permit.account(), signed.now(api));
+async fn list(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadServices>()?;
+    let (rows, account, now) = (permit.rows(), permit.account(), page.now());
     let found = service::list(rows, account, None, MAX_ROWS + 1)?;
     let is_cut = found.len() > MAX_ROWS;
-    let list = Listed::sorted(&call.path(), &call.query::<Asked>()?, found, |row| row.value.name.as_str());
+    let list = Listed::sorted(&page.call.path(), &page.call.query::<ListQuery>()?, found, |row| {
+        row.value.name.as_str()
+    });
     let list = list.show(|Stored { value: service, .. }| {
         let keys = service::list_keys(rows, account, service.id)?;
         let keys = keys.iter().filter(|key| key.value.is_good(now)).count();
@@ -161,32 +171,32 @@ async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
             created: Moment::new(service.created_at, now),
         })
     });
-    let page = Services {
-        frame: Frame::new(api, call, signed, Section::Services, "Service accounts")?,
+    let template = Services {
+        frame: Frame::new(page, Section::Services, "Service accounts")?,
         list: list?,
         is_cut,
-        may_write: signed.holds(permission::WRITE_SERVICES)?,
+        may_write: page.holds(permission::WRITE_SERVICES)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn service_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    show_service(api, call, signed, None)
+async fn service_page(page: &Page<'_>) -> Answer {
+    show_service(page, None)
 }
 
 /// The page, with the rejected value for a role.
-fn show_service(api: &Api, call: &Call, signed: &SignedIn, wrong: Option<Typed>) -> Answer {
-    let permit = signed.caller.authorize::<ReadServices>(&signed.view, &signed.view)?;
-    let service = existing(&permit, call)?;
-    let (rows, account, now) = (permit.rows(), permit.account(), signed.now(api));
-    let status = if wrong.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+fn show_service(page: &Page<'_>, invalid: Option<FieldInput>) -> Answer {
+    let permit = page.current_permit::<ReadServices>()?;
+    let service = existing(&permit, page.call)?;
+    let (rows, account, now) = (permit.rows(), permit.account(), page.now());
+    let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let mut keys = service::list_keys(rows, account, service.id)?;
     keys.sort_by_key(|row| (!row.value.is_good(now), Reverse(row.value.created_at)));
     let sessions = session::list(rows, account, &Principal::Service(service.id), now)?;
     let used = sessions.iter().map(|session| session.used_at).max();
     let wake = Action::SetServiceStatus { service: service.id, active: true };
-    let page = ServicePage {
-        frame: Frame::new(api, call, signed, Section::Services, service.name.to_string())?,
+    let template = ServicePage {
+        frame: Frame::new(page, Section::Services, service.name.to_string())?,
         here: page_of(&service, account),
         id: service.id,
         is_active: service.is_active,
@@ -194,12 +204,12 @@ fn show_service(api: &Api, call: &Call, signed: &SignedIn, wrong: Option<Typed>)
         sessions: sessions.len(),
         used: used.map(|at| Moment::new(at, now)),
         keys: keys.into_iter().map(|row| KeyRow::new(row.value, now)).collect(),
-        roles: Roles::new(signed, &service, wrong)?,
-        may_write: signed.holds(permission::WRITE_SERVICES)?,
-        may_wake: may(api, signed, rows, &wake)?,
-        days: days(api),
+        roles: Roles::new(page, &service, invalid)?,
+        may_write: page.holds(permission::WRITE_SERVICES)?,
+        may_wake: page.may(rows, &wake)?,
+        days: days(page.api),
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
 /// The possible lifetimes of a new key, in days: the maximum of the nodes, and shorter ones.
@@ -209,57 +219,39 @@ fn days(api: &Api) -> Vec<u64> {
     [longest].into_iter().chain(shorter).collect()
 }
 
-async fn disable(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_active(api, call, signed, false).await
-}
-
-async fn enable(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_active(api, call, signed, true).await
-}
-
-async fn set_active(api: &Api, call: &Call, signed: &SignedIn, active: bool) -> Answer {
-    let permit = signed.caller.authorize::<ReadServices>(&signed.view, &signed.view)?;
-    let service = existing(&permit, call)?;
-    let (page, name) = (page_of(&service, signed.account), quoted(service.name.as_str()));
-    let (said, verb) = if active {
+async fn set_active(page: &Page<'_>, active: bool) -> Answer {
+    let service = existing(&page.current_permit()?, page.call)?;
+    let (path, name) = (page_of(&service, page.account), quoted(service.name.as_str()));
+    let (message, verb) = if active {
         (format!("{name} may sign in again."), "disable")
     } else {
         (format!("{name} is disabled: its sessions have ended, and its keys open none."), "enable")
     };
     let set = |active| Action::SetServiceStatus { service: service.id, active };
     let (action, opposite) = (set(active), set(!active));
-    let undo = Undo { action: format!("{page}/{verb}"), fields: Vec::new() };
+    let undo = Undo { action: format!("{path}/{verb}"), fields: Vec::new() };
     let resource = Some(Resource::ServiceAccount(service.id));
-    Reversible { action, said, opposite, undo, resource }.make(api, call, signed, &page).await
+    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
 }
 
-async fn add_role(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    change_role(api, call, signed, true).await
-}
-
-async fn remove_role(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    change_role(api, call, signed, false).await
-}
-
-async fn change_role(api: &Api, call: &Call, signed: &SignedIn, is_added: bool) -> Answer {
-    must_hold(signed, permission::ASSIGN_ROLES)?;
-    let permit = signed.caller.authorize::<ReadServices>(&signed.view, &signed.view)?;
-    let service = existing(&permit, call)?;
-    let OneRole { role } = fields_of(call)?;
+async fn change_role(page: &Page<'_>, is_added: bool) -> Answer {
+    let permit = page.current_permit::<ReadServices>()?;
+    let service = existing(&permit, page.call)?;
+    let OneRole { role } = page.form()?;
     let role = match find_role(permit.rows(), permit.account(), &role)? {
         Ok(found) => found.value.name,
-        Err(typed) => return show_service(api, call, signed, Some(typed)),
+        Err(input) => return show_service(page, Some(input)),
     };
-    let (page, name) = (page_of(&service, signed.account), quoted(service.name.as_str()));
+    let (path, name) = (page_of(&service, page.account), quoted(service.name.as_str()));
     let principal = Principal::Service(service.id);
     let give = Action::AssignRole { principal, role: role.clone() };
     let take = Action::UnassignRole { principal, role: role.clone() };
-    let (action, opposite, said, verb) = if is_added {
+    let (action, opposite, message, verb) = if is_added {
         (give, take, format!("{name} has the role {role} now."), "remove-role")
     } else {
         (take, give, format!("{name} no longer has the role {role}."), "add-role")
     };
-    let undo = Undo { action: format!("{page}/{verb}"), fields: vec![("role".to_owned(), role.to_string())] };
-    let resource = Some(Resource::shown_with_roles(&signed.view, principal)?);
-    Reversible { action, said, opposite, undo, resource }.make(api, call, signed, &page).await
+    let undo = Undo { action: format!("{path}/{verb}"), fields: vec![("role".to_owned(), role.to_string())] };
+    let resource = Some(Resource::shown_with_roles(page.view, principal)?);
+    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
 }

@@ -10,33 +10,31 @@ use askama::Template;
 use conclave_cluster::state::View;
 use warp::http::StatusCode;
 
-use super::cluster_words::grouped;
-use super::forms::{Change, execute, fields_of, rule, undo_of};
-use super::frame::{Frame, Section, Undo, done, show};
+use super::forms::{Change, rule, undo_of};
+use super::frame::{Frame, Section, Undo};
 use super::members::{quoted, some_roles};
-use super::signed_in::SignedIn;
-use super::undo::{must_hold, offered, rows_for};
-use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use super::numbers::grouped;
+use super::page::{Page, Saved, page};
+use super::undo::offered;
+use crate::api::{Answer, Route};
 use crate::app::permit::ReadSettings;
 use crate::app::{Done, Failure};
 use crate::domain::audit::{self, AuditHead, Trail};
 use crate::domain::authority::permission;
-use crate::domain::{AccountId, Expectation, Rejection, Reply, Resource};
+use crate::domain::{AccountId, Rejection, Reply, Resource};
 use crate::http::problem::Problem;
-use crate::replica::Consistency;
-use fields::{Fields, Refused};
+use fields::{Fields, InputError};
 use keys::KeyRow;
 use list::{Input, Known, ON, Part, Setting};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/settings", SignedIn => settings_page),
-        route!(POST "/console/{account}/settings/{part}", SignedIn => save, part),
-        route!(POST "/console/{account}/settings/{part}/restore", SignedIn => restore, part),
-        route!(POST "/console/{account}/signing-keys/replace", SignedIn => keys::replace),
-        route!(GET "/console/{account}/signing-keys/revoke", SignedIn => keys::ask_to_revoke),
-        route!(POST "/console/{account}/signing-keys/revoke", SignedIn => keys::revoke),
+        page!(GET "/console/{account}/settings", permission::READ_SETTINGS => settings_page),
+        page!(POST "/console/{account}/settings/{part}", permission::WRITE_SETTINGS => save, part),
+        page!(POST "/console/{account}/settings/{part}/restore", permission::WRITE_SETTINGS => restore, part),
+        page!(POST "/console/{account}/signing-keys/replace", by_apply => keys::replace),
+        page!(GET "/console/{account}/signing-keys/revoke", permission::WRITE_KEYS => keys::ask_to_revoke),
+        page!(POST "/console/{account}/signing-keys/revoke", by_apply => keys::revoke),
     ]
 }
 
@@ -83,50 +81,50 @@ struct FieldView {
 }
 
 /// A form that was rejected.
-struct Again {
-    typed: Fields,
-    why: Why,
+struct Rejected {
+    input: Fields,
+    reason: Reason,
 }
 
-enum Why {
+enum Reason {
     /// Another user has changed these settings in the meantime.
     Stale,
     /// An error in this field, or in the whole form if the name is empty.
-    Wrong(&'static str, String),
+    Invalid(&'static str, String),
 }
 
-impl Again {
+impl Rejected {
     const fn status(&self) -> StatusCode {
-        match self.why {
-            Why::Stale => StatusCode::PRECONDITION_FAILED,
-            Why::Wrong(..) => StatusCode::UNPROCESSABLE_ENTITY,
+        match self.reason {
+            Reason::Stale => StatusCode::PRECONDITION_FAILED,
+            Reason::Invalid(..) => StatusCode::UNPROCESSABLE_ENTITY,
         }
     }
 
     fn error_at(&self, name: &str) -> Option<String> {
-        match &self.why {
-            Why::Wrong(field, text) if *field == name => Some(text.clone()),
-            Why::Wrong(..) | Why::Stale => None,
+        match &self.reason {
+            Reason::Invalid(field, text) if *field == name => Some(text.clone()),
+            Reason::Invalid(..) | Reason::Stale => None,
         }
     }
 }
 
 impl PartView {
-    fn new(stored: &Fields, about: String, again: Option<&Again>) -> Self {
+    fn new(stored: &Fields, about: String, rejected: Option<&Rejected>) -> Self {
         let part = stored.part;
-        let again = again.filter(|again| again.typed.part == part);
-        let shown = again.map_or(stored, |again| &again.typed);
-        let is_stale = again.is_some_and(|again| matches!(again.why, Why::Stale));
+        let rejected = rejected.filter(|rejected| rejected.input.part == part);
+        let shown = rejected.map_or(stored, |rejected| &rejected.input);
+        let is_stale = rejected.is_some_and(|rejected| matches!(rejected.reason, Reason::Stale));
         let differing = part.settings().iter().filter(|setting| {
             let name = setting.name;
             is_stale && stored.text(name) != shown.text(name)
         });
         let both = |setting: &Setting| {
-            let [theirs, mine] = [stored, shown].map(|fields| setting.words(fields.text(setting.name)));
+            let [theirs, mine] = [stored, shown].map(|fields| setting.display(fields.text(setting.name)));
             (setting.label, theirs, mine)
         };
         let field = |setting: &'static Setting| {
-            let error = again.and_then(|again| again.error_at(setting.name));
+            let error = rejected.and_then(|rejected| rejected.error_at(setting.name));
             FieldView::new(part, setting, shown.text(setting.name), error)
         };
         Self {
@@ -135,7 +133,7 @@ impl PartView {
             about,
             theirs: differing.map(both).collect(),
             fields: part.settings().iter().map(field).collect(),
-            error: again.and_then(|again| again.error_at("")),
+            error: rejected.and_then(|rejected| rejected.error_at("")),
         }
     }
 }
@@ -146,7 +144,7 @@ impl FieldView {
             id: format!("{}-{}", part.name(), setting.name),
             setting,
             value: value.to_owned(),
-            default: setting.words(&(setting.text)(&Known::default())),
+            default: setting.display(&(setting.text)(&Known::default())),
             error,
             range: None,
             switch: None,
@@ -157,7 +155,7 @@ impl FieldView {
             Input::Number(least, most, _) => view.range = Some((least, most)),
             Input::Switch => view.switch = Some(value == ON),
             Input::Choice(all) => {
-                let choices = all.iter().map(|(choice, words)| (*choice, *words, *choice == value));
+                let choices = all.iter().map(|(choice, label)| (*choice, *label, *choice == value));
                 view.choices = choices.collect();
             }
             Input::Roles => view.takes_roles = true,
@@ -181,30 +179,30 @@ pub(super) fn rule_of(failure: &Failure) -> Option<String> {
     is_rule.then(|| rule(rejection.clone()))
 }
 
-async fn settings_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    show_settings(api, call, signed, &signed.view, None)
+async fn settings_page(page: &Page<'_>) -> Answer {
+    show_settings(page, page.view, None)
 }
 
-fn show_settings(api: &Api, call: &Call, signed: &SignedIn, rows: &View, again: Option<&Again>) -> Answer {
-    let permit = signed.caller.authorize::<ReadSettings>(&signed.view, rows)?;
+fn show_settings(page: &Page<'_>, rows: &View, rejected: Option<&Rejected>) -> Answer {
+    let permit = page.permit_at::<ReadSettings>(rows)?;
     let (rows, account) = (permit.rows(), permit.account());
     let known = Known::of(rows, account)?;
     let kept = kept(rows, account)?;
     let part = |part: Part| {
         let about = if part == Part::Retention { kept.clone() } else { String::new() };
-        PartView::new(&Fields::of(part, &known), about, again)
+        PartView::new(&Fields::of(part, &known), about, rejected)
     };
-    let may_write = signed.holds(permission::WRITE_SETTINGS)?;
-    let page = SettingsPage {
-        frame: Frame::new(api, call, signed, Section::Settings, "Settings")?,
+    let may_write = page.holds(permission::WRITE_SETTINGS)?;
+    let template = SettingsPage {
+        frame: Frame::new(page, Section::Settings, "Settings")?,
         parts: Part::ALL.into_iter().map(part).collect(),
         revision: Resource::Settings.revision(rows, account)?,
         may_write,
-        roles: if may_write { some_roles(signed, rows)? } else { Vec::new() },
-        keys: keys::list(rows, account, signed.now(api))?,
-        may_replace: signed.holds(permission::WRITE_KEYS)?,
+        roles: if may_write { some_roles(page, rows)? } else { Vec::new() },
+        keys: keys::list(rows, account, page.now())?,
+        may_replace: page.holds(permission::WRITE_KEYS)?,
     };
-    show(signed, call, again.map_or(StatusCode::OK, Again::status), &page)
+    page.render(rejected.map_or(StatusCode::OK, Rejected::status), &template)
 }
 
 /// The number of audit records.
@@ -221,47 +219,43 @@ fn named(part: &str) -> Result<Part, Problem> {
     Part::named(part).ok_or_else(|| Problem::not_found("There are no such settings."))
 }
 
-async fn save(api: &Api, call: &Call, signed: &SignedIn, part: &str) -> Answer {
-    must_hold(signed, permission::WRITE_SETTINGS)?;
-    let (part, account) = (named(part)?, signed.account);
-    let typed: BTreeMap<String, String> = fields_of(call)?;
-    let seen = typed.get("revision").and_then(|revision| revision.parse().ok());
-    let typed = Fields::typed(part, typed);
-    let request = signed.request(call)?;
-    let rows = rows_for(api, signed, &request);
+async fn save(page: &Page<'_>, part: &str) -> Answer {
+    let (part, account) = (named(part)?, page.account);
+    let input: BTreeMap<String, String> = page.form()?;
+    let seen = input.get("revision").and_then(|revision| revision.parse().ok());
+    let input = Fields::from_form(part, input);
+    let rows = page.rows()?;
     let (known, revision) = (Known::of(&rows, account)?, Resource::Settings.revision(&rows, account)?);
     let stored = Fields::of(part, &known);
-    if typed != stored && is_stale(&rows, account, &stored, seen.unwrap_or(revision), revision)? {
-        return show_settings(api, call, signed, &rows, Some(&Again { typed, why: Why::Stale }));
+    if input != stored && is_stale(&rows, account, &stored, seen.unwrap_or(revision), revision)? {
+        return show_settings(page, &rows, Some(&Rejected { input, reason: Reason::Stale }));
     }
-    let action = match typed.action(&known, signed) {
+    let action = match input.action(&known, page) {
         Ok(action) => action,
-        Err(Refused::Problem(problem)) => return Err(problem),
-        Err(Refused::Field(name, text)) => {
-            let again = Again { typed, why: Why::Wrong(name, text) };
-            return show_settings(api, call, signed, &rows, Some(&again));
+        Err(InputError::Problem(problem)) => return Err(problem),
+        Err(InputError::Field(name, text)) => {
+            let rejected = Rejected { input, reason: Reason::Invalid(name, text) };
+            return show_settings(page, &rows, Some(&rejected));
         }
     };
-    let expect = vec![Expectation { resource: Resource::Settings, revision }];
-    let saved = match signed.execute(api, &request, expect, action).await {
-        Ok(saved) => saved,
-        Err(Failure::Rejected(Rejection::PreconditionFailed { .. })) => {
-            let newest = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
-            return show_settings(api, call, signed, &newest, Some(&Again { typed, why: Why::Stale }));
+    let saved = match page.save(Resource::Settings, revision, action).await? {
+        Saved::Done(saved) => saved,
+        Saved::Conflict(newest) => {
+            return show_settings(page, &newest, Some(&Rejected { input, reason: Reason::Stale }));
         }
-        Err(failure) => {
-            let Some(text) = rule_of(&failure) else { return Err(signed.refused(call, failure)) };
-            let again = Again { typed, why: Why::Wrong("", text) };
-            return show_settings(api, call, signed, &rows, Some(&again));
+        Saved::Failed(failure) => {
+            let Some(text) = rule_of(&failure) else { return Err(page.problem(failure)) };
+            let rejected = Rejected { input, reason: Reason::Invalid("", text) };
+            return show_settings(page, &rows, Some(&rejected));
         }
     };
-    let page = format!("/console/{account}/settings");
+    let path = format!("/console/{account}/settings");
     if saved.reply == Reply::Changed(false) {
-        return done(signed, &page, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "Nothing was changed: it was so already.", None);
     }
-    let said = format!("The settings under {} are saved.", quoted(part.title()));
+    let message = format!("The settings under {} are saved.", quoted(part.title()));
     // The settings are saved, even if the undo cannot be created.
-    done(signed, &page, &said, undo(api, signed, &saved, part, &known).unwrap_or_default())
+    page.done(&path, &message, undo(page, &saved, part, &known).unwrap_or_default())
 }
 
 /// Whether another user has changed these settings since the revision `seen`. Other settings share the revision.
@@ -286,27 +280,19 @@ fn is_stale(
 }
 
 /// The form behind "Undo", if the user may run it.
-fn undo(
-    api: &Api,
-    signed: &SignedIn,
-    saved: &Done,
-    part: Part,
-    before: &Known,
-) -> Result<Option<Undo>, Problem> {
-    let opposite = Fields::of(part, before).action(before, signed).map_err(Refused::problem)?;
-    let action = format!("/console/{}/settings/{}/restore", signed.account, part.name());
-    Ok(offered(api, signed, &saved.view, &opposite, undo_of(saved, action), None))
+fn undo(page: &Page<'_>, saved: &Done, part: Part, before: &Known) -> Result<Option<Undo>, Problem> {
+    let opposite = Fields::of(part, before).action(before, page).map_err(InputError::problem)?;
+    let action = format!("/console/{}/settings/{}/restore", page.account, part.name());
+    Ok(offered(page, &saved.view, &opposite, undo_of(saved, action), None))
 }
 
 /// Undoes the change of this revision.
-async fn restore(api: &Api, call: &Call, signed: &SignedIn, part: &str) -> Answer {
-    must_hold(signed, permission::WRITE_SETTINGS)?;
+async fn restore(page: &Page<'_>, part: &str) -> Answer {
     let part = named(part)?;
-    let change: Change = fields_of(call)?;
-    let before = Known::of(&change.before(signed)?, signed.account)?;
-    let action = Fields::of(part, &before).action(&before, signed).map_err(Refused::problem)?;
-    let expect = vec![Expectation { resource: Resource::Settings, revision: change.revision }];
-    execute(api, call, signed, expect, action).await?;
-    let said = format!("The settings under {} are as they were before.", quoted(part.title()));
-    done(signed, &format!("/console/{}/settings", signed.account), &said, None)
+    let change: Change = page.form()?;
+    let before = Known::of(&change.before(page)?, page.account)?;
+    let action = Fields::of(part, &before).action(&before, page).map_err(InputError::problem)?;
+    page.execute_if(Resource::Settings, change.revision, action).await?;
+    let message = format!("The settings under {} are as they were before.", quoted(part.title()));
+    page.done(&format!("/console/{}/settings", page.account), &message, None)
 }

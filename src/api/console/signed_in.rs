@@ -14,15 +14,11 @@ use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
 use crate::api::openid::{issuer_urls, with_query};
 use crate::api::signed::account_id;
 use crate::api::{Api, LimitClass};
-use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
-use crate::app::{Caller, Done, Failure, Request};
+use crate::app::{Caller, Failure, Request};
 use crate::auth::token;
-use crate::domain::session;
-use crate::domain::{
-    AccountId, Action, Expectation, Lifetime, Principal, Rejection, Timestamp, authority, factor,
-};
+use crate::domain::{AccountId, Lifetime, Principal, Rejection, Timestamp, session};
 use crate::http::problem::Problem;
 use crate::http::{limit, query};
 use crate::replica::Consistency;
@@ -30,10 +26,10 @@ use crate::replica::Consistency;
 /// A user with a browser session, on a page of the account.
 #[derive(Debug)]
 pub(super) struct SignedIn {
-    /// Rows as new as the request. After a change, [`Done::view`] has the newer ones.
+    /// Rows as new as the request.
     pub(super) view: View,
     pub(super) account: AccountId,
-    pub(super) place: IssuerUrls,
+    pub(super) issuer: IssuerUrls,
     pub(super) browser: Browser,
     pub(super) caller: Caller,
     /// The sealed time of this request, for a cookie. `None` if a page refreshes itself, and while this node does not have the
@@ -68,7 +64,7 @@ impl Authorized for SignedIn {
             named => named.to_owned(),
         };
         let found = match issuer_urls(api, call, &account, Consistency::Linearizable).await {
-            Ok((view, account, place)) => Self::by_rows(api, call, view, account, place),
+            Ok((view, account, issuer)) => Self::by_rows(api, call, view, account, issuer),
             Err(problem) => Err(keep_own_form(api, call, problem)),
         };
         found.or_else(|problem| Self::once_more(api, call, &account).ok_or(problem))
@@ -82,29 +78,29 @@ impl SignedIn {
         call: &Call,
         view: View,
         account: AccountId,
-        place: IssuerUrls,
+        issuer: IssuerUrls,
     ) -> Result<Self, Problem> {
         // This check comes first: the page that asks for a sign-in keeps the fields of the form, and its button sends them from
         // our own page.
-        check_form(call, &place.endpoints)?;
-        let secret = cookie(call, &cookie_name(is_secure(&place), account.as_str()));
+        check_form(call, &issuer.endpoints)?;
+        let secret = cookie(call, &cookie_name(is_secure(&issuer), account.as_str()));
         let browser = match secret {
             Some(secret) => api.app.browser(&view, account, secret)?,
             None => None,
         };
         let now = api.app.now(&view);
-        let used = cookie(call, &cookie_name(is_secure(&place), &used_name(account))).unwrap_or_default();
+        let used = cookie(call, &cookie_name(is_secure(&issuer), &used_name(account))).unwrap_or_default();
         let browser = browser.filter(|browser| {
             is_new(browser, now) && now < api.app.last_use(&view, account, browser, used).plus(UNUSED)
         });
         let Some(browser) = browser else {
-            return Err(sign_in_first(call, &place, account, "You are signed out.", false));
+            return Err(sign_in_first(call, &issuer, account, "You are signed out.", false));
         };
         count(api, call, secret.unwrap_or_default())?;
         let caller = api.app.browser_caller(&view, account, browser.session.id)?;
         call.comes_from(caller.account(), caller.actor());
         let used = if is_refresh(call) { None } else { api.app.seal_use(&view, account, &browser)? };
-        Ok(Self { view, account, place, browser, caller, used })
+        Ok(Self { view, account, issuer, browser, caller, used })
     }
 
     /// Authenticates a form that is sent twice, as by a double click, if the first request ended the user's session or closed the
@@ -125,74 +121,18 @@ impl SignedIn {
         if api.app.browser(&after, account, secret).ok()?.is_some() {
             return None;
         }
-        let place = api.app.openid_place(&before, account).ok()??;
-        Self::by_rows(api, call, before, account, place).ok()
+        let issuer = api.app.openid_place(&before, account).ok()??;
+        Self::by_rows(api, call, before, account, issuer).ok()
     }
 
     /// Sets the cookie with the time of the last use.
     pub(super) fn remember_use(&self, response: &mut Response) -> Result<(), Problem> {
         let Some(used) = &self.used else { return Ok(()) };
-        set_cookie(response, &self.place, &used_name(self.account), used, Some(UNUSED.seconds()))
+        set_cookie(response, &self.issuer, &used_name(self.account), used, Some(UNUSED.seconds()))
     }
 
-    pub(super) fn now(&self, api: &Api) -> Timestamp {
-        api.app.now(&self.view)
-    }
-
-    /// Whether the user has a permission of [`authority::permission`]. The navigation and the buttons depend on it.
-    pub(super) fn holds(&self, permission: &str) -> Result<bool, Problem> {
-        Ok(authority::holds(&self.view, self.account, &self.caller.principal(), permission)?)
-    }
-
-    /// Rejects an export if the user's sign-ins need a second factor and none was verified recently.
-    ///
-    /// # Errors
-    /// 401 `sign_in_first`.
-    pub(super) fn must_be_sure(&self, api: &Api, call: &Call) -> Result<(), Problem> {
-        let Principal::User(user) = self.caller.principal() else { return Ok(()) };
-        let (session, now) = (self.caller.session(), self.now(api));
-        if factor::has_recent_factor(&self.view, self.account, user, session, now)? {
-            return Ok(());
-        }
-        Err(self.refused(call, Rejection::ProofTooOld.into()))
-    }
-
-    /// Starts an export or another long read. It counts as running until the value is dropped.
-    ///
-    /// # Errors
-    /// 429 if the user has too many of them on this node, 503 if all users together have too many.
-    pub(super) fn begin_long_read(&self, api: &Api, call: &Call) -> Result<LongRead, Problem> {
-        api.app.long_reads.begin(self.caller.principal()).map_err(|error| {
-            let detail = format!("{error}. Wait until one has ended.");
-            let status = match error {
-                TooManyReads::OfUser => StatusCode::TOO_MANY_REQUESTS,
-                TooManyReads::OfNode => StatusCode::SERVICE_UNAVAILABLE,
-            };
-            keep_form(call, Problem::new(status, "too_many_reads", detail).retry_after(5), false)
-        })
-    }
-
-    /// The request of a form with the field [`ONCE`]: if it is sent twice, it acts once, and the second request gets the first
-    /// response. A corrected form is another request.
-    pub(super) fn request(&self, call: &Call) -> Result<Request, Problem> {
-        request_by(call, self.account, &self.caller.principal())
-    }
-
-    /// Runs a command with the user's own permissions, as the request that [`SignedIn::request`] returns. For further commands of
-    /// the same form, use `request.step(1)` and so on.
-    pub(super) async fn execute(
-        &self,
-        api: &Api,
-        request: &Request,
-        expect: Vec<Expectation>,
-        action: Action,
-    ) -> Result<Done, Failure> {
-        api.app.execute(&self.caller.command(request, expect, action), request).await
-    }
-
-    /// The problem for a failed change. If the user must sign in again first, the page offers that, keeps the typed values, and
-    /// sends the form again afterwards.
-    pub(super) fn refused(&self, call: &Call, failure: Failure) -> Problem {
+    /// The problem for a failed change. It offers a sign-in if the change needs a newer one.
+    pub(super) fn problem(&self, call: &Call, failure: Failure) -> Problem {
         // The console asks for no email codes. Users who could enter one to remove a factor have a passkey.
         let needs_factor =
             matches!(failure, Failure::Rejected(Rejection::ProofTooOld | Rejection::AddressUnproven));
@@ -211,18 +151,18 @@ impl SignedIn {
                 problem
             };
         };
-        sign_in_first(call, &self.place, self.account, why, true)
+        sign_in_first(call, &self.issuer, self.account, why, true)
     }
 }
 
-/// Like [`SignedIn::request`].
-fn request_by(call: &Call, account: AccountId, principal: &Principal) -> Result<Request, Problem> {
+/// The request of a form, with the field [`ONCE`] as its idempotency key.
+pub(super) fn request_by(call: &Call, account: AccountId, principal: &Principal) -> Result<Request, Problem> {
     let (once, _) = query::split_off(call.form_text()?, ONCE);
     let Some(once) = once.first() else { return Ok(call.request_once()) };
     // The same fields at another address concern another resource.
-    let said = format!("{}?{}", call.path(), call.form_text()?);
+    let content = format!("{}?{}", call.path(), call.form_text()?);
     let (request, whose) = (call.request_once(), principal.to_string());
-    Ok(request.keyed(account.as_str(), &whose, once, call.route, said.as_bytes()).attempt(0))
+    Ok(request.keyed(account.as_str(), &whose, once, call.route, content.as_bytes()).attempt(0))
 }
 
 /// Whether this request refreshes a page automatically.
@@ -286,10 +226,10 @@ pub(super) fn cookies(call: &Call, is_secure: bool) -> Vec<(AccountId, &str)> {
 /// Redirects to the sign-in page, and from there back to a page. The response keeps a form, see [`keep_form`].
 fn sign_in_first(
     call: &Call,
-    place: &IssuerUrls,
+    issuer: &IssuerUrls,
     account: AccountId,
     why: &str,
-    is_refused: bool,
+    is_rejected: bool,
 ) -> Problem {
     let here = match call.query_text() {
         "" => call.path(),
@@ -298,18 +238,18 @@ fn sign_in_first(
     let is_form = call.route.starts_with("POST ");
     // The response itself contains the form to send again, so the sign-in in the new tab only needs a page to end on.
     let back = if is_form { format!("/console/{account}/signed-in") } else { here };
-    let sign_in = with_query(&format!("{}/sign-in", place.endpoints), &[("page", "console"), ("to", &back)]);
+    let sign_in = with_query(&format!("{}/sign-in", issuer.endpoints), &[("page", "console"), ("to", &back)]);
     let problem = Problem::new(StatusCode::UNAUTHORIZED, SIGN_IN_FIRST, why).with(SIGN_IN, sign_in);
-    keep_form(call, problem, is_refused)
+    keep_form(call, problem, is_rejected)
 }
 
-/// Keeps the fields of a form in the response, so that a button can send it again. `is_refused` means that its command was
+/// Keeps the fields of a form in the response, so that a button can send it again. `is_rejected` means that its command was
 /// decided.
-fn keep_form(call: &Call, problem: Problem, is_refused: bool) -> Problem {
+pub(super) fn keep_form(call: &Call, problem: Problem, is_rejected: bool) -> Problem {
     if !call.route.starts_with("POST ") {
         return problem;
     }
-    problem.with(FIELDS, kept(call.form_text().unwrap_or_default(), is_refused))
+    problem.with(FIELDS, kept(call.form_text().unwrap_or_default(), is_rejected))
 }
 
 /// The same if this node could not authenticate the user, for example without a leader. Fields from another site are not
@@ -321,11 +261,11 @@ pub(super) fn keep_own_form(api: &Api, call: &Call, problem: Problem) -> Problem
 
 /// The fields of a form. Passwords are not returned: without a value, the user types them again. With [`ONCE`] among the fields,
 /// the button acts only once too. A rejection is stored under that idempotency key, so the form gets another key after one.
-fn kept(form: &str, is_refused: bool) -> Vec<Value> {
+fn kept(form: &str, is_rejected: bool) -> Vec<Value> {
     let kept = query::all_pairs(form).into_iter().map(|(name, mut value)| {
         if name.contains("password") {
             value.clear();
-        } else if is_refused && name == ONCE {
+        } else if is_rejected && name == ONCE {
             value.push_str("-again");
         }
         Value::from(vec![name, value])
@@ -365,9 +305,9 @@ mod tests {
     #[test]
     fn a_form_that_is_sent_again_counts_once_and_is_another_request_after_a_refusal() {
         let form = "once=a&name=ann&new_password=hunter2&email=";
-        for (is_refused, once) in [(false, "a"), (true, "a-again")] {
+        for (is_rejected, once) in [(false, "a"), (true, "a-again")] {
             let fields = [["once", once], ["name", "ann"], ["new_password", ""]].map(|field| json!(field));
-            assert_eq!(kept(form, is_refused), fields);
+            assert_eq!(kept(form, is_rejected), fields);
         }
     }
 }

@@ -6,8 +6,9 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::assets;
-use super::frame::{Frame, NO_ADDRESS, Section, home, html, show};
-use super::signed_in::{SignedIn, all_here, check_form, cookies};
+use super::frame::{Frame, NO_ADDRESS, Section, home, html};
+use super::page::{Page, page};
+use super::signed_in::{all_here, check_form, cookies};
 use crate::api::call::Call;
 use crate::api::openid::visit::set_cookie;
 use crate::api::openid::{redirect, with_query};
@@ -25,7 +26,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         route!(GET "/", open => start),
         route!(POST "/", open => sign_in_as_root),
-        route!(GET "/console/{account}/signed-in", SignedIn => signed_in),
+        page!(GET "/console/{account}/signed-in", signed_in => signed_in),
     ]
 }
 
@@ -47,7 +48,7 @@ struct Back {
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct StartQuery {
     account: Option<String>,
     /// Whether a signed-in user wants to sign in to another account too.
     #[serde(default)]
@@ -64,17 +65,17 @@ const WRONG: &str =
     "Address and password do not match. After several wrong passwords, sign-ins pause for a while.";
 
 async fn start(api: &Api, call: &Call) -> Answer {
-    let Asked { account, another } = call.query()?;
+    let StartQuery { account, another } = call.query()?;
     let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
     let base = api.app.openid_base(&view)?.ok_or_else(no_address)?;
     let address = base.address.as_str();
-    if let Some(typed) = account.as_deref() {
-        let known = AccountId::parse(typed.trim()).ok();
+    if let Some(input) = account.as_deref() {
+        let known = AccountId::parse(input.trim()).ok();
         if let Some(id) = known.filter(|id| account::open_account(&view, *id).is_ok()) {
             return redirect(&sign_in_page(address, id));
         }
         let why = Some("There is no such account. Its number has 12 digits.");
-        let page = Start { account: typed, account_error: why, ..Start::default() };
+        let page = Start { account: input, account_error: why, ..Start::default() };
         return ask(StatusCode::UNPROCESSABLE_ENTITY, &page);
     }
     if another {
@@ -115,21 +116,21 @@ async fn sign_in_as_root(api: &Api, call: &Call) -> Answer {
     let base = api.app.openid_base(&view)?.ok_or_else(no_address)?;
     check_form(call, base.address.as_str())?;
     let Credentials { email, password } = form::parse(call.form_text()?.as_bytes())?;
-    let typed = email.unwrap_or_default();
-    let again = |error| {
+    let input = email.unwrap_or_default();
+    let invalid = |error| {
         ask(
             StatusCode::UNPROCESSABLE_ENTITY,
-            &Start { email: &typed, error: Some(error), ..Start::default() },
+            &Start { email: &input, error: Some(error), ..Start::default() },
         )
     };
-    let (Ok(email), Some(Ok(password))) = (Email::parse(typed.trim()), password.map(Password::parse)) else {
-        return again("Enter your email address and your password.");
+    let (Ok(email), Some(Ok(password))) = (Email::parse(input.trim()), password.map(Password::parse)) else {
+        return invalid("Enter your email address and your password.");
     };
     let (who, terms) = (Who::Root(email.clone()), api.app.browser_terms(None, false));
     let tokens = match api.app.sign_in(&who, password, &terms, &call.request_once()).await {
         Ok(tokens) => tokens,
         // The same error for both: otherwise, a lockout would show that the password is correct.
-        Err(Failure::Rejected(Rejection::BadCredentials) | Failure::Locked { .. }) => return again(WRONG),
+        Err(Failure::Rejected(Rejection::BadCredentials) | Failure::Locked { .. }) => return invalid(WRONG),
         // These errors occur only after the correct password, so the user may learn the account.
         Err(failure @ (Failure::FactorNeeded(_) | Failure::PasswordExpired { .. } | Failure::Disabled)) => {
             let account = account::find_by_root_email(&view, &email)?.ok_or(failure)?;
@@ -137,15 +138,15 @@ async fn sign_in_as_root(api: &Api, call: &Call) -> Answer {
         }
         Err(failure) => return Err(failure.into()),
     };
-    let place = api.app.openid_place(&view, tokens.account)?.ok_or_else(no_address)?;
+    let issuer = api.app.openid_place(&view, tokens.account)?.ok_or_else(no_address)?;
     let secret = tokens.refresh.ok_or(Failure::Internal("a browser session without a secret"))?;
     let mut response = redirect("/")?;
-    set_cookie(&mut response, &place, tokens.account.as_str(), secret.expose(), None)?;
+    set_cookie(&mut response, &issuer, tokens.account.as_str(), secret.expose(), None)?;
     Ok(response)
 }
 
 /// The page on which a sign-in in another tab ends. The first tab can then send its form again.
-async fn signed_in(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let frame = Frame::new(api, call, signed, Section::Me, "You are signed in")?;
-    show(signed, call, StatusCode::OK, &Back { frame })
+async fn signed_in(page: &Page<'_>) -> Answer {
+    let frame = Frame::new(page, Section::Me, "You are signed in")?;
+    page.show(&Back { frame })
 }

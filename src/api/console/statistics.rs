@@ -5,33 +5,32 @@ use std::collections::BTreeSet;
 
 use askama::Template;
 use serde::Deserialize;
-use warp::http::StatusCode;
 use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
-use super::cluster_words::grouped;
 use super::csv;
-use super::frame::{Frame, Section, show};
-use super::signed_in::SignedIn;
+use super::frame::{Frame, Section};
+use super::numbers::grouped;
+use super::page::{Page, page};
 use super::time::Moment;
-use crate::api::call::Call;
 use crate::api::native::statistics::PeriodName;
-use crate::api::{Answer, Api, Route, reply, route};
+use crate::api::{Answer, Route, reply};
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::{Counts, Statistics, shares};
 use crate::domain::Timestamp;
+use crate::domain::authority::permission;
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/statistics", SignedIn => statistics),
-        route!(GET "/console/{account}/statistics/export", SignedIn => export),
+        page!(GET "/console/{account}/statistics", permission::READ_AUDIT => statistics),
+        page!(GET "/console/{account}/statistics/export", permission::READ_AUDIT => export),
     ]
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct StatisticsQuery {
     period: Option<PeriodName>,
 }
 
@@ -97,9 +96,9 @@ const PERIODS: [(PeriodName, &str, &str); 3] = [
 const WIDTH: u64 = 720;
 const HEIGHT: u64 = 120;
 
-async fn statistics(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let (found, asked) = find(api, call, signed).await?;
-    let (_, period, words) = asked;
+async fn statistics(page: &Page<'_>) -> Answer {
+    let (found, selected) = find(page).await?;
+    let (_, period, span) = selected;
     let sum = found.sum();
     let labels: Vec<String> = found.parts.iter().map(|(from, _)| label(period, *from)).collect();
     let numbers = |of: fn(&Counts) -> u64| found.parts.iter().map(|(_, counts)| of(counts)).collect();
@@ -113,15 +112,15 @@ async fn statistics(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         numbers: totals(counts).map(grouped),
     };
     let from = |address: &str| {
-        format!("/console/{}/audit?{}", signed.account, encode(&[("address", address), ("success", "false")]))
+        format!("/console/{}/audit?{}", page.account, encode(&[("address", address), ("success", "false")]))
     };
-    let page = StatisticsPage {
-        frame: Frame::new(api, call, signed, Section::Statistics, "Statistics")?,
-        periods: PERIODS.map(|(name, value, words)| (value, words, name == asked.0)).into(),
+    let template = StatisticsPage {
+        frame: Frame::new(page, Section::Statistics, "Statistics")?,
+        periods: PERIODS.map(|(name, value, span)| (value, span, name == selected.0)).into(),
         period,
-        summary: summary(&sum, words),
+        summary: summary(&sum, span),
         is_empty: sum == Counts::default(),
-        counted_until: found.counted_until.map(|until| Moment::new(until, signed.now(api))),
+        counted_until: found.counted_until.map(|until| Moment::new(until, page.now())),
         charts: vec![
             Chart::new("Sign-ins, and refused ones", &[good, bad], &labels),
             Chart::new("Active users", &[active], &labels),
@@ -137,18 +136,14 @@ async fn statistics(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
             .map(|(address, count)| (address.clone(), grouped(*count), from(address)))
             .collect(),
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 /// The statistics, and their period.
-async fn find(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-) -> Result<(Statistics, (PeriodName, &'static str, &'static str)), Problem> {
-    let permit = signed.caller.authorize::<ReadAudit>(&signed.view, &signed.view)?;
-    let period = call.query::<Asked>()?.period.unwrap_or_default();
-    let found = api.app.statistics(&permit, period.into(), call.context.deadline).await?;
+async fn find(page: &Page<'_>) -> Result<(Statistics, (PeriodName, &'static str, &'static str)), Problem> {
+    let permit = page.permit::<ReadAudit>()?;
+    let period = page.call.query::<StatisticsQuery>()?.period.unwrap_or_default();
+    let found = page.app.statistics(&permit, period.into(), page.deadline).await?;
     let known = PERIODS.into_iter().find(|(name, ..)| *name == period);
     Ok((found, known.ok_or_else(Problem::internal)?))
 }
@@ -164,20 +159,18 @@ fn label(period: &str, from: Timestamp) -> String {
     part.unwrap_or_default().to_owned()
 }
 
-fn summary(sum: &Counts, words: &str) -> String {
+fn summary(sum: &Counts, span: &str) -> String {
     let [known, with_factor, with_passkey] = shares(&sum.sign_ins);
     let all = match sum.all_sign_ins() {
-        0 => return format!("Nobody has signed in within {words}."),
+        0 => return format!("Nobody has signed in within {span}."),
         1 => "1 sign-in".to_owned(),
         more => format!("{} sign-ins", grouped(more)),
     };
     if known == 0 {
-        return format!("{all} within {words}.");
+        return format!("{all} within {span}.");
     }
     let [factor, passkey] = [with_factor, with_passkey].map(|count| count * 100 / known);
-    format!(
-        "{all} within {words}. Of those by people, {factor} % had a second factor, {passkey} % a passkey."
-    )
+    format!("{all} within {span}. Of those by people, {factor} % had a second factor, {passkey} % a passkey.")
 }
 
 /// The numbers in a row of the table.
@@ -215,8 +208,8 @@ impl Chart {
     }
 }
 
-async fn export(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let (found, (_, period, _)) = find(api, call, signed).await?;
+async fn export(page: &Page<'_>) -> Answer {
+    let (found, (_, period, _)) = find(page).await?;
     if found.counted_until.is_some() {
         let how = "The audit log is still being counted. Try again in a moment.";
         return Err(Problem::unavailable("still_counting", how, 2));
@@ -224,7 +217,7 @@ async fn export(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let mut response = Response::new(table(&found).into());
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/csv; charset=utf-8"));
-    let name = format!("attachment; filename=\"statistics-{}-{period}.csv\"", signed.account);
+    let name = format!("attachment; filename=\"statistics-{}-{period}.csv\"", page.account);
     let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
     headers.insert(CONTENT_DISPOSITION, name);
     Ok(response)

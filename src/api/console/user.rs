@@ -18,13 +18,12 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::export::must_see;
-use super::frame::{Frame, Section, show};
-use super::members::{Typed, called};
-use super::signed_in::SignedIn;
+use super::frame::{Frame, Section};
+use super::members::{FieldInput, called};
+use super::page::{Page, page};
 use super::time::Moment;
-use super::undo::{may, must_hold};
 use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::permit::{ReadAudit, ReadUsers, Reading};
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
@@ -40,32 +39,32 @@ use why::Why;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/users/{user}", SignedIn => user_page),
-        route!(GET "/console/{account}/users/{user}/edit", SignedIn => edit::show_form),
-        route!(POST "/console/{account}/users/{user}/edit", SignedIn => edit::save),
-        route!(POST "/console/{account}/users/{user}/disable", SignedIn => changes::disable),
-        route!(POST "/console/{account}/users/{user}/enable", SignedIn => changes::enable),
-        route!(POST "/console/{account}/users/{user}/unlock", SignedIn => changes::unlock),
-        route!(POST "/console/{account}/users/{user}/end-session", SignedIn => changes::end_session),
-        route!(POST "/console/{account}/users/{user}/end-sessions", SignedIn => changes::end_sessions),
-        route!(POST "/console/{account}/users/{user}/forget-devices", SignedIn => changes::forget_devices),
-        route!(POST "/console/{account}/users/{user}/mail-password", SignedIn => mails::mail_password),
-        route!(POST "/console/{account}/users/{user}/password-link", SignedIn => mails::show_password_link),
-        route!(POST "/console/{account}/users/{user}/verify-email", SignedIn => mails::verify_email),
-        route!(POST "/console/{account}/users/{user}/add-role", SignedIn => memberships::add_role),
-        route!(POST "/console/{account}/users/{user}/remove-role", SignedIn => memberships::remove_role),
-        route!(POST "/console/{account}/users/{user}/same-roles", SignedIn => memberships::same_roles),
-        route!(POST "/console/{account}/users/{user}/set-roles", SignedIn => memberships::set_roles),
-        route!(POST "/console/{account}/users/{user}/add-group", SignedIn => memberships::add_group),
-        route!(POST "/console/{account}/users/{user}/remove-group", SignedIn => memberships::remove_group),
-        route!(GET "/console/{account}/users/{user}/remove-factor", SignedIn => removal::ask_about_factor),
-        route!(POST "/console/{account}/users/{user}/remove-factor", SignedIn => removal::remove_factor),
-        route!(GET "/console/{account}/users/{user}/reset-factors", SignedIn => removal::ask_about_factors),
-        route!(POST "/console/{account}/users/{user}/reset-factors", SignedIn => removal::reset_factors),
-        route!(POST "/console/{account}/users/{user}/delete", SignedIn => removal::delete),
-        route!(POST "/console/{account}/users/{user}/restore", SignedIn => removal::restore),
-        route!(GET "/console/{account}/users/{user}/delete-now", SignedIn => removal::ask_about_user),
-        route!(POST "/console/{account}/users/{user}/delete-now", SignedIn => removal::delete_now),
+        page!(GET "/console/{account}/users/{user}", permission::READ_USERS => user_page),
+        page!(GET "/console/{account}/users/{user}/edit", permission::READ_USERS => edit::show_form),
+        page!(POST "/console/{account}/users/{user}/edit", by_apply => edit::save),
+        page!(POST "/console/{account}/users/{user}/disable", by_apply => changes::disable),
+        page!(POST "/console/{account}/users/{user}/enable", by_apply => changes::enable),
+        page!(POST "/console/{account}/users/{user}/unlock", by_apply => changes::unlock),
+        page!(POST "/console/{account}/users/{user}/end-session", by_apply => changes::end_session),
+        page!(POST "/console/{account}/users/{user}/end-sessions", by_apply => changes::end_sessions),
+        page!(POST "/console/{account}/users/{user}/forget-devices", by_apply => changes::forget_devices),
+        page!(POST "/console/{account}/users/{user}/mail-password", permission::WRITE_USERS => mails::mail_password),
+        page!(POST "/console/{account}/users/{user}/password-link", by_apply => mails::show_password_link),
+        page!(POST "/console/{account}/users/{user}/verify-email", permission::WRITE_USERS => mails::verify_email),
+        page!(POST "/console/{account}/users/{user}/add-role", permission::ASSIGN_ROLES => memberships::add_role),
+        page!(POST "/console/{account}/users/{user}/remove-role", by_apply => memberships::remove_role),
+        page!(POST "/console/{account}/users/{user}/same-roles", permission::READ_USERS => memberships::same_roles),
+        page!(POST "/console/{account}/users/{user}/set-roles", by_apply => memberships::set_roles),
+        page!(POST "/console/{account}/users/{user}/add-group", permission::READ_GROUPS => memberships::add_group),
+        page!(POST "/console/{account}/users/{user}/remove-group", by_apply => memberships::remove_group),
+        page!(GET "/console/{account}/users/{user}/remove-factor", permission::READ_USERS => removal::ask_about_factor),
+        page!(POST "/console/{account}/users/{user}/remove-factor", by_apply => removal::remove_factor),
+        page!(GET "/console/{account}/users/{user}/reset-factors", permission::READ_USERS => removal::ask_about_factors),
+        page!(POST "/console/{account}/users/{user}/reset-factors", by_apply => removal::reset_factors),
+        page!(POST "/console/{account}/users/{user}/delete", by_apply => removal::delete),
+        page!(POST "/console/{account}/users/{user}/restore", permission::WRITE_USERS => removal::restore),
+        page!(GET "/console/{account}/users/{user}/delete-now", permission::READ_USERS => removal::ask_about_user),
+        page!(POST "/console/{account}/users/{user}/delete-now", permission::WRITE_USERS => removal::delete_now),
     ]
 }
 
@@ -95,62 +94,61 @@ struct UserPage {
 }
 
 /// A rejected value of a field on the page.
-struct Wrong {
+struct InvalidInput {
     field: &'static str,
-    typed: Typed,
+    input: FieldInput,
 }
 
 /// The user whom a page is about, and the signed-in user.
 struct About<'p> {
-    api: &'p Api,
-    signed: &'p SignedIn,
+    page: &'p Page<'p>,
     permit: Permit<ReadUsers>,
     user: User,
     /// The revision of the user's row.
     revision: u64,
     now: Timestamp,
     /// The address of the page.
-    page: String,
+    path: String,
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct UserQuery {
     /// The permission to check for this user.
     permission: Option<String>,
 }
 
-impl Wrong {
+impl InvalidInput {
     /// The rejected value if it belongs to this field, or else an empty one.
-    fn at(field: &str, wrong: &mut Option<Self>) -> Typed {
-        wrong.take_if(|wrong| wrong.field == field).map(|wrong| wrong.typed).unwrap_or_default()
+    fn at(field: &str, invalid: &mut Option<Self>) -> FieldInput {
+        invalid.take_if(|invalid| invalid.field == field).map(|invalid| invalid.input).unwrap_or_default()
     }
 }
 
 impl<'p> About<'p> {
     /// 403 without `iam:users:read`, 404 for an unknown user. A path without a user is that of the user's own pages, which
     /// require no permission.
-    fn new(api: &'p Api, call: &Call, signed: &'p SignedIn) -> Result<Self, Problem> {
-        let (caller, view) = (&signed.caller, &signed.view);
-        let (id, permit, page) = if call.parameter("user").is_empty() {
+    fn new(page: &'p Page<'p>) -> Result<Self, Problem> {
+        let (caller, view) = (page.caller, page.view);
+        let (id, permit, path) = if page.call.parameter("user").is_empty() {
             let own = caller.principal();
             let permit = caller.authorize_about::<ReadUsers>(&own, view, view)?;
-            (own.id().parse::<UserId>().map_err(|_| bad_id())?, permit, format!("/me/{}", signed.account))
+            (own.id().parse::<UserId>().map_err(|_| bad_id())?, permit, format!("/me/{}", page.account))
         } else {
-            let (permit, id) = (caller.authorize::<ReadUsers>(view, view)?, user_in(call)?);
-            (id, permit, page_of(signed, id))
+            let (permit, id) = (caller.authorize::<ReadUsers>(view, view)?, user_in(page.call)?);
+            (id, permit, page_of(page, id))
         };
         let found = user::find(permit.rows(), permit.account(), id)?;
         let found = found.filter(|row| row.value.status != UserStatus::Deleted);
         let missing = || Problem::not_found("There is no such user any more, or there never was.");
         let Stored { revision, value: user } = found.ok_or_else(missing)?;
-        Ok(Self { api, signed, permit, user, revision, now: signed.now(api), page })
+        Ok(Self { page, permit, user, revision, now: page.now(), path })
     }
 
     /// The same for pages with a form that requires `iam:users:write`, except for the user's own data.
-    fn to_change(api: &'p Api, call: &Call, signed: &'p SignedIn) -> Result<Self, Problem> {
-        let about = Self::new(api, call, signed)?;
+    fn to_change(page: &'p Page<'p>) -> Result<Self, Problem> {
+        let about = Self::new(page)?;
         if !about.is_own() {
-            must_hold(signed, permission::WRITE_USERS)?;
+            page.require(permission::WRITE_USERS)?;
         }
         Ok(about)
     }
@@ -161,26 +159,26 @@ impl<'p> About<'p> {
 
     /// Whether the page is about the signed-in user.
     fn is_own(&self) -> bool {
-        self.signed.caller.principal() == self.principal()
+        self.page.caller.principal() == self.principal()
     }
 
     /// The section of the console to which the page belongs.
     fn section(&self) -> Section {
-        if self.page.starts_with("/me/") { Section::Me } else { Section::Users }
+        if self.path.starts_with("/me/") { Section::Me } else { Section::Users }
     }
 
     /// A permit to read more data of the user. Users may read all their own data.
     fn permit_for<R: Reading>(&self) -> Result<Option<Permit<R>>, Problem> {
         if !self.is_own() {
-            return permit_for(self.signed);
+            return permit_for(self.page);
         }
-        let view = &self.signed.view;
-        Ok(Some(self.signed.caller.authorize_about(&self.principal(), view, view)?))
+        let view = self.page.view;
+        Ok(Some(self.page.caller.authorize_about(&self.principal(), view, view)?))
     }
 
     /// Whether the signed-in user may run the action. Otherwise the page has no button for it.
     fn may(&self, action: &Action) -> Result<bool, Problem> {
-        Ok(may(self.api, self.signed, &self.signed.view, action)?)
+        Ok(self.page.may(self.page.view, action)?)
     }
 
     fn moment(&self, at: Timestamp) -> Moment {
@@ -194,48 +192,48 @@ fn user_in(call: &Call) -> Result<UserId, Problem> {
 }
 
 /// The address of a user's page.
-fn page_of(signed: &SignedIn, user: UserId) -> String {
-    format!("/console/{}/users/{user}", signed.account)
+fn page_of(page: &Page<'_>, user: UserId) -> String {
+    format!("/console/{}/users/{user}", page.account)
 }
 
 /// A permit to read, if the signed-in user may have it.
-fn permit_for<R: Reading>(signed: &SignedIn) -> Result<Option<Permit<R>>, Problem> {
-    match signed.caller.authorize::<R>(&signed.view, &signed.view) {
+fn permit_for<R: Reading>(page: &Page<'_>) -> Result<Option<Permit<R>>, Problem> {
+    match page.caller.authorize::<R>(page.view, page.view) {
         Ok(permit) => Ok(Some(permit)),
         Err(Failure::Rejected(Rejection::Forbidden(_))) => Ok(None),
         Err(failure) => Err(failure.into()),
     }
 }
 
-async fn user_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    show_user(api, call, signed, None).await
+async fn user_page(page: &Page<'_>) -> Answer {
+    show_user(page, None).await
 }
 
 /// The page, with the error of a submitted form.
-async fn show_user(api: &Api, call: &Call, signed: &SignedIn, mut wrong: Option<Wrong>) -> Answer {
-    let status = if wrong.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let about = About::new(api, call, signed)?;
-    let log = permit_for::<ReadAudit>(signed)?;
-    let deadline = call.context.deadline;
+async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer {
+    let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let about = About::new(page)?;
+    let log = permit_for::<ReadAudit>(page)?;
+    let deadline = page.deadline;
     let leaving = Leaving::new(&about)?;
     // The scheduled deletion already explains why the user is disabled.
     let obstacle = if leaving.is_some() && !about.user.is_active() {
         None
     } else {
-        api.app.obstacle(&about.permit, log.as_ref(), &about.user, deadline).await?
+        page.app.obstacle(&about.permit, log.as_ref(), &about.user, deadline).await?
     };
     let why = obstacle.map(|obstacle| Why::new(&about, obstacle)).transpose()?;
     let mut buttons = parts::buttons(&about)?;
     // The button next to the reason is not repeated.
     let remedy = why.as_ref().and_then(|why| why.remedy.as_ref());
     buttons.retain(|button| remedy.is_none_or(|remedy| remedy.verb != button.verb));
-    let Asked { permission } = call.query()?;
+    let UserQuery { permission } = page.call.query()?;
     let user = about.user.id;
-    let may_export = must_see(&signed.caller, &signed.view, user).is_ok();
-    let page = UserPage {
-        frame: Frame::new(api, call, signed, Section::Users, called(&about.user))?,
-        path: page_of(signed, user),
-        is_operator: operator::yields_to(&signed.view, signed.account, user, &signed.caller.principal())?,
+    let may_export = must_see(page.caller, page.view, user).is_ok();
+    let template = UserPage {
+        frame: Frame::new(page, Section::Users, called(&about.user))?,
+        path: page_of(page, user),
+        is_operator: operator::yields_to(page.view, page.account, user, &page.caller.principal())?,
         leaving,
         why,
         buttons,
@@ -243,16 +241,16 @@ async fn show_user(api: &Api, call: &Call, signed: &SignedIn, mut wrong: Option<
         may_delete: about.may(&Action::DeleteUser { user })?,
         profile: Profile::new(&about)?,
         factors: Factors::new(&about)?,
-        roles: Roles::new(&about, &mut wrong)?,
-        groups: Groups::new(&about, &mut wrong)?,
-        powers: Powers::new(&about, call, permission)?,
+        roles: Roles::new(&about, &mut invalid)?,
+        groups: Groups::new(&about, &mut invalid)?,
+        powers: Powers::new(&about, permission)?,
         sessions: Sessions::new(&about, log.as_ref(), deadline).await?,
         devices: Devices::new(&about)?,
         activity: match &log {
             Some(log) => Some(activity::of(&about, log, deadline).await?),
             None => None,
         },
-        export: may_export.then(|| format!("{}/export", page_of(signed, user))),
+        export: may_export.then(|| format!("{}/export", page_of(page, user))),
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }

@@ -5,16 +5,14 @@ mod new_user;
 
 use askama::Template;
 use serde::Deserialize;
-use warp::http::StatusCode;
 
 use super::bulk;
-use super::cluster_words::grouped;
-use super::frame::{Frame, Section, show};
+use super::frame::{Frame, Section};
 use super::members::{called, some_roles};
-use super::signed_in::SignedIn;
+use super::numbers::grouped;
+use super::page::{Page, page};
 use super::time::Moment;
-use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Listing, MANY, Order, Part, is_long, locked_until};
@@ -31,9 +29,9 @@ pub(super) use new_user::RoleFields;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/users", SignedIn => users),
-        route!(GET "/console/{account}/new-user", SignedIn => new_user::new_form),
-        route!(POST "/console/{account}/new-user", SignedIn => new_user::create),
+        page!(GET "/console/{account}/users", permission::READ_USERS => users),
+        page!(GET "/console/{account}/new-user", permission::WRITE_USERS => new_user::new_form),
+        page!(POST "/console/{account}/new-user", permission::WRITE_USERS => new_user::create),
     ]
 }
 
@@ -56,7 +54,7 @@ struct Users {
 struct List {
     rows: Vec<Row>,
     /// The position, such as `51 to 100 of 1,284`.
-    place: String,
+    range: String,
     /// The number of matching users, if there are more than on this page.
     all: Option<String>,
     /// Whether there are too many to count them.
@@ -94,7 +92,7 @@ struct Paging {
 }
 
 /// The result of a search.
-struct Found {
+struct UserPage {
     users: Vec<Stored<User>>,
     /// Unknown in long lists.
     total: Option<usize>,
@@ -116,29 +114,29 @@ const ORDERS: [(&str, &str, Order, bool); 5] = [
     ("unused", "Longest unused first", Order::LastSignIn, false),
 ];
 
-async fn users(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadUsers>(&signed.view, &signed.view)?;
-    let (filters, paging): (Filters, Paging) = (call.query()?, call.query()?);
-    let (now, is_long) = (signed.now(api), is_long(permit.rows(), permit.account()));
+async fn users(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadUsers>()?;
+    let (filters, paging): (Filters, Paging) = (page.call.query()?, page.call.query()?);
+    let (now, is_long) = (page.now(), is_long(permit.rows(), permit.account()));
     let found = find(&permit, &filters, &paging, is_long, now).await?;
-    let path = format!("/console/{}/users", signed.account);
-    let roles = some_roles(signed, &signed.view)?;
+    let path = format!("/console/{}/users", page.account);
+    let roles = some_roles(page, page.view)?;
     let mut choices = filters.choices(roles.get(..MAX_ROLES).unwrap_or(&roles));
     if !is_long {
-        let orders = ORDERS.map(|(value, words, ..)| (value, words));
+        let orders = ORDERS.map(|(value, label, ..)| (value, label));
         choices.push(choice("sort", "Order", paging.sort.as_deref(), &orders));
     }
-    let page = Users {
-        frame: Frame::new(api, call, signed, Section::Users, "Users")?,
-        may_write: signed.holds(permission::WRITE_USERS)?,
+    let template = Users {
+        frame: Frame::new(page, Section::Users, "Users")?,
+        may_write: page.holds(permission::WRITE_USERS)?,
         q: filters.q.clone().unwrap_or_default(),
         choices,
         hidden: filters.pairs(),
-        offers: bulk::offers(signed)?,
+        offers: bulk::offers(page)?,
         export: with(&format!("{path}.csv"), &filters.pairs()),
         list: List::new((permit.rows(), permit.account()), &path, &filters, &paging, found, now)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 /// Searches on a blocking thread, so that other requests do not wait.
@@ -148,31 +146,31 @@ async fn find(
     paging: &Paging,
     is_long: bool,
     now: Timestamp,
-) -> Result<Found, Problem> {
-    let (permit, filters, wanted) = (permit.clone(), filters.clone(), filters.wanted(now)?);
+) -> Result<UserPage, Problem> {
+    let (permit, filters, wanted) = (permit.clone(), filters.clone(), filters.filter(now)?);
     let (order, is_descending) = order_of(paging.sort.as_deref());
     let skipped = paging.number().saturating_sub(1).saturating_mul(PAGE);
     let after = paging.after.as_deref().and_then(|after| after.parse().ok());
-    let looking = tokio::task::spawn_blocking(move || -> Result<Found, Problem> {
+    let looking = tokio::task::spawn_blocking(move || -> Result<UserPage, Problem> {
         if is_long {
             let Part { users, next } = wanted.part(&permit, after, PAGE, now)?;
             // In long lists, the matches of the remaining filters are not counted.
             let without = if users.is_empty() { filters.each() } else { Vec::new() };
-            return Ok(Found { users, total: None, next, without });
+            return Ok(UserPage { users, total: None, next, without });
         }
         let listing = Listing { wanted, order, is_descending, skipped, size: PAGE };
         let (users, total) = listing.run(&permit, now)?;
         let mut without = Vec::new();
         if total == 0 {
-            for (words, others) in filters.each() {
-                let wanted = others.wanted(now)?;
+            for (label, others) in filters.each() {
+                let wanted = others.filter(now)?;
                 let (_, count) = Listing { wanted, skipped: 0, size: 0, ..listing }.run(&permit, now)?;
                 if count > 0 {
-                    without.push((format!("{words}: {}", grouped(count as u64)), others));
+                    without.push((format!("{label}: {}", grouped(count as u64)), others));
                 }
             }
         }
-        Ok(Found { users, total: Some(total), next: None, without })
+        Ok(UserPage { users, total: Some(total), next: None, without })
     });
     looking.await.unwrap_or_else(|error| {
         tracing::error!(%error, "listing users failed");
@@ -203,7 +201,7 @@ impl List {
         path: &str,
         filters: &Filters,
         paging: &Paging,
-        found: Found,
+        found: UserPage,
         now: Timestamp,
     ) -> Result<Self, Problem> {
         let here = |name: &'static str, value: String| {
@@ -218,7 +216,7 @@ impl List {
         let mut list = Self {
             rows: users.collect::<Result<_, _>>()?,
             // In long lists, matches are not counted.
-            place: if filters.pairs().is_empty() {
+            range: if filters.pairs().is_empty() {
                 format!("More than {} users", grouped(MANY as u64))
             } else {
                 String::new()
@@ -228,14 +226,14 @@ impl List {
             is_cut: shown < PAGE && found.next.is_some(),
             previous: None,
             next: found.next.map(|next| here("after", next.to_string())),
-            filters: without.map(|(words, others)| (words, with(path, &others.pairs()))).collect(),
+            filters: without.map(|(label, others)| (label, with(path, &others.pairs()))).collect(),
         };
         if let Some(total) = found.total {
             let before = (paging.number() - 1).saturating_mul(PAGE);
             let last = before.saturating_add(shown);
             let first = grouped(before.saturating_add(1) as u64);
             let page = |number: usize| here("page", number.to_string());
-            list.place = format!("{first} to {} of {}", grouped(last as u64), grouped(total as u64));
+            list.range = format!("{first} to {} of {}", grouped(last as u64), grouped(total as u64));
             list.all = (total > shown).then(|| grouped(total as u64));
             list.previous = (before > 0).then(|| page(paging.number() - 1));
             list.next = (last < total && shown > 0).then(|| page(paging.number() + 1));
@@ -311,7 +309,7 @@ mod tests {
         };
         let users = vec![Stored { revision: 1, value: user }; users];
         let next = Some(Place::Name("ben".to_owned()));
-        let found = Found { users, total: None, next, without: Vec::new() };
+        let found = UserPage { users, total: None, next, without: Vec::new() };
         let (filters, paging) = (parse::<Filters>(Some(query)).unwrap(), parse(Some(query)).unwrap());
         let rows = MemoryRows::default();
         List::new((&rows, AccountId::DEFAULT), "/users", &filters, &paging, found, Timestamp(1)).unwrap()
@@ -320,11 +318,11 @@ mod tests {
     #[test]
     fn a_long_list_goes_on_behind_the_last_one_who_was_looked_at() {
         let all = part("", PAGE);
-        assert_eq!((all.place.as_str(), all.is_cut), ("More than 20,000 users", false));
+        assert_eq!((all.range.as_str(), all.is_cut), ("More than 20,000 users", false));
         assert_eq!(all.next.as_deref(), Some("/users?after=name%3Aben"));
         // The matching users are not counted, and not all users were checked.
         let some = part("q=an", 3);
-        assert_eq!((some.place.as_str(), some.is_cut, some.rows.len()), ("", true, 3));
+        assert_eq!((some.range.as_str(), some.is_cut, some.rows.len()), ("", true, 3));
         assert_eq!(some.next.as_deref(), Some("/users?q=an&after=name%3Aben"));
     }
 }

@@ -1,18 +1,18 @@
 //! `/console/{account}/webhooks`: the webhooks of the account, and the status of their deliveries.
 
+mod form;
+
 use askama::Template;
 use serde::Deserialize;
-use warp::http::StatusCode;
 
-use super::forms::{ask_first, by_api, execute, fields_of, undo_of};
-use super::frame::{Frame, Section, done, show};
+use super::forms::{ask_first, by_api, undo_of};
+use super::frame::{Frame, Section};
 use super::members::quoted;
-use super::signed_in::SignedIn;
+use super::page::{Page, page};
 use super::time::Moment;
-use super::undo::{must_hold, rows_for, seen};
-use super::webhook_form::words_of;
+use super::undo::seen;
 use crate::api::call::{Call, bad_id};
-use crate::api::{Answer, Api, Route, route};
+use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadWebhooks;
 use crate::app::webhooks::Behind;
@@ -23,18 +23,23 @@ use crate::domain::webhook::{
 };
 use crate::domain::{AccountId, Action, Reply, Stored, Timestamp, WebhookId};
 use crate::http::problem::Problem;
+use form::types_label;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/console/{account}/webhooks", SignedIn => list),
-        route!(GET "/console/{account}/webhooks/{webhook}", SignedIn => webhook_page),
-        route!(POST "/console/{account}/webhooks/{webhook}/test", SignedIn => test),
-        route!(POST "/console/{account}/webhooks/{webhook}/pause", SignedIn => pause),
-        route!(POST "/console/{account}/webhooks/{webhook}/resume", SignedIn => resume),
-        route!(POST "/console/{account}/webhooks/{webhook}/new-secret", SignedIn => new_secret),
-        route!(POST "/console/{account}/webhooks/{webhook}/replay", SignedIn => replay),
-        route!(GET "/console/{account}/webhooks/{webhook}/delete", SignedIn => ask_to_delete),
-        route!(POST "/console/{account}/webhooks/{webhook}/delete", SignedIn => delete),
+        page!(GET "/console/{account}/webhooks", permission::READ_WEBHOOKS => list),
+        page!(GET "/console/{account}/webhooks/{webhook}", permission::READ_WEBHOOKS => webhook_page),
+        page!(POST "/console/{account}/webhooks/{webhook}/test", by_apply => test),
+        page!(POST "/console/{account}/webhooks/{webhook}/pause", permission::WRITE_WEBHOOKS => set_active, false),
+        page!(POST "/console/{account}/webhooks/{webhook}/resume", permission::WRITE_WEBHOOKS => set_active, true),
+        page!(POST "/console/{account}/webhooks/{webhook}/new-secret", by_apply => new_secret),
+        page!(POST "/console/{account}/webhooks/{webhook}/replay", by_apply => replay),
+        page!(GET "/console/{account}/webhooks/{webhook}/delete", permission::WRITE_WEBHOOKS => ask_to_delete),
+        page!(POST "/console/{account}/webhooks/{webhook}/delete", by_apply => delete),
+        page!(GET "/console/{account}/new-webhook", permission::WRITE_WEBHOOKS => form::new_form),
+        page!(POST "/console/{account}/new-webhook", permission::WRITE_WEBHOOKS => form::create),
+        page!(GET "/console/{account}/webhooks/{webhook}/edit", permission::WRITE_WEBHOOKS => form::edit_form),
+        page!(POST "/console/{account}/webhooks/{webhook}/edit", permission::WRITE_WEBHOOKS => form::update),
     ]
 }
 
@@ -65,7 +70,7 @@ struct WebhookPage {
     events: String,
     health: Health,
     /// The problem and the next step, in one sentence.
-    told: String,
+    explanation: String,
     behind: String,
     is_active: bool,
     last_success: Option<Moment>,
@@ -141,12 +146,12 @@ impl Health {
     }
 }
 
-pub(super) fn page_of(account: AccountId, webhook: WebhookId) -> String {
+fn page_of(account: AccountId, webhook: WebhookId) -> String {
     format!("/console/{account}/webhooks/{webhook}")
 }
 
 /// The webhook in the path.
-pub(super) fn existing(permit: &Permit<ReadWebhooks>, call: &Call) -> Result<Stored<Webhook>, Problem> {
+fn existing(permit: &Permit<ReadWebhooks>, call: &Call) -> Result<Stored<Webhook>, Problem> {
     let id = call.parameter("webhook").parse().map_err(|_| bad_id())?;
     let missing = || Problem::not_found("There is no such webhook any more, or there never was.");
     webhook::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)
@@ -156,47 +161,47 @@ fn state_of(permit: &Permit<ReadWebhooks>, webhook: WebhookId) -> Result<Webhook
     webhook::state(permit.rows(), permit.account(), webhook)?.ok_or_else(bad_id)
 }
 
-async fn list(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadWebhooks>(&signed.view, &signed.view)?;
-    let now = signed.now(api);
+async fn list(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadWebhooks>()?;
+    let now = page.now();
     let row = |Stored { value: webhook, .. }: Stored<Webhook>| -> Result<WebhookRow, Problem> {
         let state = state_of(&permit, webhook.id)?;
         Ok(WebhookRow {
             id: webhook.id,
             host: webhook.url.host().to_owned(),
-            events: words_of(&webhook.types),
+            events: types_label(&webhook.types),
             health: Health::new(&state),
             last: state.last_success.map(|at| Moment::new(at, now)),
         })
     };
     let found = webhook::list(permit.rows(), permit.account())?.into_iter().map(row);
-    let page = Webhooks {
-        frame: Frame::new(api, call, signed, Section::Webhooks, "Webhooks")?,
+    let template = Webhooks {
+        frame: Frame::new(page, Section::Webhooks, "Webhooks")?,
         list: found.collect::<Result<_, _>>()?,
-        may_create: signed.holds(permission::WRITE_WEBHOOKS)? && signed.holds(permission::READ_AUDIT)?,
+        may_create: page.holds(permission::WRITE_WEBHOOKS)? && page.holds(permission::READ_AUDIT)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn webhook_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadWebhooks>(&signed.view, &signed.view)?;
-    let (rows, account, now) = (permit.rows(), permit.account(), signed.now(api));
-    let webhook = existing(&permit, call)?.value;
+async fn webhook_page(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadWebhooks>()?;
+    let (rows, account, now) = (permit.rows(), permit.account(), page.now());
+    let webhook = existing(&permit, page.call)?.value;
     let state = state_of(&permit, webhook.id)?;
-    let behind = api.app.webhook_is_behind(rows, account, &webhook, call.context.deadline).await?;
+    let behind = page.app.webhook_is_behind(rows, account, &webhook, page.deadline).await?;
     let letters = dead_letters(rows, account, webhook.id, None, usize::MAX)?;
     let numbers = (letters.first().map(|(first, _)| *first), letters.last().map(|(last, _)| *last));
     let (letters, more) = LetterRow::newest(letters, now);
-    let may_write = signed.holds(permission::WRITE_WEBHOOKS)?;
-    let page = WebhookPage {
-        frame: Frame::new(api, call, signed, Section::Webhooks, webhook.url.host())?,
+    let may_write = page.holds(permission::WRITE_WEBHOOKS)?;
+    let template = WebhookPage {
+        frame: Frame::new(page, Section::Webhooks, webhook.url.host())?,
         here: page_of(account, webhook.id),
         id: webhook.id,
         url: webhook.url.to_string(),
-        events: words_of(&webhook.types),
+        events: types_label(&webhook.types),
         health: Health::new(&state),
-        told: told(&state, now),
-        behind: words(behind),
+        explanation: explanation(&state, now),
+        behind: lag_label(behind),
         is_active: state.status == WebhookStatus::Active,
         last_success: state.last_success.map(|at| Moment::new(at, now)),
         last_error: state.last_error.map(|error| (Moment::new(error.at, now), error.what.to_string())),
@@ -205,13 +210,13 @@ async fn webhook_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         replays: state.replays.len(),
         range: (numbers.0.unwrap_or(state.position), numbers.1.unwrap_or(state.position)),
         may_write,
-        may_send: may_write && signed.holds(permission::READ_AUDIT)?,
+        may_send: may_write && page.holds(permission::READ_AUDIT)?,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 /// The problem, and what happens next. Empty for a webhook that works.
-fn told(state: &WebhookState, now: Timestamp) -> String {
+fn explanation(state: &WebhookState, now: Timestamp) -> String {
     let since = state.failing_since.map(|at| Moment::new(at, now));
     match (state.status, since) {
         (WebhookStatus::Active, None) => String::new(),
@@ -225,7 +230,7 @@ fn told(state: &WebhookState, now: Timestamp) -> String {
     }
 }
 
-fn words(behind: Behind) -> String {
+fn lag_label(behind: Behind) -> String {
     let Behind { events, may_be_more } = behind;
     let plural = if events == 1 { "" } else { "s" };
     match (events, may_be_more) {
@@ -236,112 +241,93 @@ fn words(behind: Behind) -> String {
     }
 }
 
-async fn test(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let id = named(call)?;
-    let request = signed.request(call)?;
-    let tried = api.app.try_webhook(&signed.caller, id, &request).await;
-    let (tried, _) = tried.map_err(|failure| signed.refused(call, failure))?;
+async fn test(page: &Page<'_>) -> Answer {
+    let id = id_in(page.call)?;
+    let request = page.request()?;
+    let tried = page.app.try_webhook(page.caller, id, &request).await;
+    let (tried, _) = tried.map_err(|failure| page.problem(failure))?;
     let answer = quoted(tried.answer.as_str());
-    let said = if tried.is_taken {
+    let message = if tried.is_taken {
         format!("The receiver took the test event. It answered {answer}.")
     } else {
         format!("The receiver did not take the test event: {answer}.")
     };
-    done(signed, &page_of(signed.account, id), &said, None)
+    page.done(&page_of(page.account, id), &message, None)
 }
 
-async fn pause(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_active(api, call, signed, false).await
-}
-
-async fn resume(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    set_active(api, call, signed, true).await
-}
-
-async fn set_active(api: &Api, call: &Call, signed: &SignedIn, is_active: bool) -> Answer {
-    must_hold(signed, permission::WRITE_WEBHOOKS)?;
-    let webhook = named(call)?;
-    let page = page_of(signed.account, webhook);
-    let (command, said, verb) = if is_active {
-        let said = "Events are sent from now on, those that have waited first.";
-        (WebhookCommand::Resume { webhook }, said, "pause")
+async fn set_active(page: &Page<'_>, is_active: bool) -> Answer {
+    let webhook = id_in(page.call)?;
+    let path = page_of(page.account, webhook);
+    let (command, message, verb) = if is_active {
+        let message = "Events are sent from now on, those that have waited first.";
+        (WebhookCommand::Resume { webhook }, message, "pause")
     } else {
         (WebhookCommand::Pause { webhook }, "The webhook is paused. Its events wait.", "resume")
     };
-    let revision = seen(call)?;
-    let rows = rows_for(api, signed, &signed.request(call)?);
+    let revision = seen(page.call)?;
+    let rows = page.rows()?;
     // Pausing or resuming does not change the row of the webhook itself, so the revision of that row does not show it.
-    let state = webhook::state(&rows, signed.account, webhook)?;
+    let state = webhook::state(&rows, page.account, webhook)?;
     if state.zip(revision).is_some_and(|(state, seen)| state.ordered > seen) {
         let why = "Somebody else has resumed or changed this webhook since. Nothing was undone.";
         return Err(Problem::precondition_failed(why));
     }
-    let changed = execute(api, call, signed, Vec::new(), order(command)).await?;
+    let changed = page.execute(action(command)).await?;
     if changed.reply == Reply::Changed(false) {
-        return done(signed, &page, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "Nothing was changed: it was so already.", None);
     }
     // The opposite requires the same permission.
-    done(signed, &page, said, Some(undo_of(&changed, format!("{page}/{verb}"))))
+    page.done(&path, message, Some(undo_of(&changed, format!("{path}/{verb}"))))
 }
 
-async fn new_secret(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let id = named(call)?;
-    let made = api.app.replace_webhook_secret(&signed.caller, id, &signed.request(call)?).await;
-    let (secret, _) = made.map_err(|failure| signed.refused(call, failure))?;
-    show_secret(api, call, signed, id, secret.expose(), false)
+async fn new_secret(page: &Page<'_>) -> Answer {
+    let id = id_in(page.call)?;
+    let made = page.app.replace_webhook_secret(page.caller, id, &page.request()?).await;
+    let (secret, _) = made.map_err(|failure| page.problem(failure))?;
+    show_secret(page, id, secret.expose(), false)
 }
 
 /// The response to the form contains the secret. It can be seen again only by sending the same form again.
-pub(super) fn show_secret(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    webhook: WebhookId,
-    secret: &str,
-    is_new: bool,
-) -> Answer {
+fn show_secret(page: &Page<'_>, webhook: WebhookId, secret: &str, is_new: bool) -> Answer {
     let title = if is_new { "The webhook is there" } else { "New secret" };
-    let frame = Frame::new(api, call, signed, Section::Webhooks, title)?;
-    let page = SecretPage { frame, secret, back: page_of(signed.account, webhook), is_new };
-    show(signed, call, StatusCode::OK, &page)
+    let frame = Frame::new(page, Section::Webhooks, title)?;
+    let template = SecretPage { frame, secret, back: page_of(page.account, webhook), is_new };
+    page.show(&template)
 }
 
-async fn replay(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let webhook = named(call)?;
-    let Range { from, to } = fields_of(call)?;
-    execute(api, call, signed, Vec::new(), order(WebhookCommand::Replay { webhook, from, to })).await?;
-    let said = if from == to {
+async fn replay(page: &Page<'_>) -> Answer {
+    let webhook = id_in(page.call)?;
+    let Range { from, to } = page.form()?;
+    page.execute(action(WebhookCommand::Replay { webhook, from, to })).await?;
+    let message = if from == to {
         format!("Event {from} is sent again.")
     } else {
         format!("The events {from} to {to} are sent again, when nothing new is to be sent.")
     };
-    done(signed, &page_of(signed.account, webhook), &said, None)
+    page.done(&page_of(page.account, webhook), &message, None)
 }
 
-async fn ask_to_delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_WEBHOOKS)?;
-    let permit = signed.caller.authorize::<ReadWebhooks>(&signed.view, &signed.view)?;
-    let webhook = existing(&permit, call)?.value;
+async fn ask_to_delete(page: &Page<'_>) -> Answer {
+    let webhook = existing(&page.permit()?, page.call)?.value;
     let question = format!("Delete the webhook to {}?", quoted(webhook.url.host()));
-    let frame = Frame::new(api, call, signed, Section::Webhooks, question)?;
+    let frame = Frame::new(page, Section::Webhooks, question)?;
     let text = "The receiver gets no more events, and its secret is gone. You can pause it instead.";
     let same = by_api(&frame, "DELETE", &format!("webhooks/{}", webhook.id));
-    ask_first(signed, call, frame, text, "Delete webhook", page_of(signed.account, webhook.id), same)
+    ask_first(page, frame, text, "Delete webhook", page_of(page.account, webhook.id), same)
 }
 
-async fn delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let rows = rows_for(api, signed, &signed.request(call)?);
-    let webhook = existing(&signed.caller.authorize::<ReadWebhooks>(&signed.view, &rows)?, call)?.value;
-    execute(api, call, signed, Vec::new(), order(WebhookCommand::Delete { webhook: webhook.id })).await?;
-    let said = format!("The webhook to {} was deleted.", quoted(webhook.url.host()));
-    done(signed, &format!("/console/{}/webhooks", signed.account), &said, None)
+async fn delete(page: &Page<'_>) -> Answer {
+    let webhook = existing(&page.permit()?, page.call)?.value;
+    page.execute(action(WebhookCommand::Delete { webhook: webhook.id })).await?;
+    let message = format!("The webhook to {} was deleted.", quoted(webhook.url.host()));
+    page.done(&format!("/console/{}/webhooks", page.account), &message, None)
 }
 
-fn named(call: &Call) -> Result<WebhookId, Problem> {
+fn id_in(call: &Call) -> Result<WebhookId, Problem> {
     call.parameter("webhook").parse().map_err(|_| bad_id())
 }
 
-fn order(command: WebhookCommand) -> Action {
+fn action(command: WebhookCommand) -> Action {
     Action::Console(ConsoleCommand::Webhooks(command))
 }
 
@@ -363,13 +349,13 @@ mod tests {
 
     #[test]
     fn no_more_is_said_than_was_counted() {
-        for (events, may_be_more, said) in [
+        for (events, may_be_more, message) in [
             (0, false, "Up to date"),
             (0, true, "No events behind, as far as was counted"),
             (1, false, "1 event behind"),
             (2, true, "At least 2 events behind"),
         ] {
-            assert_eq!(words(Behind { events, may_be_more }), said);
+            assert_eq!(lag_label(Behind { events, may_be_more }), message);
         }
     }
 }

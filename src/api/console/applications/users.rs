@@ -3,17 +3,14 @@
 
 use askama::Template;
 use serde::Deserialize;
-use warp::http::StatusCode;
 
 use super::page_of;
-use crate::api::call::{Call, bad_id};
-use crate::api::console::forms::{execute, fields_of};
-use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::Answer;
+use crate::api::call::bad_id;
+use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{Names, Somebody};
-use crate::api::console::signed_in::SignedIn;
+use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
-use crate::api::console::undo::must_hold;
-use crate::api::{Answer, Api};
 use crate::app::Permit;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
@@ -57,17 +54,17 @@ struct Consents {
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct Cursor {
     after: Option<String>,
 }
 
 #[derive(Deserialize)]
-struct Chosen {
+struct ConsentInput {
     consent: String,
 }
 
 /// The consents that were found, and the last user that was read if there are more.
-type Found = (Vec<(UserId, ClientId, Consent)>, Option<UserId>);
+type ConsentPage = (Vec<(UserId, ClientId, Consent)>, Option<UserId>);
 
 const PAGE: usize = 25;
 /// The maximum number of users that are read for one page.
@@ -77,12 +74,11 @@ impl Users {
     /// The users of one application, or of all.
     pub(super) async fn of(
         permit: &Permit<ReadClients>,
-        call: &Call,
-        signed: &SignedIn,
+        page: &Page<'_>,
         client: Option<ClientId>,
         now: Timestamp,
     ) -> Result<Self, Problem> {
-        let Asked { after } = call.query()?;
+        let Cursor { after } = page.call.query()?;
         let after = after.and_then(|after| after.parse().ok());
         let permit = permit.clone();
         let looking = tokio::task::spawn_blocking(move || find(&permit, client.as_ref(), after, now));
@@ -91,24 +87,25 @@ impl Users {
             Problem::internal()
         })?;
         let (found, last) = found?;
-        let names = Names::new(signed)?;
+        let names = Names::new(page)?;
         let row = |(user, client, consent): &(UserId, ClientId, Consent)| -> Result<Row, Problem> {
-            let is_known = client::find(&signed.view, signed.account, client)?.is_some();
+            let is_known = client::find(page.view, page.account, client)?.is_some();
             let scopes = consent.scopes.iter().map(ToString::to_string).collect::<Vec<_>>();
             Ok(Row {
                 key: format!("{user} {client}"),
                 user: names.of(&Principal::User(*user))?,
                 name: consent.client_name.to_string(),
-                page: is_known.then(|| page_of(signed.account, client)),
+                page: is_known.then(|| page_of(page.account, client)),
                 scopes: scopes.join(", "),
                 given: Moment::new(consent.given_at, now),
             })
         };
         Ok(Self {
             rows: found.iter().map(row).collect::<Result<_, _>>()?,
-            next: last.map(|last| format!("{}?{}", call.path(), encode(&[("after", &last.to_string())]))),
+            next: last
+                .map(|last| format!("{}?{}", page.call.path(), encode(&[("after", &last.to_string())]))),
             is_rest: after.is_some(),
-            may_withdraw: signed.holds(permission::WRITE_CLIENTS)?,
+            may_withdraw: page.holds(permission::WRITE_CLIENTS)?,
         })
     }
 }
@@ -119,13 +116,13 @@ fn find(
     client: Option<&ClientId>,
     after: Option<UserId>,
     now: Timestamp,
-) -> Result<Found, Rejection> {
+) -> Result<ConsentPage, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
     let (users, mut found) = (user::list(rows, account, after, LOOKED_AT)?, Vec::new());
     for id in users.iter().map(|row| row.value.id) {
         let connected = consent::connected(rows, account, id, now)?.into_iter();
-        let wanted = connected.filter(|(of, _)| client.is_none_or(|client| client == of));
-        found.extend(wanted.map(|(of, consent)| (id, of, consent)));
+        let matching = connected.filter(|(of, _)| client.is_none_or(|client| client == of));
+        found.extend(matching.map(|(of, consent)| (id, of, consent)));
         if found.len() >= PAGE {
             return Ok((found, Some(id)));
         }
@@ -134,24 +131,23 @@ fn find(
     Ok((found, last))
 }
 
-pub(super) async fn consents(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadClients>(&signed.view, &signed.view)?;
-    let users = Users::of(&permit, call, signed, None, signed.now(api)).await?;
-    let frame = Frame::new(api, call, signed, Section::Applications, "Allowed applications")?;
+pub(super) async fn consents(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadClients>()?;
+    let users = Users::of(&permit, page, None, page.now()).await?;
+    let frame = Frame::new(page, Section::Applications, "Allowed applications")?;
     let first = users.rows.first().and_then(|row| row.key.split(' ').next()).unwrap_or("me").to_owned();
-    show(signed, call, StatusCode::OK, &Consents { frame, here: call.path(), first, users })
+    page.show(&Consents { frame, here: page.call.path(), first, users })
 }
 
 /// Withdraws the consent of a user to an application, and redirects to the page with the button.
-pub(super) async fn withdraw(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_CLIENTS)?;
-    let Chosen { consent } = fields_of(call)?;
+pub(super) async fn withdraw(page: &Page<'_>) -> Answer {
+    let ConsentInput { consent } = page.form()?;
     let (user, client) = consent.split_once(' ').ok_or_else(bad_id)?;
     let user = user.parse().map_err(|_| bad_id())?;
     let client = ClientId::parse(client).map_err(|_| bad_id())?;
     let action = Action::OpenId(OpenIdCommand::Withdraw { user, client });
-    execute(api, call, signed, Vec::new(), action).await?;
-    let said = "The user is signed out of the application. It has to ask again for what it may have.";
-    let path = call.path();
-    done(signed, path.strip_suffix("/withdraw").unwrap_or(&path), said, None)
+    page.execute(action).await?;
+    let message = "The user is signed out of the application. It has to ask again for what it may have.";
+    let path = page.call.path();
+    page.done(path.strip_suffix("/withdraw").unwrap_or(&path), message, None)
 }

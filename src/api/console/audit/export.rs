@@ -10,10 +10,9 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
-use crate::api::call::Call;
+use crate::api::Answer;
 use crate::api::console::csv;
-use crate::api::console::signed_in::SignedIn;
-use crate::api::{Answer, Api};
+use crate::api::console::page::Page;
 use crate::app::admit::reads::LongRead;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadAudit;
@@ -26,7 +25,7 @@ use crate::http::problem::Problem;
 use crate::http::stream;
 
 #[derive(Default, Deserialize)]
-struct Asked {
+struct ExportQuery {
     #[serde(default)]
     format: Format,
 }
@@ -46,7 +45,7 @@ struct Export {
     session: SessionId,
     chain: Chain,
     trail: TrailName,
-    wanted: Wanted,
+    filter: Wanted,
     format: Format,
     to: mpsc::Sender<io::Result<Bytes>>,
 }
@@ -56,17 +55,17 @@ const AT_ONCE: usize = 1_000;
 /// How long one read may take.
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(super) async fn export(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadAudit>(&signed.view, &signed.view)?;
-    let (Asked { format }, asked) = (call.query()?, call.query::<super::Asked>()?);
-    let wanted = asked.wanted(signed)?;
-    let (account, trail) = (permit.account(), asked.trail());
-    let reading = signed.begin_long_read(api, call)?;
-    api.saw(call, signed.caller.asks(), "audit.read", trail.text().to_owned(), true);
+pub(super) async fn export(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadAudit>()?;
+    let (ExportQuery { format }, query) = (page.call.query()?, page.call.query::<super::AuditQuery>()?);
+    let filter = query.filter(page)?;
+    let (account, trail) = (permit.account(), query.trail());
+    let reading = page.begin_long_read()?;
+    page.audit("audit.read", trail.text().to_owned(), true);
     let (to, parts) = mpsc::channel(2);
     let chain = Chain { account, trail: trail.into() };
-    let (app, session) = (Arc::clone(&api.app), signed.caller.session());
-    let export = Export { app, session, chain, trail, wanted, format, to };
+    let (app, session) = (Arc::clone(page.app), page.caller.session());
+    let export = Export { app, session, chain, trail, filter, format, to };
     tokio::spawn(export.run(reading));
     let (content_type, extension) = match format {
         Format::Csv => ("text/csv; charset=utf-8", "csv"),
@@ -110,10 +109,10 @@ impl Export {
                 return Err(io::Error::other("old records have ended meanwhile"));
             }
             let end = *last.get_or_insert(head.sequence);
-            let (wanted, at) = (self.wanted.clone(), (Order::OldestFirst, after));
+            let (filter, at) = (self.filter.clone(), (Order::OldestFirst, after));
             let reading =
                 self.app.read_trail(&rows, account, trail, Instant::now() + READ_TIMEOUT, move |records| {
-                    page(records, &head, &wanted, at, AT_ONCE)
+                    page(records, &head, &filter, at, AT_ONCE)
                 });
             let found = match reading.await {
                 Ok(found) => found,
@@ -142,7 +141,7 @@ impl Export {
 
     /// Whether the file has all records. Only a log without gaps can be verified.
     fn is_whole(&self) -> bool {
-        self.wanted == Wanted::default()
+        self.filter == Wanted::default()
     }
 
     fn beginning(&self, head: &AuditHead) -> io::Result<String> {

@@ -3,22 +3,19 @@
 use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
-use warp::http::StatusCode;
 
-use super::words;
-use crate::api::call::Call;
-use crate::api::console::cluster_words::grouped;
-use crate::api::console::frame::{Frame, Section, show};
+use super::labels;
+use crate::api::Answer;
+use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::Names;
-use crate::api::console::signed_in::SignedIn;
+use crate::api::console::numbers::grouped;
+use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
-use crate::api::{Answer, Api};
 use crate::app::permit::ReadAudit;
 use crate::app::record::{RecordView, TrailName};
-use crate::domain::audit;
 use crate::domain::authority::permission;
 use crate::domain::user::{self, UserStatus};
-use crate::domain::{AccountId, Actor, Principal, Rejection, RoleName, membership, role, service};
+use crate::domain::{AccountId, Actor, Principal, Rejection, RoleName, audit, membership, role, service};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
@@ -51,19 +48,19 @@ struct Compared {
 }
 
 /// A target whose earlier state can be shown.
-enum Thing {
+enum Target {
     Principal(Principal),
     Role(RoleName),
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct RecordQuery {
     trail: Option<TrailName>,
 }
 
-pub(super) async fn record(api: &Api, call: &Call, signed: &SignedIn, sequence: &str) -> Answer {
-    let permit = signed.caller.authorize::<ReadAudit>(&signed.view, &signed.view)?;
-    let trail = call.query::<Asked>()?.trail.unwrap_or_default();
+pub(super) async fn record(page: &Page<'_>, sequence: &str) -> Answer {
+    let permit = page.permit::<ReadAudit>()?;
+    let trail = page.call.query::<RecordQuery>()?.trail.unwrap_or_default();
     let (rows, account) = (permit.rows(), permit.account());
     let head = audit::head(rows, account, trail.into())?;
     let missing = || Problem::not_found("There is no such record, or it is kept no longer.");
@@ -71,51 +68,51 @@ pub(super) async fn record(api: &Api, call: &Call, signed: &SignedIn, sequence: 
     if head.first == 0 || !(head.first..=head.sequence).contains(&sequence) {
         return Err(missing());
     }
-    let deadline = call.context.deadline;
-    let reading = api.app.read_trail(rows, account, trail.into(), deadline, move |log| log.at(sequence));
+    let deadline = page.deadline;
+    let reading = page.app.read_trail(rows, account, trail.into(), deadline, move |log| log.at(sequence));
     let found = reading.await?;
-    api.saw(call, signed.caller.asks(), "audit.read", trail.text().to_owned(), true);
+    page.audit("audit.read", trail.text().to_owned(), true);
     let list = format!("/console/{account}/audit");
     let query = if trail == TrailName::Checks { "?trail=checks" } else { "" };
-    let beside = |sequence: u64| format!("{list}/{sequence}{query}");
+    let url_of = |sequence: u64| format!("{list}/{sequence}{query}");
     let who = match &found.by {
         Actor::SignedIn { principal, .. } => {
-            let somebody = Names::new(signed)?.of(principal)?;
+            let somebody = Names::new(page)?.of(principal)?;
             Some((somebody.name, somebody.page))
         }
         Actor::Anonymous | Actor::System | Actor::KeyHolder(_) => None,
     };
-    let what = words::done(&found.action).to_owned();
-    let then = as_it_was(signed, &found.target, found.revision)?;
-    let page = Record {
-        frame: Frame::new(api, call, signed, Section::Audit, what.clone())?,
+    let what = labels::done(&found.action).to_owned();
+    let then = as_it_was(page, &found.target, found.revision)?;
+    let template = Record {
+        frame: Frame::new(page, Section::Audit, what.clone())?,
         what,
-        at: Moment::new(found.at, signed.now(api)),
+        at: Moment::new(found.at, page.now()),
         number: grouped(sequence),
         who,
-        before: (sequence > head.first).then(|| beside(sequence - 1)),
-        after: (sequence < head.sequence).then(|| beside(sequence + 1)),
+        before: (sequence > head.first).then(|| url_of(sequence - 1)),
+        after: (sequence < head.sequence).then(|| url_of(sequence + 1)),
         is_too_old: then.is_none(),
         then: then.unwrap_or_default(),
         api_query: format!("?trail={}&after={}&limit=1&raw=true", trail.text(), sequence - 1),
         list: format!("{list}{query}"),
         shown: RecordView::new(found),
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 /// The state of the target before and after a revision. `None` if the revision is no longer kept.
-fn as_it_was(signed: &SignedIn, target: &str, revision: u64) -> Result<Option<Vec<Compared>>, Problem> {
-    let Some(thing) = Thing::of(target) else { return Ok(Some(Vec::new())) };
-    if !signed.holds(thing.permission())? {
+fn as_it_was(page: &Page<'_>, target: &str, revision: u64) -> Result<Option<Vec<Compared>>, Problem> {
+    let Some(resource) = Target::of(target) else { return Ok(Some(Vec::new())) };
+    if !page.holds(resource.permission())? {
         return Ok(Some(Vec::new()));
     }
-    let past = |revision: u64| signed.view.as_of(revision);
+    let past = |revision: u64| page.view.as_of(revision);
     let (Ok(before), Ok(after)) = (past(revision.saturating_sub(1)), past(revision)) else {
         return Ok(None);
     };
-    let of = |rows: &View| thing.facts(rows, signed.account);
-    let (before, after, now) = (of(&before)?, of(&after)?, of(&signed.view)?);
+    let of = |rows: &View| resource.facts(rows, page.account);
+    let (before, after, now) = (of(&before)?, of(&after)?, of(page.view)?);
     let rows = before.into_iter().zip(after).zip(now).map(|((before, after), now)| Compared {
         name: now.0,
         before: before.1,
@@ -131,7 +128,7 @@ impl Compared {
     }
 }
 
-impl Thing {
+impl Target {
     /// The last principal in a target, or else the role.
     fn of(target: &str) -> Option<Self> {
         let principal = target.split(' ').filter_map(super::principal).next_back();

@@ -6,14 +6,12 @@ use std::time::Duration;
 use askama::Template;
 use serde::Deserialize;
 use tokio::time::Instant;
-use warp::http::StatusCode;
 use warp::http::header::{HeaderName, HeaderValue};
 
-use crate::api::call::Call;
-use crate::api::console::cluster_words::grouped;
-use crate::api::console::frame::{Frame, Section, show};
-use crate::api::console::signed_in::SignedIn;
-use crate::api::{Answer, Api, reply};
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::numbers::grouped;
+use crate::api::console::page::Page;
+use crate::api::{Answer, reply};
 use crate::app::Failure;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{TrailName, hex};
@@ -56,7 +54,7 @@ struct Reached {
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct VerifyQuery {
     trail: Option<TrailName>,
     /// The last record of the previous step, and its hash.
     after: Option<u64>,
@@ -68,21 +66,21 @@ const STEP: Duration = Duration::from_secs(2);
 /// The number of records in one read.
 const AT_ONCE: u64 = 4_096;
 
-pub(super) async fn verify(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let permit = signed.caller.authorize::<ReadAudit>(&signed.view, &signed.view)?;
-    let asked: Asked = call.query()?;
-    let _reading = signed.begin_long_read(api, call)?;
-    let trail = asked.trail.unwrap_or_default();
+pub(super) async fn verify(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadAudit>()?;
+    let query: VerifyQuery = page.call.query()?;
+    let _reading = page.begin_long_read()?;
+    let trail = query.trail.unwrap_or_default();
     let (rows, account) = (permit.rows(), permit.account());
     let chain = Chain { account, trail: trail.into() };
     let head = audit::head(rows, account, chain.trail)?;
-    let mut reached = asked.reached(&head);
+    let mut reached = query.reached(&head);
     let path = format!("/console/{account}/audit/verify?trail={}", trail.text());
     let mut outcome = Outcome::default();
-    let end = call.context.deadline.min(Instant::now() + STEP);
+    let end = page.deadline.min(Instant::now() + STEP);
     while reached.sequence < head.sequence {
         let last = head.sequence.min(reached.sequence.saturating_add(AT_ONCE));
-        let reading = api.app.read_trail(rows, account, chain.trail, call.context.deadline, move |records| {
+        let reading = page.app.read_trail(rows, account, chain.trail, page.deadline, move |records| {
             follow(records, chain, reached, last)
         });
         match reading.await {
@@ -111,18 +109,18 @@ pub(super) async fn verify(api: &Api, call: &Call, signed: &SignedIn) -> Answer 
     }
     // The header also works without JavaScript.
     let next = outcome.rest.as_ref().map(|(.., next)| HeaderValue::from_str(&format!("0; url={next}")));
-    let page = Verified {
-        frame: Frame::new(api, call, signed, Section::Audit, "Verify the audit log")?,
+    let template = Verified {
+        frame: Frame::new(page, Section::Audit, "Verify the audit log")?,
         list: format!("/console/{account}/audit"),
         is_checks: trail == TrailName::Checks,
         first: grouped(head.first),
         last: grouped(head.sequence),
         count: grouped(count(&head)),
         hash: hex(&head.hash),
-        today: reply::time(signed.now(api)).chars().take(10).collect(),
+        today: reply::time(page.now()).chars().take(10).collect(),
         outcome,
     };
-    let mut response = show(signed, call, StatusCode::OK, &page)?;
+    let mut response = page.show(&template)?;
     if let Some(Ok(next)) = next {
         response.headers_mut().insert(HeaderName::from_static("refresh"), next);
     }
@@ -133,7 +131,7 @@ fn count(head: &AuditHead) -> u64 {
     if head.first == 0 { 0 } else { head.sequence - head.first + 1 }
 }
 
-impl Asked {
+impl VerifyQuery {
     /// The record after which to continue, or to start.
     fn reached(&self, head: &AuditHead) -> Reached {
         let first = head.first.saturating_sub(1);

@@ -10,12 +10,11 @@ use tokio::time::{Duration, Instant, timeout};
 use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
-use crate::api::call::Call;
+use crate::api::Answer;
 use crate::api::console::csv;
-use crate::api::console::signed_in::SignedIn;
+use crate::api::console::page::Page;
 use crate::api::console::users::Filters;
 use crate::api::reply::time;
-use crate::api::{Answer, Api};
 use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Wanted, locked_until};
@@ -44,14 +43,13 @@ const PART: usize = 500;
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Exports all users that match the filters.
-pub(super) async fn all(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    signed.caller.authorize::<ReadUsers>(&signed.view, &signed.view)?;
-    let wanted = call.query::<Filters>()?.wanted(signed.now(api))?;
-    let reading = signed.begin_long_read(api, call)?;
+pub(super) async fn all(page: &Page<'_>) -> Answer {
+    let filter = page.call.query::<Filters>()?.filter(page.now())?;
+    let reading = page.begin_long_read()?;
     let (to, parts) = mpsc::channel(4);
-    let (app, caller) = (Arc::clone(&api.app), signed.caller.clone());
+    let (app, caller) = (Arc::clone(page.app), page.caller.clone());
     tokio::spawn(async move {
-        let sent = send(&app, &caller, &wanted, &to).await;
+        let sent = send(&app, &caller, &filter, &to).await;
         // A stalled download must not block another one.
         drop(reading);
         if let Err(failure) = sent {
@@ -64,11 +62,11 @@ pub(super) async fn all(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
 }
 
 /// Exports the users with these ids.
-pub(super) fn these(api: &Api, signed: &SignedIn, permit: &Permit<ReadUsers>, ids: &[String]) -> Answer {
+pub(super) fn these(page: &Page<'_>, permit: &Permit<ReadUsers>, ids: &[String]) -> Answer {
     let mut text = head();
     for id in ids.iter().filter_map(|id| id.parse().ok()) {
         if let Some(row) = user::find(permit.rows(), permit.account(), id)? {
-            text.push_str(&line(permit, &row.value, signed.now(api))?);
+            text.push_str(&line(permit, &row.value, page.now())?);
         }
     }
     let mut response = Response::new(text.into());
@@ -85,7 +83,7 @@ fn as_file(mut response: Response) -> Response {
 async fn send(
     app: &App,
     caller: &Caller,
-    wanted: &Wanted,
+    filter: &Wanted,
     to: &mpsc::Sender<io::Result<Bytes>>,
 ) -> Result<(), Failure> {
     let (mut after, mut text) = (None, head());
@@ -95,9 +93,9 @@ async fn send(
         let caller = app.browser_caller(&view, caller.account(), caller.session())?;
         let (permit, now) = (caller.authorize::<ReadUsers>(&view, &view)?, app.now(&view));
         drop(view);
-        let wanted = wanted.clone();
+        let filter = filter.clone();
         let reading = tokio::task::spawn_blocking(move || -> Result<_, Rejection> {
-            let (users, reached) = wanted.by_id(&permit, after, PART, now)?;
+            let (users, reached) = filter.by_id(&permit, after, PART, now)?;
             let lines = users.iter().map(|user| line(&permit, user, now)).collect::<Result<String, _>>()?;
             Ok((lines, reached))
         });

@@ -4,14 +4,14 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use crate::api::call::Call;
+use crate::api::Answer;
 use crate::api::console::cluster::{Operator, Tabs, tabs};
-use crate::api::console::cluster_words::grouped;
-use crate::api::console::forms::{ask_first, fields_of};
-use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::forms::ask_first;
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::numbers::grouped;
+use crate::api::console::page::Page;
 use crate::api::console::settings::rule_of;
 use crate::api::console::time::Moment;
-use crate::api::{Answer, Api};
 use crate::app::mail::{MailStatus, NewMailServer};
 use crate::app::openid::assurance::Assurance;
 use crate::app::{Failure, Request};
@@ -121,59 +121,51 @@ impl Form {
     }
 }
 
-pub(super) async fn server_page(api: &Api, call: &Call, operator: &Operator) -> Answer {
-    let server = api.app.mail_server(&operator.signed.view)?;
+pub(super) async fn server_page(page: &Page<'_>, operator: &Operator) -> Answer {
+    let server = page.app.mail_server(page.view)?;
     let stored = server.map(Form::of).unwrap_or_default();
-    show_server(api, call, operator, &stored, None)
+    show_server(page, operator, &stored, None)
 }
 
 /// The page, with the typed values and the reason for the rejection.
-fn show_server(
-    api: &Api,
-    call: &Call,
-    operator: &Operator,
-    form: &Form,
-    refusal: Option<(&str, &str)>,
-) -> Answer {
-    let signed = &operator.signed;
-    let (view, now) = (&signed.view, signed.now(api));
-    let MailStatus { queued, oldest_queued_at, sent, failed, answer } = api.app.mail_status(view)?;
+fn show_server(page: &Page<'_>, operator: &Operator, form: &Form, refusal: Option<(&str, &str)>) -> Answer {
+    let (view, now) = (page.view, page.now());
+    let MailStatus { queued, oldest_queued_at, sent, failed, answer } = page.app.mail_status(view)?;
     let fields = form.fields(refusal);
-    let has_place = refusal.is_some_and(|(name, _)| fields.iter().any(|field| field.name == name));
-    let lacks_factor = signed.browser.within_reach == Assurance::Password;
-    let page = ServerPage {
-        frame: Frame::new(api, call, signed, Section::Cluster, "Mail server")?,
+    let has_field = refusal.is_some_and(|(name, _)| fields.iter().any(|field| field.name == name));
+    let lacks_factor = page.browser.within_reach == Assurance::Password;
+    let template = ServerPage {
+        frame: Frame::new(page, Section::Cluster, "Mail server")?,
         tabs: tabs("Mail"),
-        has_server: api.app.mail_server(view)?.is_some(),
+        has_server: page.app.mail_server(view)?.is_some(),
         sent: grouped(sent as u64),
         failed: grouped(failed as u64),
         queued: grouped(queued as u64),
         oldest: oldest_queued_at.map(|at| Moment::new(at, now)),
         answer: answer.map(String::from).unwrap_or_default(),
         may_order: operator.may_order(),
-        add_factor: lacks_factor.then(|| format!("{}/factors", signed.place.endpoints)),
+        add_factor: lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints)),
         fields,
-        error: refusal.filter(|_| !has_place).map(|(_, rule)| rule.to_owned()),
+        error: refusal.filter(|_| !has_field).map(|(_, rule)| rule.to_owned()),
     };
     let status = if refusal.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
 /// Records who changes the mail server: the owner of the server can read the links in all mails.
-async fn sign(api: &Api, operator: &Operator, what: &str, request: &Request) -> Result<(), Failure> {
-    let (signed, reason) = (&operator.signed, Label::parse("in the console")?);
-    api.app.sign_order(&signed.caller, &signed.browser, what.to_owned(), &reason, request).await
+async fn sign(page: &Page<'_>, what: &str, request: &Request) -> Result<(), Failure> {
+    let reason = Label::parse("in the console")?;
+    page.app.sign_order(page.caller, page.browser, what.to_owned(), &reason, request).await
 }
 
-pub(super) async fn save(api: &Api, call: &Call, operator: &Operator) -> Answer {
+pub(super) async fn save(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
-    let signed = &operator.signed;
-    let form: Form = fields_of(call)?;
-    let request = signed.request(call)?;
-    let signing = sign(api, operator, "set the mail server", &request).await;
-    signing.map_err(|failure| signed.refused(call, failure))?;
+    let form: Form = page.form()?;
+    let request = page.request()?;
+    let signing = sign(page, "set the mail server", &request).await;
+    signing.map_err(|failure| page.problem(failure))?;
     let Form { url, user, password, from, reply_to, rate } = &form;
-    let wanted = NewMailServer {
+    let server = NewMailServer {
         url: url.trim().to_owned(),
         user: user.clone(),
         password: password.clone(),
@@ -181,40 +173,38 @@ pub(super) async fn save(api: &Api, call: &Call, operator: &Operator) -> Answer 
         reply_to: reply_to.clone(),
         rate: *rate,
     };
-    let set = match api.app.set_mail_server(wanted, &request).await {
+    let set = match page.app.set_mail_server(server, &request).await {
         Ok(set) => set,
         Err(failure) => {
-            let Some(rule) = rule_of(&failure) else { return Err(signed.refused(call, failure)) };
+            let Some(rule) = rule_of(&failure) else { return Err(page.problem(failure)) };
             let mut name = "";
             if let Failure::Rejected(Rejection::Invalid { field, .. }) = &failure {
                 name = field;
             }
-            return show_server(api, call, operator, &form, Some((name, rule.as_str())));
+            return show_server(page, operator, &form, Some((name, rule.as_str())));
         }
     };
-    let said = match api.app.try_mail_server(&set.view, call.context.deadline).await? {
+    let message = match page.app.try_mail_server(&set.view, page.deadline).await? {
         None => "Saved. The mail server answers, and mails are sent.".to_owned(),
         Some(fault) => format!("Saved, but this node cannot use the mail server: {fault}"),
     };
-    done(signed, HOME, &said, None)
+    page.done(HOME, &message, None)
 }
 
-pub(super) async fn ask_to_remove(api: &Api, call: &Call, operator: &Operator) -> Answer {
+pub(super) async fn ask_to_remove(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
-    let signed = &operator.signed;
-    let frame = Frame::new(api, call, signed, Section::Cluster, "Remove the mail server?")?;
+    let frame = Frame::new(page, Section::Cluster, "Remove the mail server?")?;
     let text = "No account sends mails any more: nobody can ask for a new password, and administrators hand \
                 links on themselves. The password of the server is forgotten.";
     let same = "conclave mail remove   # DELETE /v1/cluster/mail".to_owned();
-    ask_first(signed, call, frame, text, "Remove it", HOME.to_owned(), same)
+    ask_first(page, frame, text, "Remove it", HOME.to_owned(), same)
 }
 
-pub(super) async fn remove(api: &Api, call: &Call, operator: &Operator) -> Answer {
+pub(super) async fn remove(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
-    let signed = &operator.signed;
-    let request = signed.request(call)?;
-    let refused = |failure| -> Problem { signed.refused(call, failure) };
-    sign(api, operator, "remove the mail server", &request).await.map_err(refused)?;
-    api.app.remove_mail_server(&request).await.map_err(refused)?;
-    done(signed, HOME, "The mail server is removed. No more mails are sent.", None)
+    let request = page.request()?;
+    let refused = |failure| -> Problem { page.problem(failure) };
+    sign(page, "remove the mail server", &request).await.map_err(refused)?;
+    page.app.remove_mail_server(&request).await.map_err(refused)?;
+    page.done(HOME, "The mail server is removed. No more mails are sent.", None)
 }

@@ -7,14 +7,13 @@ use warp::http::StatusCode;
 use warp::http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue};
 use warp::reply::Response;
 
-use super::words;
-use crate::api::call::{Call, bad_id};
-use crate::api::console::forms::{Change, Errors, execute, fields_of, undo_of};
-use crate::api::console::frame::{Frame, Section, done, show};
+use super::labels;
+use crate::api::Answer;
+use crate::api::call::bad_id;
+use crate::api::console::forms::{Change, Errors, undo_of};
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::page::Page;
 use crate::api::console::settings::rule_of;
-use crate::api::console::signed_in::SignedIn;
-use crate::api::console::undo::{must_hold, rows_for};
-use crate::api::{Answer, Api};
 use crate::app::mail::{built_in_text, languages};
 use crate::app::permit::ReadSettings;
 use crate::app::{Done, Failure};
@@ -45,7 +44,7 @@ struct TextPage {
     when: &'static str,
     /// The languages of this mail: address, label, and whether it is the current one.
     languages: Vec<(String, &'static str, bool)>,
-    typed: Typed,
+    input: TextInput,
     /// The placeholders that the text may contain, in braces.
     placeholders: Vec<String>,
     is_own: bool,
@@ -54,12 +53,12 @@ struct TextPage {
     theirs: Option<MailText>,
     errors: Errors,
     /// The result for a text that is not saved yet.
-    said: Option<&'static str>,
+    message: Option<&'static str>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Typed {
+struct TextInput {
     subject: String,
     body: String,
     /// The revision of the text that was changed.
@@ -67,7 +66,7 @@ struct Typed {
 }
 
 /// The text in the path.
-struct Named {
+struct TextId {
     account: AccountId,
     kind: TextKind,
     language: Label,
@@ -75,22 +74,22 @@ struct Named {
 
 /// The values that a page shows in addition to the stored text.
 #[derive(Default)]
-struct Shown {
-    typed: Option<Typed>,
+struct FormState {
+    input: Option<TextInput>,
     is_stale: bool,
     errors: Option<Errors>,
-    said: Option<&'static str>,
+    message: Option<&'static str>,
 }
 
 /// A mail contains inline styles. The sandbox gives the page its own origin, without scripts and forms.
 const POLICY: &str = "sandbox; default-src 'none'; style-src 'unsafe-inline'; form-action 'none'; \
     frame-ancestors 'none'; base-uri 'none'";
 
-impl Named {
-    fn read(call: &Call, signed: &SignedIn) -> Result<Self, Problem> {
-        let kind = TextKind::parse(call.parameter("kind")).map_err(|_| bad_id())?;
-        let language = languages().find(|tag| *tag == call.parameter("language")).ok_or_else(bad_id)?;
-        Ok(Self { account: signed.account, kind, language: Label::parse(language)? })
+impl TextId {
+    fn read(page: &Page<'_>) -> Result<Self, Problem> {
+        let kind = TextKind::parse(page.call.parameter("kind")).map_err(|_| bad_id())?;
+        let language = languages().find(|tag| *tag == page.call.parameter("language")).ok_or_else(bad_id)?;
+        Ok(Self { account: page.account, kind, language: Label::parse(language)? })
     }
 
     fn page(&self) -> String {
@@ -111,7 +110,7 @@ impl Named {
     }
 }
 
-impl Typed {
+impl TextInput {
     fn text(&self) -> MailText {
         // Browsers send line breaks as `\r\n`.
         MailText { subject: self.subject.trim().to_owned(), text: self.body.replace("\r\n", "\n") }
@@ -131,140 +130,131 @@ fn name_of(language: &'static str) -> &'static str {
 }
 
 /// All texts, in the language of the account. `None` if the user may not read them.
-pub(super) fn list(signed: &SignedIn) -> Result<Option<Vec<TextRow>>, Problem> {
-    if !signed.holds(permission::READ_SETTINGS)? {
+pub(super) fn list(page: &Page<'_>) -> Result<Option<Vec<TextRow>>, Problem> {
+    if !page.holds(permission::READ_SETTINGS)? {
         return Ok(None);
     }
-    let (rows, account) = (&signed.view, signed.account);
+    let (rows, account) = (page.view, page.account);
     let usual = settings::of(rows, account)?.language;
     let is_usual = |tag: &&str| usual.as_ref().is_some_and(|usual| usual.as_str() == *tag);
     let language = languages().find(is_usual).or_else(|| languages().next()).unwrap_or_default();
     let row = |kind: TextKind| -> Result<TextRow, Problem> {
-        let (name, when) = words::of(kind);
+        let (name, when) = labels::of(kind);
         let is_own = text::find(rows, account, kind, language)?.is_some();
         Ok(TextRow { name, when, page: page_of(account, kind, language), is_own })
     };
     TextKind::ALL.into_iter().map(row).collect::<Result<_, _>>().map(Some)
 }
 
-pub(super) async fn text_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    show_text(api, call, signed, &Named::read(call, signed)?, Shown::default())
+pub(super) async fn text_page(page: &Page<'_>) -> Answer {
+    show_text(page, &TextId::read(page)?, FormState::default())
 }
 
-fn show_text(api: &Api, call: &Call, signed: &SignedIn, named: &Named, shown: Shown) -> Answer {
-    let permit = signed.caller.authorize::<ReadSettings>(&signed.view, &signed.view)?;
-    let (rows, revision) = (permit.rows(), named.revision(permit.rows()));
-    let stored = named.stored(rows)?;
-    let Shown { typed, is_stale, errors, said } = shown;
+fn show_text(page: &Page<'_>, text_id: &TextId, state: FormState) -> Answer {
+    let permit = page.current_permit::<ReadSettings>()?;
+    let (rows, revision) = (permit.rows(), text_id.revision(permit.rows()));
+    let stored = text_id.stored(rows)?;
+    let FormState { input, is_stale, errors, message } = state;
     let status = match &errors {
         _ if is_stale => StatusCode::PRECONDITION_FAILED,
         Some(_) => StatusCode::UNPROCESSABLE_ENTITY,
         None => StatusCode::OK,
     };
-    let typed = match typed {
+    let input = match input {
         // The user now sees both versions, so saving again replaces the newer one.
-        Some(typed) if is_stale => Typed { revision, ..typed },
-        Some(typed) => typed,
-        None => Typed { subject: stored.subject.clone(), body: stored.text.clone(), revision },
+        Some(input) if is_stale => TextInput { revision, ..input },
+        Some(input) => input,
+        None => TextInput { subject: stored.subject.clone(), body: stored.text.clone(), revision },
     };
-    let (name, when) = words::of(named.kind);
+    let (name, when) = labels::of(text_id.kind);
     let language = |tag: &'static str| {
-        let page = page_of(named.account, named.kind, tag);
-        (page, name_of(tag), tag == named.language.as_str())
+        let path = page_of(text_id.account, text_id.kind, tag);
+        (path, name_of(tag), tag == text_id.language.as_str())
     };
-    let page = TextPage {
-        frame: Frame::new(api, call, signed, Section::Mail, format!("Mail: {name}"))?,
-        here: named.page(),
-        id: format!("{}/{}", named.kind.name(), named.language),
+    let template = TextPage {
+        frame: Frame::new(page, Section::Mail, format!("Mail: {name}"))?,
+        here: text_id.page(),
+        id: format!("{}/{}", text_id.kind.name(), text_id.language),
         when,
         languages: languages().map(language).collect(),
-        typed,
-        placeholders: named.kind.names().into_iter().map(in_braces).collect(),
-        is_own: named.own(rows)?.is_some(),
-        may_write: signed.holds(permission::WRITE_SETTINGS)?,
+        input,
+        placeholders: text_id.kind.names().into_iter().map(in_braces).collect(),
+        is_own: text_id.own(rows)?.is_some(),
+        may_write: page.holds(permission::WRITE_SETTINGS)?,
         theirs: is_stale.then_some(stored),
         errors: errors.unwrap_or_default(),
-        said,
+        message,
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
 /// The form again with its error, or the problem if the form cannot correct it.
-fn refused(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    named: &Named,
-    typed: Typed,
-    failure: Failure,
-) -> Answer {
+fn show_failure(page: &Page<'_>, text_id: &TextId, input: TextInput, failure: Failure) -> Answer {
     let other = || rule_of(&failure).map(|rule| Errors::one("", rule));
     let errors = Errors::of(&failure, &["subject", "text"]).or_else(other);
-    let Some(errors) = errors else { return Err(signed.refused(call, failure)) };
-    let shown = Shown { typed: Some(typed), errors: Some(errors), ..Shown::default() };
-    show_text(api, call, signed, named, shown)
+    let Some(errors) = errors else { return Err(page.problem(failure)) };
+    let state = FormState { input: Some(input), errors: Some(errors), ..FormState::default() };
+    show_text(page, text_id, state)
 }
 
-pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_SETTINGS)?;
-    let (named, typed): (_, Typed) = (Named::read(call, signed)?, fields_of(call)?);
-    let request = signed.request(call)?;
-    let (rows, text) = (rows_for(api, signed, &request), typed.text());
-    if typed.revision != named.revision(&rows) && text != named.stored(&rows)? {
-        let shown = Shown { typed: Some(typed), is_stale: true, ..Shown::default() };
-        return show_text(api, call, signed, &named, shown);
+pub(super) async fn save(page: &Page<'_>) -> Answer {
+    let (text_id, input): (_, TextInput) = (TextId::read(page)?, page.form()?);
+    let request = page.request()?;
+    let (rows, text) = (page.rows_for(&request), input.text());
+    if input.revision != text_id.revision(&rows) && text != text_id.stored(&rows)? {
+        let state = FormState { input: Some(input), is_stale: true, ..FormState::default() };
+        return show_text(page, &text_id, state);
     }
-    let command = MailCommand::SetText { kind: named.kind, language: named.language.clone(), text };
-    match signed.execute(api, &request, Vec::new(), Action::Mail(command)).await {
-        Ok(saved) => said_anew(signed, &named, &saved, "Saved. Mails say that from now on."),
-        Err(failure) => refused(api, call, signed, &named, typed, failure),
+    let command = MailCommand::SetText { kind: text_id.kind, language: text_id.language.clone(), text };
+    match page.submit(&request, Action::Mail(command)).await {
+        Ok(done) => saved(page, &text_id, &done, "Saved. Mails say that from now on."),
+        Err(failure) => show_failure(page, &text_id, input, failure),
     }
 }
 
 /// Redirects to the text, with an undo.
-fn said_anew(signed: &SignedIn, named: &Named, changed: &Done, said: &str) -> Answer {
-    let page = named.page();
+fn saved(page: &Page<'_>, text_id: &TextId, changed: &Done, message: &str) -> Answer {
+    let path = text_id.page();
     if changed.reply == Reply::Changed(false) {
-        return done(signed, &page, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "Nothing was changed: it was so already.", None);
     }
-    done(signed, &page, said, Some(undo_of(changed, format!("{page}/restore"))))
+    page.done(&path, message, Some(undo_of(changed, format!("{path}/restore"))))
 }
 
 /// Goes back to the built-in text.
-pub(super) async fn reset(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let named = Named::read(call, signed)?;
-    let command = MailCommand::ResetText { kind: named.kind, language: named.language.clone() };
-    let reset = execute(api, call, signed, Vec::new(), Action::Mail(command)).await?;
-    said_anew(signed, &named, &reset, "Mails say again what is built in.")
+pub(super) async fn reset(page: &Page<'_>) -> Answer {
+    let text_id = TextId::read(page)?;
+    let command = MailCommand::ResetText { kind: text_id.kind, language: text_id.language.clone() };
+    let reset = page.execute(Action::Mail(command)).await?;
+    saved(page, &text_id, &reset, "Mails say again what is built in.")
 }
 
 /// Undoes the change of this revision.
-pub(super) async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let named = Named::read(call, signed)?;
-    let change: Change = fields_of(call)?;
-    let rows = rows_for(api, signed, &signed.request(call)?);
+pub(super) async fn restore(page: &Page<'_>) -> Answer {
+    let text_id = TextId::read(page)?;
+    let change: Change = page.form()?;
+    let rows = page.rows()?;
     // A text that was reset has no revision.
-    if ![0, change.revision].contains(&named.revision(&rows)) {
+    if ![0, change.revision].contains(&text_id.revision(&rows)) {
         let why = "Somebody else has changed this text since. Nothing was undone.";
         return Err(Problem::precondition_failed(why));
     }
-    let (kind, language) = (named.kind, named.language.clone());
-    let command = match named.own(&change.before(signed)?)? {
+    let (kind, language) = (text_id.kind, text_id.language.clone());
+    let command = match text_id.own(&change.before(page)?)? {
         Some(text) => MailCommand::SetText { kind, language, text },
         None => MailCommand::ResetText { kind, language },
     };
-    execute(api, call, signed, Vec::new(), Action::Mail(command)).await?;
-    done(signed, &named.page(), "Mails say what they said before.", None)
+    page.execute(Action::Mail(command)).await?;
+    page.done(&text_id.page(), "Mails say what they said before.", None)
 }
 
 /// Shows how the mail would look. This is a page of its own, because the pages of the console allow no inline styles.
-pub(super) async fn preview(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_SETTINGS)?;
-    let (named, typed): (_, Typed) = (Named::read(call, signed)?, fields_of(call)?);
-    let (account, language) = (named.account, named.language.clone());
-    let html = match api.app.preview_mail(&signed.view, account, named.kind, language, typed.text()) {
+pub(super) async fn preview(page: &Page<'_>) -> Answer {
+    let (text_id, input): (_, TextInput) = (TextId::read(page)?, page.form()?);
+    let (account, language) = (text_id.account, text_id.language.clone());
+    let html = match page.app.preview_mail(page.view, account, text_id.kind, language, input.text()) {
         Ok(preview) => preview.html,
-        Err(failure) => return refused(api, call, signed, &named, typed, failure),
+        Err(failure) => return show_failure(page, &text_id, input, failure),
     };
     let mut response = Response::new(html.into());
     let headers = response.headers_mut();
@@ -275,16 +265,15 @@ pub(super) async fn preview(api: &Api, call: &Call, signed: &SignedIn) -> Answer
 }
 
 /// Mails an unsaved text to the user who edits it.
-pub(super) async fn try_out(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_SETTINGS)?;
-    let (named, typed): (_, Typed) = (Named::read(call, signed)?, fields_of(call)?);
-    let (kind, language, text) = (named.kind, named.language.clone(), typed.text());
+pub(super) async fn try_out(page: &Page<'_>) -> Answer {
+    let (text_id, input): (_, TextInput) = (TextId::read(page)?, page.form()?);
+    let (kind, language, text) = (text_id.kind, text_id.language.clone(), input.text());
     let action = Action::Mail(MailCommand::TryText { kind, language, text });
-    match signed.execute(api, &signed.request(call)?, Vec::new(), action).await {
+    match page.submit(&page.request()?, action).await {
         Ok(_) => {
-            let said = Some("A mail with this text is on its way to you. The text is not saved yet.");
-            show_text(api, call, signed, &named, Shown { typed: Some(typed), said, ..Shown::default() })
+            let message = Some("A mail with this text is on its way to you. The text is not saved yet.");
+            show_text(page, &text_id, FormState { input: Some(input), message, ..FormState::default() })
         }
-        Err(failure) => refused(api, call, signed, &named, typed, failure),
+        Err(failure) => show_failure(page, &text_id, input, failure),
     }
 }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::list::{DAY_S, Input, Known, MINUTE_S, ON, Part};
-use crate::api::console::cluster_words::grouped;
 use crate::api::console::members::find_role;
-use crate::api::console::signed_in::SignedIn;
+use crate::api::console::numbers::grouped;
+use crate::api::console::page::Page;
 use crate::api::names::domain;
 use crate::domain::lockout::Lockout;
 use crate::domain::policy::{CharacterClasses, PasswordPolicy};
@@ -22,19 +22,19 @@ pub(super) struct Fields {
 }
 
 /// Why a form was rejected.
-pub(super) enum Refused {
+pub(super) enum InputError {
     /// An error in a field.
     Field(&'static str, String),
     Problem(Problem),
 }
 
-impl From<Problem> for Refused {
+impl From<Problem> for InputError {
     fn from(problem: Problem) -> Self {
         Self::Problem(problem)
     }
 }
 
-impl Refused {
+impl InputError {
     /// The same as a problem, if no form can be shown.
     pub(super) fn problem(self) -> Problem {
         match self {
@@ -52,10 +52,10 @@ impl Fields {
     }
 
     /// The typed values. A missing number has its default.
-    pub(super) fn typed(part: Part, mut typed: BTreeMap<String, String>) -> Self {
+    pub(super) fn from_form(part: Part, mut input: BTreeMap<String, String>) -> Self {
         let mut fields = Self::of(part, &Known::default());
         for setting in part.settings() {
-            let text = typed.remove(setting.name);
+            let text = input.remove(setting.name);
             if text.is_some() || !matches!(setting.input, Input::Number(..)) {
                 fields.texts.insert(setting.name, text.unwrap_or_default().trim().to_owned());
             }
@@ -91,12 +91,12 @@ impl Fields {
     }
 
     /// The command that stores these values. `before` has the stored ones.
-    pub(super) fn action(&self, before: &Known, signed: &SignedIn) -> Result<Action, Refused> {
+    pub(super) fn action(&self, before: &Known, page: &Page<'_>) -> Result<Action, InputError> {
         self.check_numbers()?;
         let (old, unchanged) = (&before.settings, SettingsChanges::default());
         Ok(match self.part {
             Part::SecondFactor => {
-                Action::ChangeSignIn(vec![SignInSetting::Kinds(self.kinds()), self.demand(before, signed)?])
+                Action::ChangeSignIn(vec![SignInSetting::Kinds(self.kinds()), self.demand(before, page)?])
             }
             Part::SignIn => Action::ChangeSignIn(vec![
                 SignInSetting::ByMail(self.is_on("by_mail")),
@@ -118,7 +118,7 @@ impl Fields {
                 Action::ChangeSettings(SettingsChanges { lockout, ..unchanged })
             }
             Part::Registration => {
-                let registration = Some(self.registration(before, signed)?);
+                let registration = Some(self.registration(before, page)?);
                 Action::Transaction(vec![
                     Action::ChangeSettings(SettingsChanges { registration, ..unchanged }),
                     Action::ChangeSignIn(vec![
@@ -135,13 +135,13 @@ impl Fields {
         })
     }
 
-    fn check_numbers(&self) -> Result<(), Refused> {
+    fn check_numbers(&self) -> Result<(), InputError> {
         for setting in self.part.settings() {
             let Input::Number(least, most, _) = setting.input else { continue };
             let number = self.text(setting.name).parse::<u64>();
             if !number.is_ok_and(|number| (least..=most).contains(&number)) {
                 let why = format!("Enter a number from {} to {}.", grouped(least), grouped(most));
-                return Err(Refused::Field(setting.name, why));
+                return Err(InputError::Field(setting.name, why));
             }
         }
         Ok(())
@@ -152,15 +152,15 @@ impl Fields {
         all.into_iter().filter(|(name, _)| self.is_on(name)).map(|(_, kind)| kind).collect()
     }
 
-    fn demand(&self, before: &Known, signed: &SignedIn) -> Result<SignInSetting, Refused> {
+    fn demand(&self, before: &Known, page: &Page<'_>) -> Result<SignInSetting, InputError> {
         let stored = before.policy.demand.as_ref().map(|demand| demand.roles.as_slice()).unwrap_or_default();
         let roles = match self.text("who") {
             "everybody" => Vec::new(),
-            "roles" => self.roles("roles", stored, signed)?,
+            "roles" => self.roles("roles", stored, page)?,
             _ => return Ok(SignInSetting::DemandNothing),
         };
         if roles.is_empty() && self.text("who") == "roles" {
-            return Err(Refused::Field("roles", "Name at least one role.".to_owned()));
+            return Err(InputError::Field("roles", "Name at least one role.".to_owned()));
         }
         let grace = before.policy.demand.as_ref().map(|demand| demand.grace);
         let grace = self.time("grace_days", DAY_S, grace.unwrap_or_default());
@@ -191,13 +191,11 @@ impl Fields {
         })
     }
 
-    fn registration(&self, before: &Known, signed: &SignedIn) -> Result<Registration, Refused> {
+    fn registration(&self, before: &Known, page: &Page<'_>) -> Result<Registration, InputError> {
         if self.text("registration") != "open" {
             return Ok(Registration::Closed);
         }
-        Ok(Registration::Open {
-            roles: self.roles("new_roles", before.settings.registration.roles(), signed)?,
-        })
+        Ok(Registration::Open { roles: self.roles("new_roles", before.settings.registration.roles(), page)? })
     }
 
     /// The roles in a field. The `stored` ones need not exist: a deleted role must not block the form.
@@ -205,26 +203,26 @@ impl Fields {
         &self,
         name: &'static str,
         stored: &[RoleName],
-        signed: &SignedIn,
-    ) -> Result<Vec<RoleName>, Refused> {
+        page: &Page<'_>,
+    ) -> Result<Vec<RoleName>, InputError> {
         let mut roles = Vec::new();
         for word in words(self.text(name)) {
             if let Some(role) = stored.iter().find(|role| role.as_str() == word) {
                 roles.push(role.clone());
                 continue;
             }
-            match find_role(&signed.view, signed.account, word)? {
+            match find_role(page.view, page.account, word)? {
                 Ok(found) => roles.push(found.value.name),
-                Err(typed) => return Err(Refused::Field(name, typed.sentence())),
+                Err(input) => return Err(InputError::Field(name, input.sentence())),
             }
         }
         Ok(roles)
     }
 
-    fn domains(&self) -> Result<Vec<Label>, Refused> {
+    fn domains(&self) -> Result<Vec<Label>, InputError> {
         let why = "A domain is what stands behind the @ of an address, as example.com.";
         let read = words(self.text("domains")).map(|word| domain(word).ok());
-        read.collect::<Option<_>>().ok_or_else(|| Refused::Field("domains", why.to_owned()))
+        read.collect::<Option<_>>().ok_or_else(|| InputError::Field("domains", why.to_owned()))
     }
 }
 
@@ -237,9 +235,9 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 mod tests {
     use super::*;
 
-    fn typed(part: Part, fields: &[(&str, &str)]) -> Fields {
-        let typed = fields.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned()));
-        Fields::typed(part, typed.collect())
+    fn input(part: Part, fields: &[(&str, &str)]) -> Fields {
+        let input = fields.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned()));
+        Fields::from_form(part, input.collect())
     }
 
     #[test]
@@ -249,23 +247,23 @@ mod tests {
         known.settings.passwords = PasswordRule::Own(PasswordPolicy::KEYSTONE);
         for part in Part::ALL {
             let stored = Fields::of(part, &known);
-            let again = stored.texts.iter().map(|(name, text)| ((*name).to_owned(), text.clone()));
-            assert_eq!(Fields::typed(part, again.collect()), stored);
+            let submitted = stored.texts.iter().map(|(name, text)| ((*name).to_owned(), text.clone()));
+            assert_eq!(Fields::from_form(part, submitted.collect()), stored);
         }
         assert_eq!(Fields::of(Part::Passwords, &known).passwords(&known), known.settings.passwords);
         // An API client has set 90 seconds, which the form shows as one minute.
-        let lockout = typed(Part::Lockout, &[("lock_minutes", "1")]);
+        let lockout = input(Part::Lockout, &[("lock_minutes", "1")]);
         let time = |fields: &Fields| fields.time("lock_minutes", MINUTE_S, Lifetime::from_secs(90));
         assert_eq!(time(&lockout), Lifetime::from_secs(90));
-        assert_eq!(time(&typed(Part::Lockout, &[("lock_minutes", "2")])), Lifetime::from_secs(120));
+        assert_eq!(time(&input(Part::Lockout, &[("lock_minutes", "2")])), Lifetime::from_secs(120));
     }
 
     #[test]
     fn numbers_have_bounds_and_a_default() {
         for (text, is_good) in [("0", true), ("100", true), ("101", false), ("-1", false), ("x", false)] {
-            let fields = typed(Part::Lockout, &[("failures", text)]);
+            let fields = input(Part::Lockout, &[("failures", text)]);
             assert_eq!(fields.check_numbers().is_ok(), is_good, "{text:?}");
         }
-        assert_eq!(typed(Part::Lockout, &[]).number("failures"), 5);
+        assert_eq!(input(Part::Lockout, &[]).number("failures"), 5);
     }
 }

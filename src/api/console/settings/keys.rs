@@ -2,16 +2,13 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::call::Call;
+use crate::api::Answer;
 use crate::api::console::forms::{ask_first, by_api};
-use crate::api::console::frame::{Frame, Section, done};
-use crate::api::console::signed_in::SignedIn;
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
-use crate::api::console::undo::must_hold;
-use crate::api::{Answer, Api};
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::app::{Failure, Request};
-use crate::domain::authority::permission;
 use crate::domain::key::{self, KeyState};
 use crate::domain::openid::key as openid_key;
 use crate::domain::openid::key::Algorithm;
@@ -59,39 +56,39 @@ pub(super) fn list(rows: &View, account: AccountId, now: Timestamp) -> Result<Ve
 }
 
 /// Creates new keys. The old ones stay valid until their tokens expire, or are revoked at once.
-async fn rotate(api: &Api, signed: &SignedIn, immediately: bool, request: &Request) -> Result<(), Failure> {
-    let (caller, next) = (&signed.caller, request.step(1));
-    api.app.rotate_signing_key(caller, immediately, Vec::new(), request).await?;
+async fn rotate(page: &Page<'_>, immediately: bool, request: &Request) -> Result<(), Failure> {
+    let (caller, next) = (page.caller, request.step(1));
+    page.app.rotate_signing_key(caller, immediately, Vec::new(), request).await?;
     // The first key is already replaced, so the client must not read that nothing was done.
-    api.app.make_openid_keys(signed.account, &next).await.map_err(Failure::after_the_fact)?;
+    page.app.make_openid_keys(page.account, &next).await.map_err(Failure::after_the_fact)?;
     let algorithms = [Algorithm::Rs256, Algorithm::Es256];
-    let rotated = api.app.rotate_openid_keys(caller, &algorithms, immediately, &next).await;
+    let rotated = page.app.rotate_openid_keys(caller, &algorithms, immediately, &next).await;
     rotated.map(drop).map_err(Failure::after_the_fact)
 }
 
-pub(super) async fn replace(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let rotated = rotate(api, signed, false, &signed.request(call)?).await;
-    rotated.map_err(|failure| signed.refused(call, failure))?;
-    let said = "There are new signing keys. Tokens of the old ones count until they end, so nobody notices.";
-    done(signed, &page(signed), said, None)
+pub(super) async fn replace(page: &Page<'_>) -> Answer {
+    let rotated = rotate(page, false, &page.request()?).await;
+    rotated.map_err(|failure| page.problem(failure))?;
+    let message =
+        "There are new signing keys. Tokens of the old ones count until they end, so nobody notices.";
+    page.done(&path_of(page), message, None)
 }
 
-pub(super) async fn ask_to_revoke(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_KEYS)?;
-    let frame = Frame::new(api, call, signed, Section::Settings, "Revoke the signing keys?")?;
+pub(super) async fn ask_to_revoke(page: &Page<'_>) -> Answer {
+    let frame = Frame::new(page, Section::Settings, "Revoke the signing keys?")?;
     let text = "Do this if a key has leaked. New keys sign at once, and all access tokens that there are \
                 become worthless: programs and applications have to refresh theirs.";
     let at_once = |path| by_api(&frame, "POST", path) + " --json '{\"immediately\": true}'";
     let same = ["signing-keys", "openid/rotate-keys"].map(at_once).join("\n");
-    ask_first(signed, call, frame, text, "Revoke keys", page(signed), same)
+    ask_first(page, frame, text, "Revoke keys", path_of(page), same)
 }
 
-pub(super) async fn revoke(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let rotated = rotate(api, signed, true, &signed.request(call)?).await;
-    rotated.map_err(|failure| signed.refused(call, failure))?;
-    done(signed, &page(signed), "The old signing keys are worthless, on all nodes. New ones sign.", None)
+pub(super) async fn revoke(page: &Page<'_>) -> Answer {
+    let rotated = rotate(page, true, &page.request()?).await;
+    rotated.map_err(|failure| page.problem(failure))?;
+    page.done(&path_of(page), "The old signing keys are worthless, on all nodes. New ones sign.", None)
 }
 
-fn page(signed: &SignedIn) -> String {
-    format!("/console/{}/settings", signed.account)
+fn path_of(page: &Page<'_>) -> String {
+    format!("/console/{}/settings", page.account)
 }

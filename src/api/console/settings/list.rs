@@ -2,7 +2,7 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::console::cluster_words::grouped;
+use crate::api::console::numbers::grouped;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::self_service::{self, SelfService};
 use crate::domain::settings::{self, PasswordRule, Registration, Settings};
@@ -118,7 +118,7 @@ impl Part {
 
 impl Setting {
     /// A value in words.
-    pub(super) fn words(&self, text: &str) -> String {
+    pub(super) fn display(&self, text: &str) -> String {
         match self.input {
             Input::Number(_, _, unit) => {
                 let number = text.parse::<u64>().map_or_else(|_| text.to_owned(), grouped);
@@ -127,7 +127,7 @@ impl Setting {
             Input::Switch => (if text == ON { "on" } else { "off" }).to_owned(),
             Input::Choice(all) => {
                 let chosen = all.iter().find(|(value, _)| *value == text);
-                chosen.map_or(text, |(_, words)| *words).to_owned()
+                chosen.map_or(text, |(_, label)| *label).to_owned()
             }
             Input::Roles | Input::Domains => (if text.is_empty() { "none" } else { text }).to_owned(),
         }
@@ -443,8 +443,8 @@ mod tests {
             (Part::Registration, "Only who is invited; none; none; off"),
             (Part::Retention, "400 days; 10,000 records"),
         ] {
-            let said = part.settings().iter().map(|setting| setting.words(&(setting.text)(&new)));
-            assert_eq!(said.collect::<Vec<_>>().join("; "), expected);
+            let message = part.settings().iter().map(|setting| setting.display(&(setting.text)(&new)));
+            assert_eq!(message.collect::<Vec<_>>().join("; "), expected);
         }
     }
 

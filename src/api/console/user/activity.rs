@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::About;
-use crate::api::console::audit::words::done;
+use crate::api::console::audit::labels::done;
 use crate::api::console::members::Names;
 use crate::api::console::time::Moment;
 use crate::app::Permit;
@@ -58,12 +58,12 @@ pub(super) async fn behind(
     after: Option<u64>,
     deadline: Instant,
 ) -> Result<(Vec<Act>, Option<u64>), Problem> {
-    let (rows, account, wanted) = (log.rows(), log.account(), whole(about));
+    let (rows, account, filter) = (log.rows(), log.account(), whole(about));
     let (head, at) = (audit::head(rows, account, Trail::Acts)?, (Order::NewestFirst, after));
-    let reading = about.api.app.read_trail(rows, account, Trail::Acts, deadline, move |records| {
+    let reading = about.page.app.read_trail(rows, account, Trail::Acts, deadline, move |records| {
         let mut found = Vec::new();
-        for wanted in &wanted {
-            found.push(page(records, &head, wanted, at, PAGE)?);
+        for filter in &filter {
+            found.push(page(records, &head, filter, at, PAGE)?);
         }
         Ok(found)
     });
@@ -107,8 +107,8 @@ pub(super) async fn origins(
         until: Some(session.opened_at.plus(Lifetime(1))),
         ..Wanted::default()
     };
-    let wanted = sessions.iter().take(WITH_ORIGIN).map(opening).collect();
-    let found = read(about, log, wanted, Order::OldestFirst, 1, deadline).await?;
+    let filter = sessions.iter().take(WITH_ORIGIN).map(opening).collect();
+    let found = read(about, log, filter, Order::OldestFirst, 1, deadline).await?;
     let origin = |found: Found| found.records.into_iter().next().map(|record| record.origin);
     Ok(found.into_iter().map(|found| origin(found).unwrap_or_default()).collect())
 }
@@ -117,7 +117,7 @@ pub(super) async fn origins(
 async fn read(
     about: &About<'_>,
     log: &Permit<ReadAudit>,
-    wanted: Vec<Wanted>,
+    filter: Vec<Wanted>,
     order: Order,
     limit: usize,
     deadline: Instant,
@@ -125,9 +125,9 @@ async fn read(
     let (rows, account) = (log.rows(), log.account());
     let head = audit::head(rows, account, Trail::Acts)?;
     let deadline = deadline.min(Instant::now() + READ_TIMEOUT);
-    let reading = about.api.app.read_trail(rows, account, Trail::Acts, deadline, move |records| {
+    let reading = about.page.app.read_trail(rows, account, Trail::Acts, deadline, move |records| {
         let mut newest = Newest(records);
-        wanted.iter().map(|wanted| page(&mut newest, &head, wanted, (order, None), limit)).collect()
+        filter.iter().map(|filter| page(&mut newest, &head, filter, (order, None), limit)).collect()
     });
     Ok(reading.await.unwrap_or_else(|error| {
         tracing::info!(%error, "what the audit log says of a user is left out");
@@ -144,8 +144,8 @@ impl Records for Newest<'_> {
         ROOM
     }
 
-    fn skips(&mut self, sequence: u64, wanted: &Wanted) -> Option<u64> {
-        self.0.skips(sequence, wanted)
+    fn skips(&mut self, sequence: u64, filter: &Wanted) -> Option<u64> {
+        self.0.skips(sequence, filter)
     }
 
     fn actor(&self, sequence: u64) -> Option<&Actor> {
@@ -161,11 +161,11 @@ impl Act {
     fn new(about: &About<'_>, record: AuditRecord) -> Result<Self, Problem> {
         let own = about.principal();
         let is_own = matches!(&record.by, Actor::SignedIn { principal, .. } if *principal == own);
-        let is_told = !is_own && record.by != Actor::Anonymous;
-        let by = if is_told { Some(name_of(about, &record.by)?) } else { None };
+        let is_named = !is_own && record.by != Actor::Anonymous;
+        let by = if is_named { Some(name_of(about, &record.by)?) } else { None };
         Ok(Self {
             at: about.moment(record.at),
-            what: said(&record),
+            what: describe(&record),
             is_refused: !record.success,
             by,
             address: record.origin.address,
@@ -184,11 +184,11 @@ pub(super) fn name_of(about: &About<'_>, actor: &Actor) -> Result<String, Proble
 }
 
 pub(super) fn name_of_principal(about: &About<'_>, principal: &Principal) -> Result<String, Problem> {
-    Ok(Names::new(about.signed)?.of(principal)?.name)
+    Ok(Names::new(about.page)?.of(principal)?.name)
 }
 
 /// The text of a record, such as `Role given: ops`.
-fn said(record: &AuditRecord) -> String {
+fn describe(record: &AuditRecord) -> String {
     let role = record.target.strip_prefix("role/").and_then(|target| target.split(' ').next());
     let more = [role.unwrap_or_default(), record.detail.as_str()];
     let more = more.into_iter().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(", ");

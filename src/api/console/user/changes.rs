@@ -1,12 +1,11 @@
 //! The buttons on the page of a user that act at once.
 
 use super::{page_of, user_in};
-use crate::api::call::{Call, bad_id};
-use crate::api::console::forms::execute;
-use crate::api::console::frame::{Undo, done};
-use crate::api::console::signed_in::SignedIn;
-use crate::api::console::undo::{Reversible, must_hold, rows_for, seen};
-use crate::api::{Answer, Api};
+use crate::api::Answer;
+use crate::api::call::bad_id;
+use crate::api::console::frame::Undo;
+use crate::api::console::page::Page;
+use crate::api::console::undo::{Reversible, seen};
 use crate::domain::authority::permission;
 use crate::domain::factor::FactorCommand;
 use crate::domain::user::{UserStatus, deletion};
@@ -14,77 +13,75 @@ use crate::domain::{Action, Principal, Resource};
 use crate::http::problem::Problem;
 use crate::http::query;
 
-pub(super) async fn disable(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let said = "Disabled. All sessions have ended.";
-    set_status(api, call, signed, [UserStatus::Disabled, UserStatus::Active], (said, "enable")).await
+pub(super) async fn disable(page: &Page<'_>) -> Answer {
+    let message = "Disabled. All sessions have ended.";
+    set_status(page, [UserStatus::Disabled, UserStatus::Active], (message, "enable")).await
 }
 
-pub(super) async fn enable(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
+pub(super) async fn enable(page: &Page<'_>) -> Answer {
     // "Undo" expects a revision of the user, but a scheduled deletion of an already disabled user does not change that revision.
-    if seen(call)?.is_some() {
-        must_hold(signed, permission::WRITE_USERS)?;
-        let rows = rows_for(api, signed, &signed.request(call)?);
-        if deletion::find(&rows, signed.account, user_in(call)?)?.is_some() {
+    if seen(page.call)?.is_some() {
+        page.require(permission::WRITE_USERS)?;
+        let rows = page.rows()?;
+        if deletion::find(&rows, page.account, user_in(page.call)?)?.is_some() {
             return Err(Problem::precondition_failed("Somebody has deleted this user since."));
         }
     }
-    let said = "Enabled. Signing in works again.";
-    set_status(api, call, signed, [UserStatus::Active, UserStatus::Disabled], (said, "disable")).await
+    let message = "Enabled. Signing in works again.";
+    set_status(page, [UserStatus::Active, UserStatus::Disabled], (message, "disable")).await
 }
 
 async fn set_status(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
+    page: &Page<'_>,
     [status, before]: [UserStatus; 2],
-    (said, verb): (&str, &str),
+    (message, verb): (&str, &str),
 ) -> Answer {
-    let user = user_in(call)?;
-    let page = page_of(signed, user);
+    let user = user_in(page.call)?;
+    let path = page_of(page, user);
     let change = Reversible {
         action: Action::SetUserStatus { user, status },
-        said: said.to_owned(),
+        message: message.to_owned(),
         opposite: Action::SetUserStatus { user, status: before },
-        undo: Undo { action: format!("{page}/{verb}"), fields: Vec::new() },
+        undo: Undo { action: format!("{path}/{verb}"), fields: Vec::new() },
         resource: Some(Resource::User(user)),
     };
-    change.make(api, call, signed, &page).await
+    change.execute(page, &path).await
 }
 
-pub(super) async fn unlock(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = user_in(call)?;
-    execute(api, call, signed, Vec::new(), Action::Unlock { user }).await?;
-    done(signed, &page_of(signed, user), "Unlocked. Wrong passwords and codes are counted anew.", None)
+pub(super) async fn unlock(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
+    page.execute(Action::Unlock { user }).await?;
+    page.done(&page_of(page, user), "Unlocked. Wrong passwords and codes are counted anew.", None)
 }
 
-pub(super) async fn end_session(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = user_in(call)?;
-    let (given, _) = query::split_off(call.form_text()?, "session");
+pub(super) async fn end_session(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
+    let (given, _) = query::split_off(page.call.form_text()?, "session");
     let session = given.first().and_then(|session| session.parse().ok()).ok_or_else(bad_id)?;
-    execute(api, call, signed, Vec::new(), Action::EndSession { session }).await?;
-    done(signed, &page_of(signed, user), "The session has ended, on all nodes.", None)
+    page.execute(Action::EndSession { session }).await?;
+    page.done(&page_of(page, user), "The session has ended, on all nodes.", None)
 }
 
 /// Users who end all their own sessions stay signed in with this browser.
-pub(super) async fn end_sessions(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = user_in(call)?;
+pub(super) async fn end_sessions(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
     let principal = Principal::User(user);
-    let except = (principal == signed.caller.principal()).then(|| signed.caller.session());
-    execute(api, call, signed, Vec::new(), Action::EndSessions { principal, except }).await?;
+    let except = (principal == page.caller.principal()).then(|| page.caller.session());
+    page.execute(Action::EndSessions { principal, except }).await?;
     let text = if except.is_some() {
         "Signed out everywhere else. No browser is remembered any more."
     } else {
         "Signed out everywhere. No browser is remembered any more."
     };
-    done(signed, &page_of(signed, user), text, None)
+    page.done(&page_of(page, user), text, None)
 }
 
 /// Forgets one remembered browser, or all if the form names none.
-pub(super) async fn forget_devices(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = user_in(call)?;
-    let (given, _) = query::split_off(call.form_text()?, "device");
+pub(super) async fn forget_devices(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
+    let (given, _) = query::split_off(page.call.form_text()?, "device");
     let device = given.first().map(|device| device.parse().map_err(|_| bad_id())).transpose()?;
     let action = Action::Factor(FactorCommand::RemoveDevices { user, device });
-    execute(api, call, signed, Vec::new(), action).await?;
-    done(signed, &page_of(signed, user), "The second factor is asked for there again.", None)
+    page.execute(action).await?;
+    page.done(&page_of(page, user), "The second factor is asked for there again.", None)
 }

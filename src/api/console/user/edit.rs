@@ -7,14 +7,13 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::{About, language};
-use crate::api::call::Call;
+use crate::api::Answer;
 use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Undo, done, show};
+use crate::api::console::frame::{Frame, Undo};
 use crate::api::console::members::{called, quoted};
-use crate::api::console::signed_in::SignedIn;
+use crate::api::console::page::{Page, is_conflict};
 use crate::api::console::undo::offered;
 use crate::api::names::NamePatch;
-use crate::api::{Answer, Api};
 use crate::app::passwords::WantedPassword;
 use crate::app::users::NameChanges;
 use crate::app::{Done, Failure, Request};
@@ -23,7 +22,7 @@ use crate::domain::user::{User, UserChanges};
 use crate::domain::{
     Action, Email, Expectation, Label, Rejection, Resource, UserId, mail, readable, self_service, sign_in,
 };
-use crate::http::{Patch, form};
+use crate::http::Patch;
 use crate::secret::Secret;
 
 #[derive(Template)]
@@ -82,7 +81,7 @@ struct Form {
 enum Refusal {
     /// Another user has saved in the meantime.
     Stale,
-    Wrong(Errors),
+    Invalid(Errors),
 }
 
 /// An empty change, to check who may change the user.
@@ -176,36 +175,36 @@ impl Form {
 impl Refusal {
     /// `None` if the form cannot correct the error.
     fn of(failure: &Failure) -> Option<Self> {
-        if matches!(failure, Failure::Rejected(Rejection::PreconditionFailed { .. })) {
+        if is_conflict(failure) {
             return Some(Self::Stale);
         }
         if matches!(failure, Failure::Rejected(Rejection::LimitReached { .. })) {
             let text = "Nothing was saved, and no email was sent: you get 3 of these in 15 minutes, and 10 a day. Try again later.";
-            return Some(Self::Wrong(Errors::one("email", text)));
+            return Some(Self::Invalid(Errors::one("email", text)));
         }
-        Errors::of_user(failure).map(Self::Wrong)
+        Errors::of_user(failure).map(Self::Invalid)
     }
 
     fn at(&self, name: &str) -> Option<String> {
         match self {
-            Self::Wrong(errors) => errors.at(name).map(str::to_owned),
+            Self::Invalid(errors) => errors.at(name).map(str::to_owned),
             Self::Stale => None,
         }
     }
 }
 
-pub(super) async fn show_form(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    edit_page(&About::to_change(api, call, signed)?, call, None)
+pub(super) async fn show_form(page: &Page<'_>) -> Answer {
+    edit_page(&About::to_change(page)?, None)
 }
 
 /// The form. After an error, it contains the typed values.
-fn edit_page(about: &About<'_>, call: &Call, typed: Option<(&Form, &Refusal)>) -> Answer {
-    let error_at = |field: &str| typed.and_then(|(_, refusal)| refusal.at(field));
+fn edit_page(about: &About<'_>, input: Option<(&Form, &Refusal)>) -> Answer {
+    let error_at = |field: &str| input.and_then(|(_, refusal)| refusal.at(field));
     let limits = Limits::of(about)?;
     let fields = stored(&about.user).map(|(name, label, saved)| Field {
         name,
         label,
-        value: typed
+        value: input
             .filter(|_| !limits.locks(name))
             .map_or_else(|| saved.clone(), |(form, _)| form.text(name).to_owned()),
         saved,
@@ -215,33 +214,33 @@ fn edit_page(about: &About<'_>, call: &Call, typed: Option<(&Form, &Refusal)>) -
     });
     let mut password_error = error_at("password");
     // The page never contains the password. Without this hint, the user would not notice that it is missing.
-    if typed.is_some_and(|(form, _)| form.password.is_some()) {
+    if input.is_some_and(|(form, _)| form.password.is_some()) {
         password_error.get_or_insert_with(|| "Type it once more.".to_owned());
     }
-    let is_stale = typed.is_some_and(|(_, refusal)| matches!(refusal, Refusal::Stale));
+    let is_stale = input.is_some_and(|(_, refusal)| matches!(refusal, Refusal::Stale));
     // The user now sees both versions, so saving again replaces the newer one.
-    let edited = typed.and_then(|(form, _)| form.revision).filter(|_| !is_stale);
+    let edited = input.and_then(|(form, _)| form.revision).filter(|_| !is_stale);
     let title = format!("Edit {}", quoted(&called(&about.user)));
-    let page = EditPage {
-        frame: Frame::new(about.api, call, about.signed, about.section(), title)?,
+    let template = EditPage {
+        frame: Frame::new(about.page, about.section(), title)?,
         id: about.user.id,
-        back: about.page.clone(),
+        back: about.path.clone(),
         fields: fields.into(),
-        languages: language::options(about, typed.and_then(|(form, _)| form.language.as_deref()))?,
+        languages: language::options(about, input.and_then(|(form, _)| form.language.as_deref()))?,
         takes_password: takes_password(about),
         password_error,
         revision: edited.unwrap_or(about.revision),
         is_stale,
         error: error_at(""),
     };
-    let status = if typed.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    show(about.signed, call, status, &page)
+    let status = if input.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    about.page.render(status, &template)
 }
 
-pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let form: Form = form::parse(call.form_text()?.as_bytes())?;
-    let about = About::new(api, call, signed)?;
-    let (user, request) = (about.user.id, signed.request(call)?);
+pub(super) async fn save(page: &Page<'_>) -> Answer {
+    let form: Form = page.form()?;
+    let about = About::new(page)?;
+    let (user, request) = (about.user.id, page.request()?);
     let resource = Resource::User(user);
     let (old_language, language) =
         (language::stored(&about)?, language::change(&about, form.language.as_deref())?);
@@ -250,29 +249,29 @@ pub(super) async fn save(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let changed = match apply(&about, &form, language, &request, &mut address).await {
         Ok(changed) => changed,
         Err(failure) => {
-            let Some(mut refusal) = Refusal::of(&failure) else { return Err(signed.refused(call, failure)) };
-            if let (Refusal::Wrong(errors), Some(_)) = (&mut refusal, address) {
+            let Some(mut refusal) = Refusal::of(&failure) else { return Err(page.problem(failure)) };
+            if let (Refusal::Invalid(errors), Some(_)) = (&mut refusal, address) {
                 errors.check::<()>(
                     "email",
                     Err("The email to this address was sent. The other fields were not saved."),
                 );
             }
-            return edit_page(&about, call, Some((&form, &refusal)));
+            return edit_page(&about, Some((&form, &refusal)));
         }
     };
     let response = if let Some(address) = address {
         let text =
             format!("Saved. Your email address changes when you confirm {}.", readable(address.as_str()));
-        done(signed, &about.page, &text, None)
+        page.done(&about.path, &text, None)
     } else {
         let before = stored(&about.user).map(|(field, _, text)| (field.to_owned(), text));
         let fields = before.into_iter().chain([("language".to_owned(), old_language)]).collect();
-        let undo = Undo { action: format!("{}/edit", about.page), fields };
-        let undo = offered(api, signed, &changed.view, &nothing(user), undo, Some(&resource));
+        let undo = Undo { action: format!("{}/edit", about.path), fields };
+        let undo = offered(page, &changed.view, &nothing(user), undo, Some(&resource));
         // A replaced password cannot be restored.
-        done(signed, &about.page, "Saved.", undo.filter(|_| form.password.is_none()))
+        page.done(&about.path, "Saved.", undo.filter(|_| form.password.is_none()))
     };
-    if is_own_language { language::forget_chosen(signed, response?) } else { response }
+    if is_own_language { language::forget_chosen(page, response?) } else { response }
 }
 
 /// Sets `sent_to` once an address has its link. The link comes first, since it changes nothing: if it fails, nothing is saved.
@@ -283,7 +282,7 @@ async fn apply(
     request: &Request,
     sent_to: &mut Option<Email>,
 ) -> Result<Done, Failure> {
-    let (app, caller, user) = (&about.api.app, &about.signed.caller, about.user.id);
+    let (app, caller, user) = (about.page.app, about.page.caller, about.user.id);
     let (names, address) = form.changes(&about.user, Limits::of(about)?)?;
     let names = NameChanges { language, ..names };
     let password = form.new_password(about)?;

@@ -3,36 +3,32 @@
 
 use askama::Template;
 use serde::Deserialize;
-use warp::http::StatusCode;
 
 use super::activity::{self, Act};
 use super::parts::{Devices, Factors, Profile, Sessions};
 use super::removal::Leaving;
 use super::{About, edit};
-use crate::api::call::Call;
-use crate::api::console::forms::execute;
-use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::frame::{Frame, Section};
 use crate::api::console::leaving::schedule;
 use crate::api::console::members::called;
-use crate::api::console::signed_in::SignedIn;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::console::page::{Page, page};
+use crate::api::{Answer, Route};
 use crate::app::permit::ReadAudit;
 use crate::domain::mail::link::{self, Purpose};
 use crate::domain::mail::{self};
 use crate::domain::openid::consent;
 use crate::domain::sign_in::{self, Kind};
 use crate::domain::{Action, UserId, is_same_address, level};
-use crate::http::form;
 use crate::http::problem::Problem;
 
 pub(in crate::api::console) fn routes() -> Vec<Route> {
     vec![
-        route!(GET "/me/{account}", SignedIn => own_page),
-        route!(GET "/me/{account}/edit", SignedIn => edit::show_form),
-        route!(POST "/me/{account}/edit", SignedIn => edit::save),
-        route!(GET "/me/{account}/activity", SignedIn => all_activity),
-        route!(POST "/me/{account}/end-session", SignedIn => end_session),
-        route!(POST "/me/{account}/end-others", SignedIn => end_others),
+        page!(GET "/me/{account}", signed_in => own_page),
+        page!(GET "/me/{account}/edit", signed_in => edit::show_form),
+        page!(POST "/me/{account}/edit", signed_in => edit::save),
+        page!(GET "/me/{account}/activity", signed_in => all_activity),
+        page!(POST "/me/{account}/end-session", signed_in => end_session),
+        page!(POST "/me/{account}/end-others", signed_in => end_others),
     ]
 }
 
@@ -69,7 +65,7 @@ struct ActivityPage {
 }
 
 #[derive(Deserialize)]
-struct Behind {
+struct Cursor {
     after: Option<u64>,
 }
 
@@ -78,10 +74,10 @@ struct OneSession {
     session: String,
 }
 
-async fn own_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let about = About::new(api, call, signed)?;
+async fn own_page(page: &Page<'_>) -> Answer {
+    let about = About::new(page)?;
     let (rows, account, user) = (about.permit.rows(), about.permit.account(), about.user.id);
-    let (log, deadline) = (about.permit_for::<ReadAudit>()?, call.context.deadline);
+    let (log, deadline) = (about.permit_for::<ReadAudit>()?, page.deadline);
     let activity = match &log {
         Some(log) => activity::of(&about, log, deadline).await?,
         None => Vec::new(),
@@ -91,9 +87,9 @@ async fn own_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
     let waiting = waiting
         .map(|(_, issued)| issued)
         .filter(|issued| !is_same_address(level::LEVEL, Some(&issued.email), about.user.email.as_ref()));
-    let page = OwnPage {
-        frame: Frame::new(api, call, signed, Section::Me, "My account")?,
-        provider: signed.place.endpoints.clone(),
+    let template = OwnPage {
+        frame: Frame::new(page, Section::Me, "My account")?,
+        provider: page.issuer.endpoints.clone(),
         name: called(&about.user),
         profile: Profile::new(&about)?,
         sends_mails: mail::is_configured(rows)?,
@@ -108,9 +104,9 @@ async fn own_page(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
         may_delete: about.may(&schedule(user))?,
         leaving: Leaving::new(&about)?,
     };
-    let mut response = show(signed, call, StatusCode::OK, &page)?;
+    let mut response = page.show(&template)?;
     // A flow that begins on this page leads back to it, and not to an application that the user came from earlier.
-    crate::api::openid::way_back::forget(call, &mut response, &signed.place, account)?;
+    crate::api::openid::way_back::forget(page.call, &mut response, page.issuer, account)?;
     Ok(response)
 }
 
@@ -126,32 +122,32 @@ fn for_user(mut activity: Vec<Act>) -> Vec<Act> {
     activity
 }
 
-async fn all_activity(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let (about, Behind { after }) = (About::new(api, call, signed)?, call.query()?);
+async fn all_activity(page: &Page<'_>) -> Answer {
+    let (about, Cursor { after }) = (About::new(page)?, page.call.query()?);
     let (activity, next) = match about.permit_for::<ReadAudit>()? {
-        Some(log) => activity::behind(&about, &log, after, call.context.deadline).await?,
+        Some(log) => activity::behind(&about, &log, after, page.deadline).await?,
         None => (Vec::new(), None),
     };
-    let frame = Frame::new(api, call, signed, Section::Me, "My activity")?;
-    show(signed, call, StatusCode::OK, &ActivityPage { frame, activity: for_user(activity), next })
+    let frame = Frame::new(page, Section::Me, "My activity")?;
+    page.show(&ActivityPage { frame, activity: for_user(activity), next })
 }
 
-async fn end_session(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let OneSession { session } = form::parse(call.form_text()?.as_bytes())?;
+async fn end_session(page: &Page<'_>) -> Answer {
+    let OneSession { session } = page.form()?;
     let session = session.parse().map_err(|_| Problem::not_found("There is no such session."))?;
-    let said = "The session has ended, on all nodes.";
-    change(api, call, signed, Action::EndSession { session }, said).await
+    let message = "The session has ended, on all nodes.";
+    change(page, Action::EndSession { session }, message).await
 }
 
-async fn end_others(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let (principal, except) = (signed.caller.principal(), Some(signed.browser.session.id));
-    let said = "You are signed out everywhere but here.";
-    change(api, call, signed, Action::EndSessions { principal, except }, said).await
+async fn end_others(page: &Page<'_>) -> Answer {
+    let (principal, except) = (page.caller.principal(), Some(page.browser.session.id));
+    let message = "You are signed out everywhere but here.";
+    change(page, Action::EndSessions { principal, except }, message).await
 }
 
-async fn change(api: &Api, call: &Call, signed: &SignedIn, action: Action, said: &str) -> Answer {
-    execute(api, call, signed, Vec::new(), action).await?;
-    done(signed, &format!("/me/{}", signed.account), said, None)
+async fn change(page: &Page<'_>, action: Action, message: &str) -> Answer {
+    page.execute(action).await?;
+    page.done(&format!("/me/{}", page.account), message, None)
 }
 
 #[cfg(test)]
@@ -170,8 +166,8 @@ mod tests {
             address: Some("198.51.100.7".to_owned()),
         };
         let admin = Some(uuid::Uuid::nil().to_string());
-        let told = for_user(vec![act(None), act(admin)]);
-        let told: Vec<_> = told.iter().map(|act| (act.by.as_deref(), act.address.as_deref())).collect();
-        assert_eq!(told, [(None, Some("198.51.100.7")), (Some("an administrator"), None)]);
+        let shown = for_user(vec![act(None), act(admin)]);
+        let shown: Vec<_> = shown.iter().map(|act| (act.by.as_deref(), act.address.as_deref())).collect();
+        assert_eq!(shown, [(None, Some("198.51.100.7")), (Some("an administrator"), None)]);
     }
 }

@@ -20,7 +20,7 @@ use crate::http::problem::Problem;
 /// A command that runs at once: the last part of the form's address, and the label of the button.
 pub(super) struct Button {
     pub(super) verb: &'static str,
-    pub(super) words: &'static str,
+    pub(super) label: &'static str,
 }
 
 pub(super) struct Profile {
@@ -107,7 +107,7 @@ pub(super) fn buttons(about: &About<'_>) -> Result<Vec<Button>, Problem> {
     // A wrong click must not lock out the signed-in user.
     let may_disable = !about.is_own() && !about.user.is_root;
     if may_disable && about.user.is_active() && about.may(&Action::SetUserStatus { user, status })? {
-        buttons.push(Button { verb: "disable", words: "Disable" });
+        buttons.push(Button { verb: "disable", label: "Disable" });
     }
     Ok(buttons)
 }
@@ -119,11 +119,11 @@ pub(super) fn password_button(about: &About<'_>) -> Result<Option<Button>, Probl
         return Ok(None);
     }
     if mail::is_configured(rows)? {
-        let may_mail = about.signed.holds(permission::WRITE_USERS)?;
-        return Ok(may_mail.then_some(Button { verb: "mail-password", words: "Mail password link" }));
+        let may_mail = about.page.holds(permission::WRITE_USERS)?;
+        return Ok(may_mail.then_some(Button { verb: "mail-password", label: "Mail password link" }));
     }
     let may_see = about.may(&Action::Link(LinkCommand::CreatePasswordLink { user }))?;
-    Ok(may_see.then_some(Button { verb: "password-link", words: "Make password link" }))
+    Ok(may_see.then_some(Button { verb: "password-link", label: "Make password link" }))
 }
 
 impl Profile {
@@ -230,7 +230,7 @@ impl ListedSession {
             address: origin.address,
             opened: about.moment(session.opened_at),
             used: about.moment(session.used_at),
-            is_current: session.id == about.signed.browser.session.id,
+            is_current: session.id == about.page.browser.session.id,
         }
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::{About, permit_for};
-use crate::api::call::Call;
 use crate::app::Permit;
 use crate::app::checks::{self, Verdict};
 use crate::app::permit::Check;
@@ -16,12 +15,12 @@ pub(super) struct Powers {
     /// The number of permissions that are not shown.
     pub(super) more: usize,
     pub(super) may_ask: bool,
-    pub(super) answer: Option<Answered>,
+    pub(super) answer: Option<CheckResult>,
 }
 
 /// The answer to "May this user do that?"
-pub(super) struct Answered {
-    pub(super) asked: String,
+pub(super) struct CheckResult {
+    pub(super) input: String,
     pub(super) is_yes: bool,
     pub(super) why: String,
 }
@@ -30,7 +29,7 @@ pub(super) struct Answered {
 const SHOWN: usize = 100;
 
 impl Powers {
-    pub(super) fn new(about: &About<'_>, call: &Call, asked: Option<String>) -> Result<Self, Problem> {
+    pub(super) fn new(about: &About<'_>, input: Option<String>) -> Result<Self, Problem> {
         let (rows, account) = (about.permit.rows(), about.permit.account());
         let mut all: BTreeMap<Permission, Vec<RoleName>> = BTreeMap::new();
         for name in membership::roles_of(rows, account, &about.principal())? {
@@ -41,36 +40,31 @@ impl Powers {
         }
         let more = all.len().saturating_sub(SHOWN);
         let list = all.into_iter().take(SHOWN).map(|(permission, roles)| (permission, joined(&roles)));
-        let permit = permit_for::<Check>(about.signed)?;
-        let answer = match permit.as_ref().zip(asked) {
-            Some((permit, asked)) => Some(answer(about, call, permit, asked)?),
+        let permit = permit_for::<Check>(about.page)?;
+        let answer = match permit.as_ref().zip(input) {
+            Some((permit, input)) => Some(answer(about, permit, input)?),
             None => None,
         };
         Ok(Self { list: list.collect(), more, may_ask: permit.is_some(), answer })
     }
 }
 
-fn answer(
-    about: &About<'_>,
-    call: &Call,
-    permit: &Permit<Check>,
-    asked: String,
-) -> Result<Answered, Problem> {
-    let permission = match Permission::parse(asked.trim()) {
+fn answer(about: &About<'_>, permit: &Permit<Check>, input: String) -> Result<CheckResult, Problem> {
+    let permission = match Permission::parse(input.trim()) {
         Ok(permission) => permission,
-        Err(rejection) => return Ok(Answered { asked, is_yes: false, why: format!("{rejection}.") }),
+        Err(rejection) => return Ok(CheckResult { input, is_yes: false, why: format!("{rejection}.") }),
     };
     let verdict = checks::verdict(permit, &about.principal(), &permission)?;
     let is_yes = verdict.is_allowed();
     let target = format!("{permission} for {}", about.principal());
-    about.api.saw(call, about.signed.caller.asks(), "check.permission", target, is_yes);
+    about.page.audit("check.permission", target, is_yes);
     let why = match verdict {
         Verdict::Root => "Yes: the root user may do everything.".to_owned(),
         Verdict::Roles(roles) if roles.is_empty() => "No: none of the roles gives it.".to_owned(),
         Verdict::Roles(roles) => format!("Yes, by {}.", joined(&roles)),
         Verdict::Disabled => "No: who is disabled may do nothing.".to_owned(),
     };
-    Ok(Answered { asked, is_yes, why })
+    Ok(CheckResult { input, is_yes, why })
 }
 
 fn joined(roles: &[RoleName]) -> String {

@@ -5,23 +5,22 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::{About, activity, page_of, user_in};
-use crate::api::call::{Call, bad_id};
+use crate::api::Answer;
+use crate::api::call::bad_id;
 use crate::api::console::assets;
-use crate::api::console::forms::{ask_first, by_api, execute};
-use crate::api::console::frame::{Frame, Section, Undo, done, html, show};
+use crate::api::console::forms::{ask_first, by_api};
+use crate::api::console::frame::{Frame, Section, Undo, html};
 use crate::api::console::leaving::schedule;
 use crate::api::console::members::{called, quoted};
-use crate::api::console::signed_in::SignedIn;
+use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
-use crate::api::console::undo::{Irreversible, Reversible, must_hold, rows_for};
-use crate::api::{Answer, Api};
+use crate::api::console::undo::{Irreversible, Reversible};
 use crate::app::console::bulk::restoring;
-use crate::domain::authority::permission;
 use crate::domain::factor::{self, FactorCommand};
 use crate::domain::user::{self, UserStatus, deletion};
 use crate::domain::{AccountId, Action, FactorId, Resource, UserId};
 use crate::http::problem::Problem;
-use crate::http::{form, query};
+use crate::http::query;
 
 /// The factor in a form or in a query.
 #[derive(Deserialize)]
@@ -39,7 +38,7 @@ struct DeletePage {
     closes: Option<String>,
     /// The name that must be typed.
     name: String,
-    typed: Option<String>,
+    input: Option<String>,
 }
 
 /// The page for a root user who has closed the account, which has no other pages any more.
@@ -67,10 +66,10 @@ impl OneFactor {
     }
 }
 
-pub(super) async fn ask_about_factor(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let about = About::to_change(api, call, signed)?;
+pub(super) async fn ask_about_factor(page: &Page<'_>) -> Answer {
+    let about = About::to_change(page)?;
     let (rows, account, user) = (about.permit.rows(), about.permit.account(), about.user.id);
-    let id = call.query::<OneFactor>()?.id()?;
+    let id = page.call.query::<OneFactor>()?.id()?;
     let missing = || Problem::not_found("This second factor was removed already.");
     let factor = factor::find(rows, account, user, id)?.ok_or_else(missing)?;
     let others = factor::usable(rows, account, user)?.iter().filter(|other| other.id != id).count();
@@ -82,47 +81,47 @@ pub(super) async fn ask_about_factor(api: &Api, call: &Call, signed: &SignedIn) 
         "The other second factors stay."
     };
     let text = format!("{} can no longer be used to sign in. {rest}", quoted(factor.label.as_str()));
-    let frame = Frame::new(api, call, signed, Section::Users, "Remove this second factor?")?;
+    let frame = Frame::new(page, Section::Users, "Remove this second factor?")?;
     let same = by_api(&frame, "DELETE", &format!("users/{user}/factors/{id}"));
-    let page = Irreversible {
+    let template = Irreversible {
         frame,
         text,
-        told: None,
+        preview: None,
         fields: vec![("factor", id.to_string())],
         button: "Remove",
-        back: page_of(signed, user),
+        back: page_of(page, user),
         same,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-pub(super) async fn remove_factor(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = user_in(call)?;
-    let factor = form::parse::<OneFactor>(call.form_text()?.as_bytes())?.id()?;
+pub(super) async fn remove_factor(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
+    let factor = page.form::<OneFactor>()?.id()?;
     let action = Action::Factor(FactorCommand::Remove { user, factor });
-    execute(api, call, signed, Vec::new(), action).await?;
-    done(signed, &page_of(signed, user), "The second factor was removed.", None)
+    page.execute(action).await?;
+    page.done(&page_of(page, user), "The second factor was removed.", None)
 }
 
-pub(super) async fn ask_about_factors(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let about = About::to_change(api, call, signed)?;
+pub(super) async fn ask_about_factors(page: &Page<'_>) -> Answer {
+    let about = About::to_change(page)?;
     let name = quoted(&called(&about.user));
     let text = format!(
         "For {name}, who has lost them: authenticator apps, passkeys and recovery codes are removed, and all sessions \
          end. Until a new one is added, the password alone opens the account, so be sure who is asking."
     );
     let (user, title) = (about.user.id, "Remove all second factors?");
-    let frame = Frame::new(api, call, signed, Section::Users, title)?;
+    let frame = Frame::new(page, Section::Users, title)?;
     let same = by_api(&frame, "POST", &format!("users/{user}/factors/reset"));
-    ask_first(signed, call, frame, text, "Remove all", page_of(signed, user), same)
+    ask_first(page, frame, text, "Remove all", page_of(page, user), same)
 }
 
-pub(super) async fn reset_factors(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = user_in(call)?;
+pub(super) async fn reset_factors(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
     let action = Action::Factor(FactorCommand::Reset { user });
-    execute(api, call, signed, Vec::new(), action).await?;
+    page.execute(action).await?;
     let text = "All second factors were removed, and all sessions have ended.";
-    done(signed, &page_of(signed, user), text, None)
+    page.done(&page_of(page, user), text, None)
 }
 
 impl Leaving {
@@ -144,47 +143,46 @@ fn status(user: UserId, status: UserStatus) -> Action {
     Action::SetUserStatus { user, status }
 }
 
-pub(super) async fn delete(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    let user = user_in(call)?;
-    let page = page_of(signed, user);
+pub(super) async fn delete(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
+    let path = page_of(page, user);
     let change = Reversible {
         action: schedule(user),
-        said: "Deleted. For 7 days, this user can be restored.".to_owned(),
+        message: "Deleted. For 7 days, this user can be restored.".to_owned(),
         opposite: status(user, UserStatus::Active),
-        undo: Undo { action: format!("{page}/restore"), fields: Vec::new() },
+        undo: Undo { action: format!("{path}/restore"), fields: Vec::new() },
         resource: Some(Resource::User(user)),
     };
-    change.make(api, call, signed, &page).await
+    change.execute(page, &path).await
 }
 
-pub(super) async fn restore(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_USERS)?;
-    let user = user_in(call)?;
-    let page = page_of(signed, user);
-    let rows = rows_for(api, signed, &signed.request(call)?);
-    if deletion::find(&rows, signed.account, user)?.is_none() {
-        return done(signed, &page, "Nothing was changed: it was so already.", None);
+pub(super) async fn restore(page: &Page<'_>) -> Answer {
+    let user = user_in(page.call)?;
+    let path = page_of(page, user);
+    let rows = page.rows()?;
+    if deletion::find(&rows, page.account, user)?.is_none() {
+        return page.done(&path, "Nothing was changed: it was so already.", None);
     }
-    let action = restoring(&rows, signed.account, user)?;
+    let action = restoring(&rows, page.account, user)?;
     let is_disabled = matches!(action, Action::Transaction(_));
-    let said =
+    let message =
         if is_disabled { "Restored, and still disabled." } else { "Restored. Signing in works again." };
     let change = Reversible {
         action,
-        said: said.to_owned(),
+        message: message.to_owned(),
         opposite: schedule(user),
-        undo: Undo { action: format!("{page}/delete"), fields: Vec::new() },
+        undo: Undo { action: format!("{path}/delete"), fields: Vec::new() },
         resource: Some(Resource::User(user)),
     };
-    change.make(api, call, signed, &page).await
+    change.execute(page, &path).await
 }
 
-pub(super) async fn ask_about_user(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    delete_page(api, call, signed, None)
+pub(super) async fn ask_about_user(page: &Page<'_>) -> Answer {
+    delete_page(page, None)
 }
 
-fn delete_page(api: &Api, call: &Call, signed: &SignedIn, typed: Option<String>) -> Answer {
-    let about = About::to_change(api, call, signed)?;
+fn delete_page(page: &Page<'_>, input: Option<String>) -> Answer {
+    let about = About::to_change(page)?;
     let name = called(&about.user);
     let (title, closes) = if about.user.is_root {
         let users = user::list(about.permit.rows(), about.permit.account(), None, COUNTED + 1)?.len();
@@ -199,33 +197,32 @@ fn delete_page(api: &Api, call: &Call, signed: &SignedIn, typed: Option<String>)
     } else {
         (format!("Delete {} now?", quoted(&name)), None)
     };
-    let status = if typed.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let page = DeletePage {
-        frame: Frame::new(api, call, signed, Section::Users, title)?,
+    let status = if input.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let template = DeletePage {
+        frame: Frame::new(page, Section::Users, title)?,
         id: about.user.id,
-        back: page_of(signed, about.user.id),
+        back: page_of(page, about.user.id),
         closes,
         name: about.user.login(),
-        typed,
+        input,
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
 /// The name must be typed, so that a wrong click does not delete a user.
-pub(super) async fn delete_now(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_USERS)?;
-    let id = user_in(call)?;
-    let (given, _) = query::split_off(call.form_text()?, "name");
-    let typed = given.into_iter().next().unwrap_or_default();
-    let rows = rows_for(api, signed, &signed.request(call)?);
-    let found = user::find(&rows, signed.account, id)?.ok_or_else(bad_id)?.value;
-    if typed.trim().to_lowercase() != found.login().to_lowercase() {
-        return delete_page(api, call, signed, Some(typed));
+pub(super) async fn delete_now(page: &Page<'_>) -> Answer {
+    let id = user_in(page.call)?;
+    let (given, _) = query::split_off(page.call.form_text()?, "name");
+    let input = given.into_iter().next().unwrap_or_default();
+    let rows = page.rows()?;
+    let found = user::find(&rows, page.account, id)?.ok_or_else(bad_id)?.value;
+    if input.trim().to_lowercase() != found.login().to_lowercase() {
+        return delete_page(page, Some(input));
     }
-    execute(api, call, signed, Vec::new(), Action::DeleteUser { user: id }).await?;
+    page.execute(Action::DeleteUser { user: id }).await?;
     if found.is_root {
-        return html(StatusCode::OK, &Closed { style: assets::STYLE.path(), account: signed.account });
+        return html(StatusCode::OK, &Closed { style: assets::STYLE.path(), account: page.account });
     }
-    let users = format!("/console/{}/users", signed.account);
-    done(signed, &users, "Deleted. The name and the address can be used again.", None)
+    let users = format!("/console/{}/users", page.account);
+    page.done(&users, "Deleted. The name and the address can be used again.", None)
 }

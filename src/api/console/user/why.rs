@@ -30,7 +30,7 @@ impl Why {
             at,
             remedy,
         };
-        let typed = |what, more, remedy| Self { is_out: false, what, by: None, more, at: None, remedy };
+        let warning = |what, more, remedy| Self { is_out: false, what, by: None, more, at: None, remedy };
         Ok(match obstacle {
             Obstacle::AccountClosed { at: since } => {
                 out("The account was closed", " by its root user".to_owned(), at(since), None)
@@ -71,24 +71,24 @@ impl Why {
             }
             Obstacle::WrongPasswords { failures, from } => {
                 let more = format!(" in a row{}", source(&from));
-                typed(counted(failures, "wrong password"), more, password_button(about)?)
+                warning(counted(failures, "wrong password"), more, password_button(about)?)
             }
             Obstacle::WrongCodes { failures, from } => {
                 let more = format!(" in a row{}. The clock of the phone may be wrong", source(&from));
-                typed(counted(failures, "wrong code"), more, None)
+                warning(counted(failures, "wrong code"), more, None)
             }
         })
     }
 }
 
-fn enabling(about: &About<'_>, words: &'static str) -> Result<Option<Button>, Problem> {
+fn enabling(about: &About<'_>, label: &'static str) -> Result<Option<Button>, Problem> {
     let action = Action::SetUserStatus { user: about.user.id, status: UserStatus::Active };
-    Ok(about.may(&action)?.then_some(Button { verb: "enable", words }))
+    Ok(about.may(&action)?.then_some(Button { verb: "enable", label }))
 }
 
 fn unlocking(about: &About<'_>) -> Result<Option<Button>, Problem> {
     let action = Action::Unlock { user: about.user.id };
-    Ok(about.may(&action)?.then_some(Button { verb: "unlock", words: "Unlock" }))
+    Ok(about.may(&action)?.then_some(Button { verb: "unlock", label: "Unlock" }))
 }
 
 fn counted(count: u32, what: &str) -> String {

@@ -50,15 +50,15 @@ pub(super) fn choice(
     chosen: Option<&str>,
     values: &[(&str, &str)],
 ) -> Choice {
-    let values = values.iter().map(|(value, words)| {
+    let values = values.iter().map(|(value, label)| {
         let is_chosen = *value == chosen.unwrap_or_default();
-        ((*value).to_owned(), (*words).to_owned(), is_chosen)
+        ((*value).to_owned(), (*label).to_owned(), is_chosen)
     });
     Choice { name, label, values: values.collect() }
 }
 
 impl Filters {
-    pub(in crate::api::console) fn wanted(&self, now: Timestamp) -> Result<Wanted, Problem> {
+    pub(in crate::api::console) fn filter(&self, now: Timestamp) -> Result<Wanted, Problem> {
         let state = match self.state.as_deref() {
             None => None,
             Some("active") => Some(State::Active),
@@ -111,8 +111,8 @@ impl Filters {
     pub(super) fn each(&self) -> Vec<(String, Self)> {
         let known = |values: &[(&str, &str)], chosen: Option<&str>| {
             let chosen = chosen?;
-            let words = values.iter().find(|(value, _)| *value == chosen);
-            Some(words.map_or(chosen, |(_, words)| *words).to_owned())
+            let label = values.iter().find(|(value, _)| *value == chosen);
+            Some(label.map_or(chosen, |(_, label)| *label).to_owned())
         };
         let all = [
             (self.q.as_deref().map(quoted), Self { q: None, ..self.clone() }),
@@ -121,7 +121,7 @@ impl Filters {
             (known(&FACTORS, self.factor.as_deref()), Self { factor: None, ..self.clone() }),
             (known(&UNUSED, self.unused.as_deref()), Self { unused: None, ..self.clone() }),
         ];
-        all.into_iter().filter_map(|(words, others)| Some((words?, others))).collect()
+        all.into_iter().filter_map(|(label, others)| Some((label?, others))).collect()
     }
 }
 
@@ -135,13 +135,13 @@ mod tests {
         let filters =
             Filters { q: Some("a&b".to_owned()), state: Some("locked".to_owned()), ..Filters::default() };
         assert_eq!(with("/users", &filters.pairs()), "/users?q=a%26b&state=locked");
-        let each = filters.each().into_iter().map(|(words, others)| (words, with("/users", &others.pairs())));
+        let each = filters.each().into_iter().map(|(label, others)| (label, with("/users", &others.pairs())));
         let each: Vec<(String, String)> = each.collect();
         let expected = [(quoted("a&b"), "/users?state=locked"), ("Locked".to_owned(), "/users?q=a%26b")];
-        assert_eq!(each, expected.map(|(words, to)| (words, to.to_owned())));
+        assert_eq!(each, expected.map(|(label, to)| (label, to.to_owned())));
         let chosen = filters.choices(&["ops".to_owned()]);
         let chosen = chosen.iter().flat_map(|choice| &choice.values).filter(|(.., is_chosen)| *is_chosen);
-        let chosen: Vec<&str> = chosen.map(|(_, words, _)| words.as_str()).collect();
+        let chosen: Vec<&str> = chosen.map(|(_, label, _)| label.as_str()).collect();
         assert_eq!(chosen, ["Locked", "Any role", "Any second factor", "Any last sign-in"]);
     }
 
@@ -149,9 +149,9 @@ mod tests {
     fn what_is_no_filter_is_refused() {
         let now = Timestamp(100 * 86_400_000);
         let unused = |days: &str| Filters { unused: Some(days.to_owned()), ..Filters::default() };
-        assert_eq!(unused("30").wanted(now).unwrap().unused_since, Some(Timestamp(70 * 86_400_000)));
-        assert!(unused("many").wanted(now).is_err());
+        assert_eq!(unused("30").filter(now).unwrap().unused_since, Some(Timestamp(70 * 86_400_000)));
+        assert!(unused("many").filter(now).is_err());
         let state = Filters { state: Some("tired".to_owned()), ..Filters::default() };
-        assert!(state.wanted(now).is_err());
+        assert!(state.filter(now).is_err());
     }
 }

@@ -5,23 +5,20 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use crate::api::call::Call;
+use crate::api::Answer;
 use crate::api::console::forms::{Errors, rule};
-use crate::api::console::frame::{Frame, Section, done, show};
+use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{called, find, some_roles};
-use crate::api::console::signed_in::SignedIn;
-use crate::api::console::undo::must_hold;
+use crate::api::console::page::Page;
 use crate::api::names::given;
-use crate::api::{Answer, Api};
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
 use crate::domain::authority::permission;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::{AccountId, Email, Label, RoleName, UserName, membership, sign_in, user};
-use crate::http::form;
 use crate::http::problem::Problem;
-use crate::http::query;
+use crate::http::{form, query};
 use crate::secret::Secret;
 
 #[derive(Template)]
@@ -52,7 +49,7 @@ pub(in crate::api::console) struct RoleFields {
 }
 
 #[derive(Default, Deserialize)]
-struct Typed {
+struct UserInput {
     name: Option<String>,
     email: Option<String>,
     first_name: Option<String>,
@@ -70,11 +67,11 @@ const FIELDS: [(&str, &str); 5] = [
 
 impl RoleFields {
     /// The selection in a submitted form, or an empty one.
-    pub(in crate::api::console) fn new(signed: &SignedIn, view: &View, text: &str) -> Result<Self, Problem> {
+    pub(in crate::api::console) fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
         let (chosen, rest) = query::split_off(text, "role");
         let (like, _) = query::split_off(&rest, "like");
         // The form offers only the first roles, but may contain others.
-        let mut names = some_roles(signed, view)?;
+        let mut names = some_roles(page, view)?;
         let others = chosen.iter().filter(|name| !names.contains(name)).cloned().collect::<Vec<_>>();
         names.extend(others);
         let names = names.into_iter().map(|name| (chosen.contains(&name), name));
@@ -86,16 +83,16 @@ impl RoleFields {
     }
 
     /// The roles to assign. If the user in `like` is unknown, keeps the error for that field.
-    pub(in crate::api::console) fn meant(&mut self, signed: &SignedIn) -> Result<Vec<RoleName>, Problem> {
+    pub(in crate::api::console) fn meant(&mut self, page: &Page<'_>) -> Result<Vec<RoleName>, Problem> {
         let chosen = self.names.iter().filter(|(_, is_chosen)| *is_chosen);
         let mut roles = chosen.map(|(name, _)| RoleName::parse(name)).collect::<Result<Vec<_>, _>>()?;
         if !self.like.is_empty() {
-            must_hold(signed, permission::READ_USERS)?;
-            match find(signed, &self.like)? {
+            page.require(permission::READ_USERS)?;
+            match find(page, &self.like)? {
                 Ok(principal) => {
-                    roles.extend(membership::roles_of(&signed.view, signed.account, &principal)?);
+                    roles.extend(membership::roles_of(page.view, page.account, &principal)?);
                 }
-                Err(typed) => self.error = Some(typed.sentence()),
+                Err(input) => self.error = Some(input.sentence()),
             }
         }
         roles.sort_unstable();
@@ -104,7 +101,7 @@ impl RoleFields {
     }
 }
 
-impl Typed {
+impl UserInput {
     /// The new user, if all fields are valid.
     fn parse(&self, view: &View, account: AccountId, errors: &mut Errors) -> Result<Option<Person>, Problem> {
         let name = errors.check("name", given(self.name.as_deref(), UserName::parse).map_err(rule));
@@ -118,8 +115,8 @@ impl Typed {
         let last_name = errors.check("last_name", label(self.last_name.as_deref()));
         let policy = PasswordPolicy::of_pages(&sign_in::of(view, account)?);
         let password = if let Some(password) = self.password.clone() {
-            let told = |failure: Failure| Problem::from(failure).detail().to_owned();
-            errors.check("password", WantedPassword::parse(password, policy).map_err(told))
+            let detail = |failure: Failure| Problem::from(failure).detail().to_owned();
+            errors.check("password", WantedPassword::parse(password, policy).map_err(detail))
         } else {
             errors.check("password", Err("Enter a password."))
         };
@@ -143,56 +140,51 @@ impl Typed {
     }
 }
 
-pub(super) async fn new_form(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_USERS)?;
-    let roles = RoleFields::new(signed, &signed.view, "")?;
-    show_form(api, call, signed, Typed::default(), &Errors::default(), roles, StatusCode::OK)
+pub(super) async fn new_form(page: &Page<'_>) -> Answer {
+    let roles = RoleFields::new(page, page.view, "")?;
+    show_form(page, UserInput::default(), &Errors::default(), roles, StatusCode::OK)
 }
 
 fn show_form(
-    api: &Api,
-    call: &Call,
-    signed: &SignedIn,
-    typed: Typed,
+    page: &Page<'_>,
+    input: UserInput,
     errors: &Errors,
     roles: RoleFields,
     status: StatusCode,
 ) -> Answer {
-    let frame = Frame::new(api, call, signed, Section::Users, "New user")?;
-    let (fields, error) = (typed.fields(errors), errors.at("").map(str::to_owned));
-    show(signed, call, status, &NewUser { frame, fields, error, roles })
+    let frame = Frame::new(page, Section::Users, "New user")?;
+    let (fields, error) = (input.fields(errors), errors.at("").map(str::to_owned));
+    page.render(status, &NewUser { frame, fields, error, roles })
 }
 
-pub(super) async fn create(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_USERS)?;
-    let text = call.form_text()?;
-    let mut roles = RoleFields::new(signed, &signed.view, text)?;
+pub(super) async fn create(page: &Page<'_>) -> Answer {
+    let text = page.call.form_text()?;
+    let mut roles = RoleFields::new(page, page.view, text)?;
     let (_, rest) = query::split_off(text, "role");
-    let (typed, mut errors): (Typed, Errors) = (form::parse(rest.as_bytes())?, Errors::default());
-    let (meant, request) = (roles.meant(signed)?, signed.request(call)?);
-    let person = typed.parse(&signed.view, signed.account, &mut errors)?.filter(|_| roles.error.is_none());
+    let (input, mut errors): (UserInput, Errors) = (form::parse(rest.as_bytes())?, Errors::default());
+    let (meant, request) = (roles.meant(page)?, page.request()?);
+    let person = input.parse(page.view, page.account, &mut errors)?.filter(|_| roles.error.is_none());
     if let Some(person) = person {
-        match make(api, signed, person, meant, &request).await {
-            Ok((page, name)) => return done(signed, &page, &format!("{name} can sign in now."), None),
+        match create_user(page, person, meant, &request).await {
+            Ok((path, name)) => return page.done(&path, &format!("{name} can sign in now."), None),
             Err(failure) => match Errors::of_user(&failure) {
                 Some(wrong) => errors = wrong,
-                None => return Err(signed.refused(call, failure)),
+                None => return Err(page.problem(failure)),
             },
         }
     }
-    show_form(api, call, signed, typed, &errors, roles, StatusCode::UNPROCESSABLE_ENTITY)
+    show_form(page, input, &errors, roles, StatusCode::UNPROCESSABLE_ENTITY)
 }
 
 /// Creates the user. Returns the address of the user's page, and the display name.
-async fn make(
-    api: &Api,
-    signed: &SignedIn,
+async fn create_user(
+    page: &Page<'_>,
     person: Person,
     roles: Vec<RoleName>,
     request: &Request,
 ) -> Result<(String, String), Failure> {
-    let (id, made) = api.app.create_user(&signed.caller, person, roles, request).await?;
-    let found = user::find(&made.view, signed.account, id)?;
+    let (id, made) = page.app.create_user(page.caller, person, roles, request).await?;
+    let found = user::find(&made.view, page.account, id)?;
     let name = found.map(|row| called(&row.value)).unwrap_or_default();
-    Ok((format!("/console/{}/users/{id}", signed.account), name))
+    Ok((format!("/console/{}/users/{id}", page.account), name))
 }

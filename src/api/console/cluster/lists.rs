@@ -5,19 +5,17 @@ use std::time::Duration;
 use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
-use tokio::time::Instant;
-use warp::http::StatusCode;
 
-use super::audit::words;
-use super::cluster::{Operator, Tabs, tabs};
-use super::cluster_words::{bytes, grouped, span};
-use super::frame::{Frame, Section, show};
-use super::time::Moment;
-use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use super::{Operator, Tabs, tabs};
+use crate::api::Answer;
+use crate::api::console::audit::labels;
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::numbers::{bytes, grouped, span};
+use crate::api::console::page::Page;
+use crate::api::console::time::Moment;
 use crate::app::Failure;
 use crate::domain::account::{self, Account, AccountState, Owner};
-use crate::domain::audit::search::{Order, Pattern, Wanted, page};
+use crate::domain::audit::search::{Order, Pattern, Wanted};
 use crate::domain::audit::{self, Trail};
 use crate::domain::openid::settings;
 use crate::domain::{AccountId, Actor, Principal, Rejection, Timestamp, user};
@@ -77,14 +75,14 @@ struct Entry {
 struct Audit {
     frame: Frame,
     tabs: Tabs,
-    asked: Asked,
+    query: ListQuery,
     entries: Vec<Entry>,
     next: Option<String>,
 }
 
 /// The query of a list.
 #[derive(Clone, Debug, Default, Deserialize)]
-struct Asked {
+struct ListQuery {
     action: Option<String>,
     address: Option<String>,
     /// The last entry of the previous page.
@@ -96,15 +94,7 @@ const ENTRIES: usize = 50;
 /// The maximum number of users that are counted in an account.
 const MAX_USERS: usize = 1_000;
 
-pub(super) fn routes() -> Vec<Route> {
-    vec![
-        route!(GET "/console/cluster/accounts", Operator => accounts),
-        route!(GET "/console/cluster/backups", Operator => backups),
-        route!(GET "/console/cluster/audit", Operator => audit_log),
-    ]
-}
-
-impl Asked {
+impl ListQuery {
     /// The audit record after which the page starts.
     fn sequence(&self) -> Option<u64> {
         self.after.as_deref().and_then(|after| after.parse().ok())
@@ -148,10 +138,10 @@ impl AccountRow {
     }
 }
 
-async fn accounts(api: &Api, call: &Call, operator: &Operator) -> Answer {
-    let (signed, asked) = (&operator.signed, call.query::<Asked>()?);
-    let after = asked.after.as_deref().map(AccountId::parse).transpose()?;
-    let (view, now) = (signed.view.clone(), signed.now(api));
+pub(super) async fn accounts(page: &Page<'_>, _: &Operator) -> Answer {
+    let query: ListQuery = page.call.query()?;
+    let after = query.after.as_deref().map(AccountId::parse).transpose()?;
+    let (view, now) = (page.view.clone(), page.now());
     // Counting users reads many rows.
     let reading = tokio::task::spawn_blocking(move || {
         let mut found = account::list(&view, after, PAGE + 1)?;
@@ -163,19 +153,19 @@ async fn accounts(api: &Api, call: &Call, operator: &Operator) -> Answer {
     let read = reading.await.map_err(|_| Failure::Internal("reading accounts panicked"))?;
     let (rows, goes_on) = read?;
     let last = rows.last().filter(|_| goes_on).map(|row| row.id);
-    let page = Accounts {
-        frame: Frame::new(api, call, signed, Section::Cluster, "Accounts")?,
+    let template = Accounts {
+        frame: Frame::new(page, Section::Cluster, "Accounts")?,
         tabs: tabs("Accounts"),
         next: last.map(|id| format!("/console/cluster/accounts?after={id}")),
         rows,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn backups(api: &Api, call: &Call, operator: &Operator) -> Answer {
-    let (signed, asked) = (&operator.signed, call.query::<Asked>()?);
-    let (deadline, now) = (call.context.deadline, signed.now(api));
-    let read = api.app.saved_backups(&signed.view, asked.sequence(), PAGE, deadline).await;
+pub(super) async fn backups(page: &Page<'_>, _: &Operator) -> Answer {
+    let query: ListQuery = page.call.query()?;
+    let (deadline, now) = (page.deadline, page.now());
+    let read = page.app.saved_backups(page.view, query.sequence(), PAGE, deadline).await;
     let (found, next) = read?;
     let rows = found.into_iter().map(|backup| {
         let (revision, size) = (grouped(backup.revision), bytes(backup.bytes));
@@ -183,59 +173,54 @@ async fn backups(api: &Api, call: &Call, operator: &Operator) -> Answer {
         let text = format!("revision {revision} · {size} · on node {}, every {every}", backup.node);
         BackupRow { at: Moment::new(backup.at, now), text }
     });
-    let page = Backups {
-        frame: Frame::new(api, call, signed, Section::Cluster, "Backups")?,
+    let template = Backups {
+        frame: Frame::new(page, Section::Cluster, "Backups")?,
         tabs: tabs("Backups"),
         rows: rows.collect(),
         next: next.map(|next| format!("/console/cluster/backups?after={next}")),
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
-async fn audit_log(api: &Api, call: &Call, operator: &Operator) -> Answer {
-    let (signed, asked) = (&operator.signed, call.query::<Asked>()?);
-    let (entries, next) = entries(api, signed.now(api), &signed.view, &asked, call.context.deadline).await?;
-    let seen = call.seen(signed.caller.actor(), "audit.read", "acts".to_owned(), true);
-    api.app.observe(AccountId::CLUSTER, seen);
-    let next = next.map(|next| Asked { after: Some(next.to_string()), ..asked.clone() }.audit_log());
-    let page = Audit {
-        frame: Frame::new(api, call, signed, Section::Cluster, "Audit log")?,
+pub(super) async fn audit_log(page: &Page<'_>, _: &Operator) -> Answer {
+    let query: ListQuery = page.call.query()?;
+    let (entries, next) = entries(page, &query).await?;
+    let seen = page.call.seen(page.caller.actor(), "audit.read", "acts".to_owned(), true);
+    page.app.observe(AccountId::CLUSTER, seen);
+    let next = next.map(|next| ListQuery { after: Some(next.to_string()), ..query.clone() }.audit_log());
+    let template = Audit {
+        frame: Frame::new(page, Section::Cluster, "Audit log")?,
         tabs: tabs("Audit log"),
-        asked,
+        query,
         entries,
         next,
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 /// The newest records that match, and the record after which the next page starts.
-async fn entries(
-    api: &Api,
-    now: Timestamp,
-    view: &View,
-    asked: &Asked,
-    deadline: Instant,
-) -> Result<(Vec<Entry>, Option<u64>), Problem> {
-    let (account, after) = (AccountId::CLUSTER, asked.sequence());
+async fn entries(page: &Page<'_>, query: &ListQuery) -> Result<(Vec<Entry>, Option<u64>), Problem> {
+    let (view, now) = (page.view, page.now());
+    let (account, after) = (AccountId::CLUSTER, query.sequence());
     let head = audit::head(view, account, Trail::Acts)?;
-    let wanted = Wanted {
-        action: asked.action.as_deref().map(Pattern::parse),
-        address: asked.address.clone(),
+    let filter = Wanted {
+        action: query.action.as_deref().map(Pattern::parse),
+        address: query.address.clone(),
         ..Wanted::default()
     };
-    let read = api.app.read_trail(view, account, Trail::Acts, deadline, move |records| {
-        page(records, &head, &wanted, (Order::NewestFirst, after), ENTRIES)
+    let read = page.app.read_trail(view, account, Trail::Acts, page.deadline, move |records| {
+        audit::search::page(records, &head, &filter, (Order::NewestFirst, after), ENTRIES)
     });
     let found = read.await?;
     let entries = found.records.into_iter().map(|record| {
-        let first = Asked { after: None, ..asked.clone() };
+        let first = ListQuery { after: None, ..query.clone() };
         let address = record.origin.address;
         Ok(Entry {
             at: Moment::new(record.at, now),
             by: name_of(view, &record.by)?,
-            by_action: Asked { action: Some(record.action.clone()), ..first.clone() }.audit_log(),
-            by_address: Asked { address: address.clone(), ..first }.audit_log(),
-            action: words::done(&record.action).to_owned(),
+            by_action: ListQuery { action: Some(record.action.clone()), ..first.clone() }.audit_log(),
+            by_address: ListQuery { address: address.clone(), ..first }.audit_log(),
+            action: labels::done(&record.action).to_owned(),
             target: record.target,
             detail: record.detail,
             address,

@@ -8,16 +8,15 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::cluster::{Operator, Tabs, tabs};
-use super::frame::{Frame, Section, Undo, done, show};
-use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use super::{Operator, Tabs, tabs};
+use crate::api::Answer;
+use crate::api::console::frame::{Frame, Section, Undo};
+use crate::api::console::page::Page;
 use crate::app::openid::assurance::Assurance;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::operator::{self, OperatorCommand, Rights};
 use crate::domain::{Action, Label, Principal, UserId, user};
-use crate::http::form;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
@@ -52,119 +51,101 @@ struct Form {
 const HOME: &str = "/console/cluster/operators";
 const SET: &str = "/console/cluster/operators/set";
 
-pub(super) fn routes() -> Vec<Route> {
-    vec![
-        route!(GET "/console/cluster/operators", Operator => list),
-        route!(POST "/console/cluster/operators/set", Operator => set),
-        route!(POST "/console/cluster/operators/remove", Operator => remove),
-    ]
-}
-
-const fn words(rights: Rights) -> &'static str {
+const fn label(rights: Rights) -> &'static str {
     match rights {
         Rights::Read => "may look",
         Rights::Operate => "may change the cluster",
     }
 }
 
-async fn list(api: &Api, call: &Call, operator: &Operator) -> Answer {
-    show_list(api, call, operator, StatusCode::OK, (String::new(), None))
+pub(super) async fn list(page: &Page<'_>, operator: &Operator) -> Answer {
+    show_list(page, operator, StatusCode::OK, (String::new(), None))
 }
 
 fn show_list(
-    api: &Api,
-    call: &Call,
+    page: &Page<'_>,
     operator: &Operator,
     status: StatusCode,
     (user, error): (String, Option<&'static str>),
 ) -> Answer {
-    let signed = &operator.signed;
     let mut rows = Vec::new();
-    for (id, rights) in operator::list(&signed.view)? {
-        let found = user::find(&signed.view, signed.account, id)?;
+    for (id, rights) in operator::list(page.view)? {
+        let found = user::find(page.view, page.account, id)?;
         let name = found.map(|row| row.value.login()).unwrap_or_default();
-        let is_self = signed.caller.principal() == Principal::User(id);
-        rows.push(Row { id, name, rights: words(rights), is_self });
+        let is_self = page.caller.principal() == Principal::User(id);
+        rows.push(Row { id, name, rights: label(rights), is_self });
     }
     rows.sort_by_cached_key(|row| row.name.to_lowercase());
-    let lacks_factor = operator.may_order() && signed.browser.within_reach == Assurance::Password;
-    let page = Operators {
-        frame: Frame::new(api, call, signed, Section::Cluster, "Operators")?,
+    let lacks_factor = operator.may_order() && page.browser.within_reach == Assurance::Password;
+    let template = Operators {
+        frame: Frame::new(page, Section::Cluster, "Operators")?,
         tabs: tabs("Operators"),
         rows,
         may_order: operator.may_order() && !lacks_factor,
-        add_factor: lacks_factor.then(|| format!("{}/factors", signed.place.endpoints)),
+        add_factor: lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints)),
         user,
         error,
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
-async fn set(api: &Api, call: &Call, operator: &Operator) -> Answer {
+pub(super) async fn set(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
-    let signed = &operator.signed;
-    let Form { user: typed, operate } = form::parse(call.form_text()?.as_bytes())?;
-    let typed = typed.unwrap_or_default();
-    let me = Some(signed.caller.principal());
-    let error = match named::user(&signed.view, signed.account, me, typed.trim()) {
-        Ok(user) => return make(api, call, operator, user, operate).await,
+    let Form { user: input, operate } = page.form()?;
+    let input = input.unwrap_or_default();
+    let me = Some(page.caller.principal());
+    let error = match named::user(page.view, page.account, me, input.trim()) {
+        Ok(user) => return set_rights(page, user, operate).await,
         Err(NotNamed::Missing) => "The account default has no user with that name or address.",
         Err(NotNamed::Ambiguous(_)) => "That means two users. Enter by-id/ and the id of the one you mean.",
         Err(NotNamed::Rejected(rejection)) => return Err(rejection.into()),
     };
-    show_list(api, call, operator, StatusCode::UNPROCESSABLE_ENTITY, (typed, Some(error)))
+    show_list(page, operator, StatusCode::UNPROCESSABLE_ENTITY, (input, Some(error)))
 }
 
-async fn make(api: &Api, call: &Call, operator: &Operator, user: UserId, operate: bool) -> Answer {
+async fn set_rights(page: &Page<'_>, user: UserId, operate: bool) -> Answer {
     let rights = if operate { Rights::Operate } else { Rights::Read };
-    change(api, call, operator, OperatorCommand::Set { user, rights }).await?;
-    let said = format!("{} {} now.", name_of(operator, user)?, words(rights));
-    done(&operator.signed, HOME, &said, None)
+    change(page, OperatorCommand::Set { user, rights }).await?;
+    let message = format!("{} {} now.", name_of(page, user)?, label(rights));
+    page.done(HOME, &message, None)
 }
 
-async fn remove(api: &Api, call: &Call, operator: &Operator) -> Answer {
+pub(super) async fn remove(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
-    let signed = &operator.signed;
-    let Form { user, .. } = form::parse(call.form_text()?.as_bytes())?;
+    let Form { user, .. } = page.form()?;
     let missing = || Problem::not_found("There is no such user.");
     let user: UserId = user.and_then(|user| user.parse().ok()).ok_or_else(missing)?;
-    let was = operator::rights(&signed.view, signed.account, &Principal::User(user))?;
-    change(api, call, operator, OperatorCommand::Remove { user }).await?;
+    let was = operator::rights(page.view, page.account, &Principal::User(user))?;
+    change(page, OperatorCommand::Remove { user }).await?;
     // Users who remove themselves cannot undo that.
-    let is_self = signed.caller.principal() == Principal::User(user);
+    let is_self = page.caller.principal() == Principal::User(user);
     let undo = was.filter(|_| !is_self).map(|rights| {
         let operate = (rights == Rights::Operate).to_string();
         let fields = vec![("user".to_owned(), user.to_string()), ("operate".to_owned(), operate)];
         Undo { action: SET.to_owned(), fields }
     });
     let to = if is_self { "/" } else { HOME };
-    done(signed, to, &format!("{} is no operator any more.", name_of(operator, user)?), undo)
+    page.done(to, &format!("{} is no operator any more.", name_of(page, user)?), undo)
 }
 
 /// Makes a change, and records it in the cluster's audit log too.
-async fn change(
-    api: &Api,
-    call: &Call,
-    operator: &Operator,
-    command: OperatorCommand,
-) -> Result<(), Problem> {
-    let signed = &operator.signed;
-    let request = signed.request(call)?;
+async fn change(page: &Page<'_>, command: OperatorCommand) -> Result<(), Problem> {
+    let request = page.request()?;
     let what = match &command {
         OperatorCommand::Set { user, rights } => {
-            format!("make {} an operator who {}", Principal::User(*user), words(*rights))
+            format!("make {} an operator who {}", Principal::User(*user), label(*rights))
         }
         OperatorCommand::Remove { user } => format!("remove the operator {}", Principal::User(*user)),
     };
     let reason = Label::parse("in the console")?;
-    let signing = api.app.sign_order(&signed.caller, &signed.browser, what, &reason, &request);
-    signing.await.map_err(|failure| signed.refused(call, failure))?;
+    let signing = page.app.sign_order(page.caller, page.browser, what, &reason, &request);
+    signing.await.map_err(|failure| page.problem(failure))?;
     let action = Action::Console(ConsoleCommand::Operators(command));
-    let changed = signed.execute(api, &request, Vec::new(), action).await;
-    changed.map(drop).map_err(|failure| signed.refused(call, failure))
+    let changed = page.submit(&request, action).await;
+    changed.map(drop).map_err(|failure| page.problem(failure))
 }
 
-fn name_of(operator: &Operator, user: UserId) -> Result<String, Problem> {
-    let found = user::find(&operator.signed.view, operator.signed.account, user)?;
+fn name_of(page: &Page<'_>, user: UserId) -> Result<String, Problem> {
+    let found = user::find(page.view, page.account, user)?;
     Ok(found.map_or_else(|| "The user".to_owned(), |row| row.value.login()))
 }

@@ -4,18 +4,19 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::cluster::{Operator, with_another};
-use super::cluster_words::{grouped, standing, voters};
-use super::frame::{Frame, Section, done, show};
+use super::labels::{standing, voters};
+use super::{Operator, with_another};
+use crate::api::Answer;
 use crate::api::call::Call;
-use crate::api::{Answer, Api, Route, route};
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::numbers::grouped;
+use crate::api::console::page::Page;
 use crate::app::Failure;
 use crate::app::console::cluster::Overview;
 use crate::app::nodes::messages::Change;
 use crate::app::openid::assurance::Assurance;
 use crate::domain::node::{self, MemberRole};
 use crate::domain::{Label, Lifetime, Timestamp};
-use crate::http::form;
 use crate::http::problem::Problem;
 
 /// A command of an operator.
@@ -33,7 +34,7 @@ enum ClusterCommand {
 /// Shows the effect of a command, and asks for the reason and the confirmation.
 #[derive(Template)]
 #[template(path = "cluster_order.html", config = "src/api/console/pages/askama.toml")]
-struct Ask {
+struct CommandForm {
     frame: Frame,
     /// The effects, one sentence each.
     effects: Vec<String>,
@@ -42,7 +43,7 @@ struct Ask {
     /// The page to add a second factor, for an operator who has none.
     add_factor: Option<String>,
     /// The node whose number must be typed, because the command cannot be undone.
-    typed: Option<u64>,
+    confirmation: Option<u64>,
     /// The nodes that can become the leader, the selected one first.
     leaders: Vec<u64>,
     /// Whether a new node joins as a learner that never votes.
@@ -53,7 +54,7 @@ struct Ask {
     to: String,
     reason: String,
     reason_error: Option<&'static str>,
-    typed_error: Option<String>,
+    confirmation_error: Option<String>,
     /// The equivalent shell command and API request.
     same: String,
 }
@@ -82,31 +83,15 @@ struct Form {
 
 /// The errors in a form.
 #[derive(Default)]
-struct Wrong {
+struct FormErrors {
     reason: Option<&'static str>,
-    typed: Option<String>,
+    confirmation: Option<String>,
     refusal: Option<String>,
 }
 
 /// How long a join token is valid.
 const GOOD_FOR: Lifetime = Lifetime::from_secs(3_600);
 const HOME: &str = "/console/cluster";
-
-pub(super) fn routes() -> Vec<Route> {
-    vec![
-        route!(GET "/console/cluster/add", Operator => ask, "add"),
-        route!(POST "/console/cluster/add", Operator => give, "add"),
-        route!(GET "/console/cluster/step-down", Operator => ask, "step-down"),
-        route!(POST "/console/cluster/step-down", Operator => give, "step-down"),
-        route!(GET "/console/cluster/members/{node}/replace", Operator => ask, "replace"),
-        route!(POST "/console/cluster/members/{node}/replace", Operator => give, "replace"),
-        route!(GET "/console/cluster/members/{node}/remove", Operator => ask, "remove"),
-        route!(POST "/console/cluster/members/{node}/remove", Operator => give, "remove"),
-        route!(GET "/console/cluster/members/{node}/renew", Operator => ask, "renew"),
-        route!(POST "/console/cluster/members/{node}/renew", Operator => give, "renew"),
-        route!(GET "/console/cluster/joining/{id}", Operator => joining, id),
-    ]
-}
 
 impl ClusterCommand {
     fn read(verb: &str, call: &Call, overview: &Overview) -> Result<Self, Problem> {
@@ -167,7 +152,7 @@ impl ClusterCommand {
     }
 
     /// The effects of the command, or why it is not possible.
-    async fn effects(self, api: &Api, call: &Call, overview: &Overview) -> Result<Vec<String>, Failure> {
+    async fn effects(self, page: &Page<'_>, overview: &Overview) -> Result<Vec<String>, Failure> {
         let (all, spare) = (voters(overview), overview.tolerance.unwrap_or_default());
         Ok(match self {
             Self::Add => {
@@ -186,7 +171,7 @@ impl ClusterCommand {
                 ]
             }
             Self::Remove(node) => {
-                let after = api.app.preview_removal(node, call.context.deadline).await?;
+                let after = page.app.preview_removal(node, page.deadline).await?;
                 vec![
                     standing("Afterwards", after.voters, after.tolerance),
                     format!(
@@ -208,152 +193,142 @@ impl ClusterCommand {
     }
 }
 
-async fn ask(api: &Api, call: &Call, operator: &Operator, verb: &str) -> Answer {
-    let overview = api.app.cluster_overview(call.context.deadline).await?;
-    let command = ClusterCommand::read(verb, call, &overview)?;
+pub(super) async fn ask(page: &Page<'_>, operator: &Operator, verb: &str) -> Answer {
+    let overview = page.app.cluster_overview(page.deadline).await?;
+    let command = ClusterCommand::read(verb, page.call, &overview)?;
     let empty = Form::default();
-    ask_for(api, call, operator, (command, &overview), StatusCode::OK, (&empty, Wrong::default())).await
+    ask_for(page, operator, (command, &overview), StatusCode::OK, (&empty, FormErrors::default())).await
 }
 
 /// The page of a command. After an error, it contains the typed values and the errors.
 async fn ask_for(
-    api: &Api,
-    call: &Call,
+    page: &Page<'_>,
     operator: &Operator,
     (command, overview): (ClusterCommand, &Overview),
     status: StatusCode,
-    (form, wrong): (&Form, Wrong),
+    (form, errors): (&Form, FormErrors),
 ) -> Answer {
     operator.must_order()?;
-    let signed = &operator.signed;
-    let (effects, refusal) = match command.effects(api, call, overview).await {
-        Ok(effects) => (effects, wrong.refusal),
+    let (effects, refusal) = match command.effects(page, overview).await {
+        Ok(effects) => (effects, errors.refusal),
         Err(Failure::Endangers(reason)) => (Vec::new(), Some(reason)),
         Err(failure) => return Err(failure.into()),
     };
-    let lacks_factor = signed.browser.within_reach == Assurance::Password;
+    let lacks_factor = page.browser.within_reach == Assurance::Password;
     let next = overview.members.iter().filter(|member| member.is_voter && !member.is_leader);
     let next = next.filter(|member| command == ClusterCommand::StepDown && member.report.is_ok());
     let mut leaders: Vec<u64> = next.map(|member| member.node).collect();
     leaders.sort_by_key(|node| form.leader != Some(*node));
-    let page = Ask {
-        frame: Frame::new(api, call, signed, Section::Cluster, command.title())?,
+    let template = CommandForm {
+        frame: Frame::new(page, Section::Cluster, command.title())?,
         effects,
         refusal,
-        add_factor: lacks_factor.then(|| format!("{}/factors", signed.place.endpoints)),
-        typed: if let ClusterCommand::Remove(node) = command { Some(node) } else { None },
+        add_factor: lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints)),
+        confirmation: if let ClusterCommand::Remove(node) = command { Some(node) } else { None },
         leaders,
         is_learner: (command == ClusterCommand::Add).then_some(form.learner),
         button: command.button(),
         is_final: matches!(command, ClusterCommand::Remove(_)),
-        to: call.path(),
+        to: page.call.path(),
         reason: form.reason.clone().unwrap_or_default(),
-        reason_error: wrong.reason,
-        typed_error: wrong.typed,
+        reason_error: errors.reason,
+        confirmation_error: errors.confirmation,
         same: command.command(),
     };
-    show(signed, call, status, &page)
+    page.render(status, &template)
 }
 
-async fn give(api: &Api, call: &Call, operator: &Operator, verb: &str) -> Answer {
+pub(super) async fn execute(page: &Page<'_>, operator: &Operator, verb: &str) -> Answer {
     operator.must_order()?;
-    let (signed, deadline) = (&operator.signed, call.context.deadline);
-    let overview = api.app.cluster_overview(deadline).await?;
-    let command = ClusterCommand::read(verb, call, &overview);
+    let deadline = page.deadline;
+    let overview = page.app.cluster_overview(deadline).await?;
+    let command = ClusterCommand::read(verb, page.call, &overview);
     // If the form is sent twice, the second request finds the node removed. The audit record of the first request shows that this
     // is a repetition.
-    if command.is_err() && api.app.was_decided(&signed.view, &signed.request(call)?.step(1)) {
-        return done(signed, HOME, "The node is removed.", None);
+    if command.is_err() && page.app.was_decided(page.view, &page.request()?.step(1)) {
+        return page.done(HOME, "The node is removed.", None);
     }
     let command = command?;
-    let form: Form = form::parse(call.form_text()?.as_bytes())?;
+    let form: Form = page.form()?;
     let reason = form.reason.as_deref().map(str::trim).filter(|reason| !reason.is_empty());
     let reason = reason.and_then(|reason| Label::parse(reason).ok());
-    let mut wrong = Wrong::default();
+    let mut errors = FormErrors::default();
     if reason.is_none() {
-        wrong.reason = Some("Say why, in one line of at most 200 characters.");
+        errors.reason = Some("Say why, in one line of at most 200 characters.");
     }
     if let ClusterCommand::Remove(node) = command
         && form.node.as_deref().map(str::trim) != Some(node.to_string().as_str())
     {
-        wrong.typed = Some(format!("Type {node}, the number of the node that goes."));
+        errors.confirmation = Some(format!("Type {node}, the number of the node that goes."));
     }
     // An operator without a second factor gets a link to add one.
-    let lacks_factor = signed.browser.within_reach == Assurance::Password;
-    let Some(reason) = reason.filter(|_| wrong.typed.is_none() && !lacks_factor) else {
+    let lacks_factor = page.browser.within_reach == Assurance::Password;
+    let Some(reason) = reason.filter(|_| errors.confirmation.is_none() && !lacks_factor) else {
         let status = if lacks_factor { StatusCode::FORBIDDEN } else { StatusCode::UNPROCESSABLE_ENTITY };
-        return ask_for(api, call, operator, (command, &overview), status, (&form, wrong)).await;
+        return ask_for(page, operator, (command, &overview), status, (&form, errors)).await;
     };
-    let request = signed.request(call)?;
-    let signing = api.app.sign_order(&signed.caller, &signed.browser, command.recorded(), &reason, &request);
-    signing.await.map_err(|failure| signed.refused(call, failure))?;
-    let carried_out = match command {
-        ClusterCommand::Add => return join(api, call, operator, None, form.learner).await,
-        ClusterCommand::Replace(node) => return join(api, call, operator, Some(node), false).await,
+    let request = page.request()?;
+    let signing = page.app.sign_order(page.caller, page.browser, command.recorded(), &reason, &request);
+    signing.await.map_err(|failure| page.problem(failure))?;
+    let result = match command {
+        ClusterCommand::Add => return join(page, None, form.learner).await,
+        ClusterCommand::Replace(node) => return join(page, Some(node), false).await,
         ClusterCommand::Remove(node) => {
-            let changed = api.app.change_members(Change::Remove { node }, deadline).await;
+            let changed = page.app.change_members(Change::Remove { node }, deadline).await;
             changed.map(|left| {
                 format!("Node {node} is removed. {}", standing("Now", left.voters, left.tolerance))
             })
         }
         ClusterCommand::StepDown => {
-            let changed = api.app.change_members(Change::StepDown { to: form.leader }, deadline).await;
+            let changed = page.app.change_members(Change::StepDown { to: form.leader }, deadline).await;
             changed.map(|now| format!("Node {} leads now.", now.leader))
         }
         ClusterCommand::Renew(node) => {
-            let renewed = api.app.rotate_certificate_of(node, deadline).await;
+            let renewed = page.app.rotate_certificate_of(node, deadline).await;
             renewed.map(|_| format!("Node {node} has a new certificate."))
         }
     };
-    match carried_out {
-        Ok(said) => done(signed, HOME, &said, None),
+    match result {
+        Ok(message) => page.done(HOME, &message, None),
         Err(Failure::Endangers(reason)) => {
-            let wrong = Wrong { refusal: Some(reason), ..Wrong::default() };
-            ask_for(api, call, operator, (command, &overview), StatusCode::CONFLICT, (&form, wrong)).await
+            let errors = FormErrors { refusal: Some(reason), ..FormErrors::default() };
+            ask_for(page, operator, (command, &overview), StatusCode::CONFLICT, (&form, errors)).await
         }
-        Err(failure) => Err(signed.refused(call, failure)),
+        Err(failure) => Err(page.problem(failure)),
     }
 }
 
 /// Creates a join token, and shows the command that uses it. If the form is sent again, it shows the same token.
-async fn join(
-    api: &Api,
-    call: &Call,
-    operator: &Operator,
-    replaces: Option<u64>,
-    is_learner: bool,
-) -> Answer {
-    let signed = &operator.signed;
+async fn join(page: &Page<'_>, replaces: Option<u64>, is_learner: bool) -> Answer {
     let role = if is_learner { MemberRole::Learner } else { MemberRole::Voter };
-    let request = signed.request(call)?;
-    let made = api.app.create_join_token(GOOD_FOR, role, replaces, &request).await;
-    let (token, _) = made.map_err(|failure| signed.refused(call, failure))?;
+    let request = page.request()?;
+    let made = page.app.create_join_token(GOOD_FOR, role, replaces, &request).await;
+    let (token, _) = made.map_err(|failure| page.problem(failure))?;
     let title = replaces.map_or_else(|| "Add a node".to_owned(), |node| format!("Replace node {node}"));
-    let page = Join {
-        frame: Frame::new(api, call, signed, Section::Cluster, title)?,
+    let template = Join {
+        frame: Frame::new(page, Section::Cluster, title)?,
         command: Some(format!("conclave join {}", token.text().expose())),
         progress: WAITING.to_owned(),
         follow: format!("{HOME}/joining/{}", token.id),
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 const WAITING: &str = "Waiting for the new machine.";
 
 /// Shows the progress of the machine that joins with this token.
-async fn joining(api: &Api, call: &Call, operator: &Operator, id: &str) -> Answer {
-    let signed = &operator.signed;
+pub(super) async fn joining(page: &Page<'_>, _: &Operator, id: &str) -> Answer {
     let missing = || Problem::not_found("There is no such join token any more. Look at the nodes.");
-    let kept = node::tokens(&signed.view)?.into_iter().find(|(known, _)| known.0.to_string() == id);
+    let kept = node::tokens(page.view)?.into_iter().find(|(known, _)| known.0.to_string() == id);
     let (_, kept) = kept.ok_or_else(missing)?;
-    let overview = api.app.cluster_overview(call.context.deadline).await?;
-    let page = Join {
-        frame: Frame::new(api, call, signed, Section::Cluster, "A node joins")?,
+    let overview = page.app.cluster_overview(page.deadline).await?;
+    let template = Join {
+        frame: Frame::new(page, Section::Cluster, "A node joins")?,
         command: None,
-        progress: progress(&kept, &overview, signed.now(api)),
-        follow: call.path(),
+        progress: progress(&kept, &overview, page.now()),
+        follow: page.call.path(),
     };
-    show(signed, call, StatusCode::OK, &page)
+    page.show(&template)
 }
 
 fn progress(token: &node::JoinToken, overview: &Overview, now: Timestamp) -> String {
@@ -390,7 +365,7 @@ mod tests {
     const EXPIRES: Timestamp = Timestamp(10);
 
     /// The progress text for a token that node `new` has used, if any. `members` has the nodes, and whether each is a voter.
-    fn said(members: &[(u64, bool)], new: Option<u64>, replaces: Option<u64>, now: Timestamp) -> String {
+    fn message(members: &[(u64, bool)], new: Option<u64>, replaces: Option<u64>, now: Timestamp) -> String {
         let member = |(node, is_voter): &(u64, bool)| Member {
             node: *node,
             address: String::new(),
@@ -418,8 +393,8 @@ mod tests {
 
     #[test]
     fn a_new_node_is_followed_until_it_has_its_place() {
-        assert_eq!(said(&[], None, None, Timestamp(9)), WAITING);
-        let late = said(&[], None, None, EXPIRES);
+        assert_eq!(message(&[], None, None, Timestamp(9)), WAITING);
+        let late = message(&[], None, None, EXPIRES);
         assert!(late.starts_with("The hour is over"), "{late}");
         for (members, replaces, expected) in [
             (&[][..], None, "The machine has become node 4, and starts."),
@@ -428,7 +403,7 @@ mod tests {
             (&[(2, true), (4, true)], Some(2), "Node 4 votes. Node 2 is taken out."),
             (&[(4, true)], Some(2), "Done: node 4 is a member, and has its place."),
         ] {
-            assert_eq!(said(members, Some(4), replaces, EXPIRES), expected);
+            assert_eq!(message(members, Some(4), replaces, EXPIRES), expected);
         }
     }
 }

@@ -2,12 +2,12 @@
 
 /// The text for an action. An unknown action stays as it is.
 pub(in crate::api::console) fn done(action: &str) -> &str {
-    WORDS.iter().find(|(name, _)| *name == action).map_or(action, |(_, words)| words)
+    LABELS.iter().find(|(name, _)| *name == action).map_or(action, |(_, label)| label)
 }
 
 /// All actions. Webhooks can subscribe only to these.
 pub(in crate::api) fn actions() -> impl Iterator<Item = &'static str> {
-    WORDS.iter().map(|(name, _)| *name)
+    LABELS.iter().map(|(name, _)| *name)
 }
 
 /// Groups of actions that the page offers as a filter.
@@ -27,7 +27,7 @@ pub(super) const KINDS: [(&str, &str); 13] = [
     ("denied", "Missing permissions"),
 ];
 
-const WORDS: &[(&str, &str)] = &[
+const LABELS: &[(&str, &str)] = &[
     ("account.abandon-restore", "Restore given up"),
     ("account.begin-restore", "Restore begun"),
     ("account.clear-up", "Old data removed"),
@@ -191,11 +191,11 @@ mod tests {
 
     #[test]
     fn each_action_has_one_text_and_each_kind_has_actions() {
-        assert!(WORDS.windows(2).all(|pair| pair[0].0 != pair[1].0));
+        assert!(LABELS.windows(2).all(|pair| pair[0].0 != pair[1].0));
         assert_eq!((done("role.grant"), done("new.thing")), ("Permission added to a role", "new.thing"));
         for (kind, _) in KINDS {
             let beginning = kind.trim_end_matches('*');
-            assert!(WORDS.iter().any(|(name, _)| name.starts_with(beginning)), "{kind}");
+            assert!(LABELS.iter().any(|(name, _)| name.starts_with(beginning)), "{kind}");
         }
         // All actions in the guide have a text.
         let page = include_str!("../../../../docs/operate/audit-log.md");

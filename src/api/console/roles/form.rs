@@ -4,36 +4,22 @@ use std::collections::BTreeSet;
 
 use askama::Template;
 use serde::Deserialize;
-use warp::http::StatusCode;
 
-use super::forms::{Change, Errors, again, execute, fields_of, undo_of};
-use super::frame::{Frame, Section, done, show};
-use super::members::quoted;
-use super::roles::{Told, effect_of, existing, page_of};
-use super::signed_in::SignedIn;
-use super::time::Moment;
-use super::undo::{must_hold, offered, rows_for};
-use crate::api::call::Call;
+use super::{RolePreview, effect_of, existing, page_of};
+use crate::api::Answer;
+use crate::api::console::forms::{Change, Errors, undo_of};
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::members::quoted;
+use crate::api::console::page::{Page, Saved};
+use crate::api::console::time::Moment;
+use crate::api::console::undo::offered;
 use crate::api::permissions::{misspelt, nearest};
-use crate::api::{Answer, Api, Route, route};
 use crate::app::permit::ReadRoles;
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
 use crate::domain::role::{self, NewRole, Role, RoleChanges};
-use crate::domain::{Action, Expectation, Label, Permission, Rejection, Resource, RoleName, Stored};
+use crate::domain::{Action, Label, Permission, Rejection, Resource, RoleName, Stored};
 use crate::http::problem::Problem;
-use crate::replica::Consistency;
-
-pub(super) fn routes() -> Vec<Route> {
-    vec![
-        // `new` is a valid name of a role, so this path must not be below `roles/`.
-        route!(GET "/console/{account}/new-role", SignedIn => new_form),
-        route!(POST "/console/{account}/new-role", SignedIn => create),
-        route!(GET "/console/{account}/roles/{role}/edit", SignedIn => edit_form, role),
-        route!(POST "/console/{account}/roles/{role}/edit", SignedIn => change, role),
-        route!(POST "/console/{account}/roles/{role}/restore", SignedIn => restore, role),
-    ]
-}
 
 #[derive(Template)]
 #[template(path = "role_form.html", config = "src/api/console/pages/askama.toml")]
@@ -42,12 +28,12 @@ struct RoleForm {
     /// The address of this page.
     here: String,
     back: String,
-    back_words: String,
+    back_label: String,
     is_new: bool,
-    typed: Fields,
+    input: RoleInput,
     errors: Errors,
     theirs: Option<Theirs>,
-    told: Option<Told>,
+    preview: Option<RolePreview>,
     /// Permissions that no role contains yet, each with a similar known one.
     doubts: Vec<(Permission, String)>,
     /// The known permissions, to copy from.
@@ -56,14 +42,15 @@ struct RoleForm {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Fields {
+struct RoleInput {
     name: String,
     description: String,
     permissions: String,
     /// The revision of the edited role.
     revision: u64,
     /// The permissions whose effect the form has already shown.
-    told: String,
+    #[serde(rename = "told")]
+    confirmed: String,
 }
 
 /// The values that another user has saved in the meantime.
@@ -75,7 +62,7 @@ struct Theirs {
 }
 
 /// The values of the fields.
-struct Wanted {
+struct RoleContent {
     description: Label,
     permissions: BTreeSet<Permission>,
 }
@@ -90,69 +77,56 @@ const COMPARED: usize = 100;
 
 impl RoleForm {
     /// `role` is the edited role.
-    fn new(
-        api: &Api,
-        call: &Call,
-        signed: &SignedIn,
-        role: Option<&RoleName>,
-        typed: Fields,
-    ) -> Result<Self, Problem> {
-        let console = format!("/console/{}", signed.account);
-        let (title, here, back, back_words) = if let Some(role) = role {
-            let page = page_of(signed, role);
-            (format!("Edit {role}"), format!("{page}/edit"), page, role.to_string())
+    fn new(page: &Page<'_>, role: Option<&RoleName>, input: RoleInput) -> Result<Self, Problem> {
+        let console = format!("/console/{}", page.account);
+        let (title, here, back, back_label) = if let Some(role) = role {
+            let path = page_of(page, role);
+            (format!("Edit {role}"), format!("{path}/edit"), path, role.to_string())
         } else {
             let back = format!("{console}/roles");
             ("New role".to_owned(), format!("{console}/new-role"), back, "Roles".to_owned())
         };
-        let permit = signed.caller.authorize::<ReadRoles>(&signed.view, &signed.view)?;
+        let permit = page.current_permit::<ReadRoles>()?;
         Ok(Self {
-            frame: Frame::new(api, call, signed, Section::Roles, title)?,
+            frame: Frame::new(page, Section::Roles, title)?,
             here,
             back,
-            back_words,
+            back_label,
             is_new: role.is_none(),
-            typed,
+            input,
             errors: Errors::default(),
             theirs: None,
-            told: None,
+            preview: None,
             doubts: Vec::new(),
             known: known(&permit)?.into_iter().take(MAX_KNOWN).collect(),
         })
     }
 
     /// The new values of the role, if all fields are valid. Permissions that the role already has are always valid.
-    fn read(&mut self, had: &BTreeSet<Permission>) -> Option<Wanted> {
+    fn validate(&mut self, had: &BTreeSet<Permission>) -> Option<RoleContent> {
         let rule = "At most 200 characters, in one line.";
-        let description = Label::parse(self.typed.description.trim()).map_err(|_| rule);
+        let description = Label::parse(self.input.description.trim()).map_err(|_| rule);
         let description = self.errors.check("description", description);
-        let permissions = self.errors.check("permissions", permissions(&self.typed.permissions, had));
-        Some(Wanted { description: description?, permissions: permissions? })
+        let permissions = self.errors.check("permissions", permissions(&self.input.permissions, had));
+        Some(RoleContent { description: description?, permissions: permissions? })
     }
 
     /// Shows the form next to the version of another user. Saving the form now replaces that version.
-    fn beside(
-        mut self,
-        api: &Api,
-        call: &Call,
-        signed: &SignedIn,
-        stored: &Stored<Role>,
-        wanted: &Wanted,
-    ) -> Answer {
+    fn show_conflict(mut self, page: &Page<'_>, stored: &Stored<Role>, content: &RoleContent) -> Answer {
         let role = &stored.value;
-        let mine = &wanted.permissions;
+        let mine = &content.permissions;
         self.theirs = Some(Theirs {
-            at: Moment::new(role.updated_at, signed.now(api)),
+            at: Moment::new(role.updated_at, page.now()),
             description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
             permissions: role.permissions.iter().map(|one| (one.clone(), mine.contains(one))).collect(),
         });
-        self.typed.revision = stored.revision;
-        self.typed.told = String::new();
-        show(signed, call, StatusCode::PRECONDITION_FAILED, &self)
+        self.input.revision = stored.revision;
+        self.input.confirmed = String::new();
+        page.conflict(&self)
     }
 }
 
-impl Fields {
+impl RoleInput {
     fn of(stored: &Stored<Role>) -> Self {
         let role = &stored.value;
         Self {
@@ -160,12 +134,12 @@ impl Fields {
             description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
             permissions: joined(&role.permissions, "\n"),
             revision: stored.revision,
-            told: String::new(),
+            confirmed: String::new(),
         }
     }
 }
 
-impl Wanted {
+impl RoleContent {
     fn of(role: &Role) -> Result<Self, Rejection> {
         let description = role.description.clone().map_or_else(|| Label::parse(""), Ok)?;
         Ok(Self { description, permissions: role.permissions.clone() })
@@ -175,7 +149,7 @@ impl Wanted {
     fn changes(&self, role: &Role) -> RoleChanges {
         let description = role.description.as_ref().map_or("", Label::as_str);
         RoleChanges {
-            description: Some(self.description.clone()).filter(|wanted| wanted.as_str() != description),
+            description: Some(self.description.clone()).filter(|content| content.as_str() != description),
             add: self.permissions.difference(&role.permissions).cloned().collect(),
             remove: role.permissions.difference(&self.permissions).cloned().collect(),
         }
@@ -207,7 +181,7 @@ fn permissions(text: &str, had: &BTreeSet<Permission>) -> Result<BTreeSet<Permis
 }
 
 /// The permissions in the roles, and those of Conclave itself.
-pub(super) fn known(permit: &Permit<ReadRoles>) -> Result<BTreeSet<String>, Rejection> {
+pub(in crate::api::console) fn known(permit: &Permit<ReadRoles>) -> Result<BTreeSet<String>, Rejection> {
     let roles = role::list(permit.rows(), permit.account(), None, MAX_ROLES)?;
     let given = roles.into_iter().flat_map(|row| row.value.permissions).take(LOOKED_AT).map(String::from);
     Ok(given.chain(permission::ALL.map(str::to_owned)).collect())
@@ -216,11 +190,11 @@ pub(super) fn known(permit: &Permit<ReadRoles>) -> Result<BTreeSet<String>, Reje
 /// New permissions that no role contains, and that differ from a known one by a single typing error.
 fn doubts(
     permit: &Permit<ReadRoles>,
-    wanted: &BTreeSet<Permission>,
+    content: &BTreeSet<Permission>,
     had: &BTreeSet<Permission>,
 ) -> Result<Vec<(Permission, String)>, Rejection> {
     let known = known(permit)?;
-    let new = wanted.difference(had).filter(|permission| !known.contains(permission.as_str()));
+    let new = content.difference(had).filter(|permission| !known.contains(permission.as_str()));
     let doubt = |permission: &Permission| {
         let meant = nearest(permission.as_str(), 1, known.iter().map(String::as_str))?;
         Some((permission.clone(), meant.to_owned()))
@@ -246,118 +220,110 @@ fn errors_of(failure: &Failure, given: &BTreeSet<Permission>) -> Option<Errors> 
     Some(Errors::one("permissions", text))
 }
 
-async fn new_form(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_ROLES)?;
-    let page = RoleForm::new(api, call, signed, None, Fields::default())?;
-    show(signed, call, StatusCode::OK, &page)
+pub(super) async fn new_form(page: &Page<'_>) -> Answer {
+    let form = RoleForm::new(page, None, RoleInput::default())?;
+    page.show(&form)
 }
 
-async fn create(api: &Api, call: &Call, signed: &SignedIn) -> Answer {
-    must_hold(signed, permission::WRITE_ROLES)?;
-    let request = signed.request(call)?;
+pub(super) async fn create(page: &Page<'_>) -> Answer {
+    let request = page.request()?;
     let none = BTreeSet::new();
-    let mut page = RoleForm::new(api, call, signed, None, fields_of(call)?)?;
+    let mut form = RoleForm::new(page, None, page.form()?)?;
     let rule = "A name has 1 to 64 ASCII letters, digits or _ - . :";
-    let name = page.errors.check("name", RoleName::parse(page.typed.name.trim()).map_err(|_| rule));
-    let Some((wanted, name)) = page.read(&none).zip(name) else { return again(signed, call, &page) };
-    let all = joined(&wanted.permissions, " ");
-    if page.typed.told != all {
-        let permit = signed.caller.authorize::<ReadRoles>(&signed.view, &signed.view)?;
-        page.doubts = doubts(&permit, &wanted.permissions, &none)?;
-        if !page.doubts.is_empty() {
-            page.typed.told = all;
-            return show(signed, call, StatusCode::OK, &page);
+    let name = form.errors.check("name", RoleName::parse(form.input.name.trim()).map_err(|_| rule));
+    let Some((content, name)) = form.validate(&none).zip(name) else { return page.invalid(&form) };
+    let all = joined(&content.permissions, " ");
+    if form.input.confirmed != all {
+        let permit = page.current_permit::<ReadRoles>()?;
+        form.doubts = doubts(&permit, &content.permissions, &none)?;
+        if !form.doubts.is_empty() {
+            form.input.confirmed = all;
+            return page.show(&form);
         }
     }
-    let Wanted { description, permissions } = wanted;
+    let RoleContent { description, permissions } = content;
     let new =
         NewRole { name: name.clone(), description: Some(description), permissions: permissions.clone() };
-    let made = match signed.execute(api, &request, Vec::new(), Action::CreateRole(new)).await {
+    let made = match page.submit(&request, Action::CreateRole(new)).await {
         Ok(made) => made,
         Err(failure) => {
             return match errors_of(&failure, &permissions) {
-                Some(errors) => again(signed, call, &RoleForm { errors, ..page }),
-                None => Err(signed.refused(call, failure)),
+                Some(errors) => page.invalid(&RoleForm { errors, ..form }),
+                None => Err(page.problem(failure)),
             };
         }
     };
-    let page = page_of(signed, &name);
-    let undo = undo_of(&made, format!("{page}/delete"));
-    done(signed, &page, &format!("The role {name} is there. Add those who are to have it."), Some(undo))
+    let path = page_of(page, &name);
+    let undo = undo_of(&made, format!("{path}/delete"));
+    page.done(&path, &format!("The role {name} is there. Add those who are to have it."), Some(undo))
 }
 
-async fn edit_form(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    must_hold(signed, permission::WRITE_ROLES)?;
-    let permit = signed.caller.authorize::<ReadRoles>(&signed.view, &signed.view)?;
-    let stored = existing(&permit, name)?;
-    let page = RoleForm::new(api, call, signed, Some(&stored.value.name), Fields::of(&stored))?;
-    show(signed, call, StatusCode::OK, &page)
+pub(super) async fn edit_form(page: &Page<'_>, name: &str) -> Answer {
+    let stored = existing(&page.permit()?, name)?;
+    let form = RoleForm::new(page, Some(&stored.value.name), RoleInput::of(&stored))?;
+    page.show(&form)
 }
 
-async fn change(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    must_hold(signed, permission::WRITE_ROLES)?;
-    let request = signed.request(call)?;
-    let permit = signed.caller.authorize::<ReadRoles>(&signed.view, &rows_for(api, signed, &request))?;
+pub(super) async fn update(page: &Page<'_>, name: &str) -> Answer {
+    let permit = page.permit()?;
     let stored = existing(&permit, name)?;
     let role = stored.value.name.clone();
-    let mut page = RoleForm::new(api, call, signed, Some(&role), fields_of(call)?)?;
-    let Some(wanted) = page.read(&stored.value.permissions) else { return again(signed, call, &page) };
-    if page.typed.revision != stored.revision {
-        return page.beside(api, call, signed, &stored, &wanted);
+    let mut form = RoleForm::new(page, Some(&role), page.form()?)?;
+    let Some(content) = form.validate(&stored.value.permissions) else { return page.invalid(&form) };
+    // Before the preview, which would compare the input with a version that the user has not seen.
+    if form.input.revision != stored.revision {
+        return form.show_conflict(page, &stored, &content);
     }
-    let changes = wanted.changes(&stored.value);
+    let changes = content.changes(&stored.value);
     if changes == RoleChanges::default() {
-        return done(signed, &page_of(signed, &role), "Nothing was changed.", None);
+        return page.done(&page_of(page, &role), "Nothing was changed.", None);
     }
     let (add, remove) = (changes.remove.clone(), changes.add.clone());
     let opposite = RoleChanges { description: None, add, remove };
-    let all = joined(&wanted.permissions, " ");
-    let is_told = page.typed.told == all || (changes.add.is_empty() && changes.remove.is_empty());
+    let all = joined(&content.permissions, " ");
+    let is_confirmed = form.input.confirmed == all || (changes.add.is_empty() && changes.remove.is_empty());
     let action = Action::UpdateRole { role: role.clone(), changes };
-    if !is_told {
-        page.doubts = doubts(&permit, &wanted.permissions, &stored.value.permissions)?;
-        let effect = match effect_of(api, call, signed, permit, &role, action.clone()).await? {
+    if !is_confirmed {
+        form.doubts = doubts(&permit, &content.permissions, &stored.value.permissions)?;
+        let effect = match effect_of(page, permit, &role, action.clone()).await? {
             Ok(effect) => effect,
             Err(rejection) => {
                 let failure = Failure::from(rejection);
-                let errors = errors_of(&failure, &wanted.permissions).ok_or(failure)?;
-                return again(signed, call, &RoleForm { errors, ..page });
+                let errors = errors_of(&failure, &content.permissions).ok_or(failure)?;
+                return page.invalid(&RoleForm { errors, ..form });
             }
         };
-        if effect.members > 0 || !page.doubts.is_empty() {
-            page.told = Some(Told::new(signed, &effect)?);
-            page.typed.told = all;
-            return show(signed, call, StatusCode::OK, &page);
+        if effect.members > 0 || !form.doubts.is_empty() {
+            form.preview = Some(RolePreview::new(page, &effect)?);
+            form.input.confirmed = all;
+            return page.show(&form);
         }
     }
-    let expect = vec![Expectation { resource: Resource::Role(role.clone()), revision: stored.revision }];
-    let saved = match signed.execute(api, &request, expect, action).await {
-        Ok(saved) => saved,
-        Err(Failure::Rejected(Rejection::PreconditionFailed { .. })) => {
-            let newest = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
-            let stored = existing(&signed.caller.authorize(&newest, &newest)?, name)?;
-            return page.beside(api, call, signed, &stored, &wanted);
+    let saved = match page.save(Resource::Role(role.clone()), stored.revision, action).await? {
+        Saved::Done(saved) => saved,
+        Saved::Conflict(rows) => {
+            let stored = existing(&page.permit_at(&rows)?, name)?;
+            return form.show_conflict(page, &stored, &content);
         }
-        Err(failure) => return Err(signed.refused(call, failure)),
+        Saved::Failed(failure) => return Err(page.problem(failure)),
     };
     let back = Action::UpdateRole { role: role.clone(), changes: opposite };
-    let page = page_of(signed, &role);
-    let undo = undo_of(&saved, format!("{page}/restore"));
-    let undo = offered(api, signed, &saved.view, &back, undo, None);
-    done(signed, &page, &format!("The role {role} is saved."), undo)
+    let path = page_of(page, &role);
+    let undo = undo_of(&saved, format!("{path}/restore"));
+    let undo = offered(page, &saved.view, &back, undo, None);
+    page.done(&path, &format!("The role {role} is saved."), undo)
 }
 
 /// Undoes the change of this revision.
-async fn restore(api: &Api, call: &Call, signed: &SignedIn, name: &str) -> Answer {
-    let change: Change = fields_of(call)?;
-    let rows = rows_for(api, signed, &signed.request(call)?);
-    let now = signed.caller.authorize::<ReadRoles>(&signed.view, &rows)?;
-    let before = existing(&signed.caller.authorize(&signed.view, &change.before(signed)?)?, name)?;
-    let changes = Wanted::of(&before.value)?.changes(&existing(&now, name)?.value);
+pub(super) async fn restore(page: &Page<'_>, name: &str) -> Answer {
+    let change: Change = page.form()?;
+    let now = page.permit()?;
+    let before = existing(&page.permit_at(&change.before(page)?)?, name)?;
+    let changes = RoleContent::of(&before.value)?.changes(&existing(&now, name)?.value);
     let role = before.value.name;
-    let expect = vec![Expectation { resource: Resource::Role(role.clone()), revision: change.revision }];
-    execute(api, call, signed, expect, Action::UpdateRole { role: role.clone(), changes }).await?;
-    done(signed, &page_of(signed, &role), &format!("The role {role} is as it was before."), None)
+    let action = Action::UpdateRole { role: role.clone(), changes };
+    page.execute_if(Resource::Role(role.clone()), change.revision, action).await?;
+    page.done(&page_of(page, &role), &format!("The role {role} is as it was before."), None)
 }
 
 #[cfg(test)]
