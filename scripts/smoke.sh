@@ -5,6 +5,15 @@ set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 [ -x "$bin" ] || (cd "$here" && cargo build --release)
 
+# A new node shows its setup link on a terminal, which `script` provides. It stops when the pipe closes.
+mkdir "$work/terminal"
+start="exec '$(realpath "$bin")' start --stop-with-stdin"
+start+=" --http-listen 127.0.0.1:$((${PORT:-18080} + 5)) --peer-listen 127.0.0.1:$((${PORT:-18080} + 1005))"
+shows_link() { grep -q '/setup#' "$work/terminal.log"; }
+until_ok 60 shows_link | (cd "$work/terminal" && timeout 90 script -qfec "$start" /dev/null > "$work/terminal.log") ||
+  die "no setup link on a terminal, or no clean stop: $(tail -n 5 "$work/terminal.log")"
+say "a new node shows its setup link on a terminal"
+
 up "${PORT:-18080}"
 first=$(leader)
 followers=()

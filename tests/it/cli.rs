@@ -10,9 +10,11 @@ use std::time::{Duration, Instant};
 use conclave::auth::join_token::JoinToken;
 use conclave::auth::kek::Kek;
 use conclave::cli::ask::ask;
+use rustix::process::Signal;
 use uuid::Uuid;
 
 use crate::harness::{eventually, free_address};
+use crate::processes::send_signal;
 use crate::raw::send;
 
 /// The program with no variable of ours in its environment.
@@ -130,9 +132,11 @@ async fn commands_find_the_cluster_of_dev_and_all_its_nodes_end_with_it() {
     said.find(|line| line.contains("Ctrl-C")).unwrap();
     let members = || program(folder.path()).arg("members").output().unwrap();
     // What programs that rotate logs send ends nothing.
-    for (signal, says) in
-        [("-HUP", "told all nodes"), ("-USR1", "SIGUSR1 does nothing"), ("-USR2", "SIGUSR2 does nothing")]
-    {
+    for (signal, says) in [
+        (Signal::HUP, "told all nodes"),
+        (Signal::USR1, "SIGUSR1 does nothing"),
+        (Signal::USR2, "SIGUSR2 does nothing"),
+    ] {
         dev.signal(signal);
         said.find(|line| line.contains(says)).unwrap();
     }
@@ -153,12 +157,12 @@ async fn commands_find_the_cluster_of_dev_and_all_its_nodes_end_with_it() {
         assert!(!output.status.success() && stderr(&output).contains(says), "{variable}: {output:?}");
     }
 
-    assert!(Command::new("kill").args(["-9", &pid.unwrap()]).status().unwrap().success());
+    send_signal(pid.unwrap().parse().unwrap(), Signal::KILL);
     let again = said.find(|line| line.contains("start --")).unwrap();
     let again: Vec<_> = again.split_whitespace().skip(1).collect();
     let mut again = Running(program(folder.path()).args(again).spawn().unwrap(), dev.1);
     again.until("/ready", |status| status == Some(200)).await;
-    dev.signal("-INT");
+    dev.signal(Signal::INT);
     assert!(again.end().await.success() && dev.end().await.success());
     assert!(stderr(&members()).contains("--config"), "{:?}", members());
 }
@@ -242,9 +246,8 @@ impl Running {
         running
     }
 
-    fn signal(&self, name: &str) {
-        let pid = self.0.id().to_string();
-        assert!(Command::new("kill").args([name, &pid]).status().unwrap().success());
+    fn signal(&self, signal: Signal) {
+        send_signal(self.0.id(), signal);
     }
 
     async fn until(&mut self, path: &str, good: impl Fn(Option<u16>) -> bool) {
@@ -271,11 +274,11 @@ impl Running {
 
 #[tokio::test]
 async fn a_node_stops_gracefully_on_signals_and_with_its_parent() {
-    for signal in ["-TERM", "-INT"] {
+    for signal in [Signal::TERM, Signal::INT] {
         let folder = tempfile::tempdir().unwrap();
         let mut node = Running::start(folder.path(), &[]).await;
         node.signal(signal);
-        assert!(node.end().await.success(), "{signal}");
+        assert!(node.end().await.success(), "{signal:?}");
     }
     let folder = tempfile::tempdir().unwrap();
     let mut node = Running::start(folder.path(), &["--stop-with-stdin"]).await;
@@ -295,7 +298,7 @@ async fn a_machine_that_waits_to_be_let_in_heeds_signals() {
     command.args(["join", token.text().expose()]).stderr(log);
     let mut joining = Running(command.spawn().unwrap(), address);
     let _asked = tokio::time::timeout(Duration::from_mins(1), silent.accept()).await.unwrap().unwrap();
-    for signal in ["-HUP", "-USR1", "-USR2", "-TERM"] {
+    for signal in [Signal::HUP, Signal::USR1, Signal::USR2, Signal::TERM] {
         joining.signal(signal);
     }
     // A signal that nobody heeds would leave no code.
@@ -336,37 +339,29 @@ async fn a_setup_link_names_the_port_that_the_node_has_now() {
     }
 }
 
-/// A link that lets somebody in has no place in a log.
+/// A link that lets somebody in has no place in a log. `scripts/smoke.sh` checks that a terminal shows it.
 #[tokio::test]
 async fn a_new_cluster_says_where_its_data_is_and_shows_its_setup_link_on_a_terminal_only() {
-    let start = format!("exec '{}' start --stop-with-stdin", env!("CARGO_BIN_EXE_conclave"));
-    for (program, arguments, says, is_shown) in [
-        ("sh", &["-c", &start][..], "`conclave setup`", false),
-        // Runs it at a terminal of its own, and writes down what appears there.
-        ("script", &["-qfec", &start, "/dev/null"], "/setup#", true),
-    ] {
-        let folder = tempfile::tempdir().unwrap();
-        let (log, http) = (folder.path().join("log"), free_address());
-        let said = std::fs::File::create(&log).unwrap();
-        let mut command = Command::new(program);
-        command
-            .args(arguments)
-            .current_dir(folder.path())
-            .env_clear()
-            .env("CONCLAVE_HTTP_LISTEN", http.to_string())
-            .env("CONCLAVE_PEER_LISTEN", free_address().to_string())
-            .stdin(Stdio::piped())
-            .stdout(said.try_clone().unwrap())
-            .stderr(said);
-        let mut node = Running(command.spawn().unwrap(), http);
-        let read = async || Some(std::fs::read_to_string(&log).unwrap()).filter(|said| said.contains(says));
-        let said = eventually(says, read).await;
-        let data = folder.path().canonicalize().unwrap().join("conclave-data");
-        assert!(said.contains("founding a new cluster") && said.contains(data.to_str().unwrap()), "{said}");
-        assert_eq!(said.contains("/setup#"), is_shown, "{said}");
-        node.signal("-TERM");
-        node.end().await;
-    }
+    let folder = tempfile::tempdir().unwrap();
+    let (log, http) = (folder.path().join("log"), free_address());
+    let file = std::fs::File::create(&log).unwrap();
+    let mut command = program(folder.path());
+    command
+        .args(["start", "--stop-with-stdin"])
+        .env("CONCLAVE_HTTP_LISTEN", http.to_string())
+        .env("CONCLAVE_PEER_LISTEN", free_address().to_string())
+        .stdin(Stdio::piped())
+        .stdout(file.try_clone().unwrap())
+        .stderr(file);
+    let mut node = Running(command.spawn().unwrap(), http);
+    let hint = "`conclave setup`";
+    let read = async || Some(std::fs::read_to_string(&log).unwrap()).filter(|said| said.contains(hint));
+    let said = eventually(hint, read).await;
+    let data = folder.path().canonicalize().unwrap().join("conclave-data");
+    assert!(said.contains("founding a new cluster") && said.contains(data.to_str().unwrap()), "{said}");
+    assert!(!said.contains("/setup#"), "{said}");
+    node.signal(Signal::TERM);
+    node.end().await;
 }
 
 /// The volume that is not mounted holds all that lay beside the data, and the key file lies where no mark can.

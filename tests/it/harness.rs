@@ -21,6 +21,7 @@ use conclave::telemetry::Metrics;
 use conclave_cluster::pki::Authority;
 use conclave_cluster::state::View;
 use conclave_cluster::{DataFolder, NodeId};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tempfile::TempDir;
@@ -119,6 +120,9 @@ pub(crate) fn free_address() -> SocketAddr {
     const LOWEST: u16 = 12_000;
     const COUNT: u16 = 20_000;
     static NEXT: AtomicU16 = AtomicU16::new(0);
+    // Every test with nodes comes here first. Together they open more files than the usual soft limit of 1,024 allows.
+    let limit = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).unwrap();
     // Runs at the same time begin far apart.
     let start = u16::try_from(std::process::id() * 97 % u32::from(COUNT)).unwrap();
     loop {

@@ -6,9 +6,10 @@ use std::process::{Child, Output};
 use std::time::{Duration, Instant};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
+use rustix::process::Signal;
 
 use crate::harness::{Prepared, eventually};
-use crate::processes::{SETTINGS, program};
+use crate::processes::{SETTINGS, program, send_signal};
 
 /// One node as a process; killed when dropped.
 struct Served {
@@ -112,18 +113,15 @@ async fn signals_have_files_read_again_and_end_nothing() {
         })
         .await
     };
-    let signal = |name: &str| {
-        let pid = served.node.id().to_string();
-        assert!(std::process::Command::new("kill").args([name, &pid]).status().unwrap().success());
-    };
-    signal("-USR1");
+    let signal = |signal| send_signal(served.node.id(), signal);
+    signal(Signal::USR1);
     log("SIGUSR1 does nothing here").await;
-    signal("-USR2");
+    signal(Signal::USR2);
     log("SIGUSR2 does nothing here").await;
     let settings = &served.prepared.settings[0];
     let text = fs::read_to_string(settings).unwrap();
     fs::write(settings, format!("{text}log_level = 'debug'\n")).unwrap();
-    signal("-HUP");
+    signal(Signal::HUP);
     for says in
         ["the log level is read again", "the TLS certificate is read again", "the key file is read again"]
     {
@@ -135,10 +133,10 @@ async fn signals_have_files_read_again_and_end_nothing() {
     // What cannot be used changes nothing.
     fs::write(settings, format!("{text}log_level = 'loud'\n")).unwrap();
     fs::write(served.folder.path().join("http.pem"), "").unwrap();
-    signal("-HUP");
+    signal(Signal::HUP);
     log("`loud` is not a level").await;
     log("the TLS certificate is not used; the one before goes on").await;
-    signal("-TERM");
+    signal(Signal::TERM);
     let mut served = served;
     assert!(eventually("it ends", async || served.node.try_wait().unwrap()).await.success());
 }

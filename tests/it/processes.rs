@@ -4,6 +4,7 @@ use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -166,6 +167,11 @@ impl Drop for Processes {
 
 async fn ended(child: &mut Child) -> ExitStatus {
     eventually("the process ends", async || child.try_wait().unwrap()).await
+}
+
+/// Not by the program `kill`, which minimal systems lack.
+pub(crate) fn send_signal(pid: u32, signal: Signal) {
+    kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
 }
 
 /// The program with no variable of ours in its environment.

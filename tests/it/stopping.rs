@@ -1,21 +1,20 @@
 //! A node is told to stop by a signal: it says so at once, goes on for a while, and ends in time whatever hangs.
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
+use rustix::process::Signal;
 use serde_json::json;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
 use crate::harness::{Account, eventually};
-use crate::processes::Processes;
+use crate::processes::{Processes, send_signal};
 
 /// Who runs nodes kills them after this.
 const LIMIT: Duration = Duration::from_secs(10);
 
 fn terminate(processes: &Processes, node: usize) {
-    let pid = processes.pid(node).to_string();
-    assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
+    send_signal(processes.pid(node), Signal::TERM);
 }
 
 #[tokio::test]

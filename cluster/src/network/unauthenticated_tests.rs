@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
@@ -139,6 +140,9 @@ async fn k1_every_wrong_certificate_is_refused_on_every_channel() {
 /// More silent clients than there are places, from the peer's own address and from another one.
 #[tokio::test]
 async fn k1_silent_strangers_shut_no_peer_out() {
+    // Both ends of the connections are in this process, and the usual soft limit is 1,024 open files.
+    let limit = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).unwrap();
     let authority = Authority::create(SystemClock.now()).unwrap();
     let service = Arc::new(Counting::default());
     let (_member, address) = member(&authority, &service).await;

@@ -4,7 +4,7 @@
 use std::io::{BufRead, BufReader, Lines};
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{Child, ChildStdout, Stdio};
 
 use serde_json::json;
 
@@ -13,7 +13,7 @@ use crate::client::{Client, Reply};
 use crate::harness::{NEW_PASSWORD, eventually};
 use crate::mailbox::Mailbox;
 use crate::openid::{hidden, posted};
-use crate::processes::program;
+use crate::processes::{program, send_signal};
 
 const ROOT: &str = "root@dev.conclave.internal";
 
@@ -66,8 +66,7 @@ impl Dev {
     }
 
     async fn stop(mut self) {
-        let pid = self.process.id().to_string();
-        assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
+        send_signal(self.process.id(), rustix::process::Signal::INT);
         eventually("it ends", async || self.process.try_wait().unwrap()).await;
     }
 }
