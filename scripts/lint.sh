@@ -1,10 +1,23 @@
 #!/usr/bin/env bash
-# Lints the Python files, except the older ones that .ruff.toml lists. Needs Python 3 with pip.
+# Runs ruff on the Python files, except the older ones that .ruff.toml lists, and mypy on those of them that are no tests.
+# Sees only files that Git tracks. Needs Python 3 with pip.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-version=0.17.8
-tools=target/ruff-$version
-[ -x "$tools/bin/ruff" ] ||
-  python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore --target "$tools" "ruff==$version"
-git ls-files -z '*.py' | xargs -0 "$tools/bin/ruff" check --no-cache --force-exclude
+ruff=0.17.8 mypy=2.5.0
+tools=$PWD/target/ruff-$ruff-mypy-$mypy
+[ -x "$tools/bin/ruff" ] || python3 -m pip install --quiet --disable-pip-version-check --root-user-action=ignore \
+  --no-warn-conflicts --target "$tools" "ruff==$ruff" "mypy==$mypy"
+
+ruff_check() { git ls-files -z "${@:2}" | xargs -0 "$tools/bin/ruff" check --no-cache --force-exclude "$1"; }
+ruff_check --output-format=full '*.py'
+
+# One run for each directory, because scripts in different directories have the same module names.
+typed=$(ruff_check --show-files '*.py' ':!tests/' ':!*/test_*.py')
+declare -A files_in=()
+while read -r file; do
+  [ -z "$file" ] || files_in[${file%/*}]+=$file$'\n'
+done <<< "$typed"
+for files in "${files_in[@]}"; do
+  printf '%s' "$files" | PYTHONPATH=$tools xargs -d '\n' python3 -m mypy
+done
