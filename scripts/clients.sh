@@ -2,7 +2,7 @@
 # Foreign clients, unpatched, and browsers against a fresh cluster of three nodes each, over TLS, every request at another
 # node than the one before. Fails where one does not get what the standards promise it.
 #
-#   scripts/clients.sh [NAME ...]    all by default; `quick` is what runs before a change lands
+#   scripts/clients.sh [NAME ...]    all by default; `quick` is one library and one browser walk, for .ci/run
 #
 # NAME is that of a script in scripts/clients/, without its end: apache, authlib, conformance, django, faults, mcp, pages ...
 # Needs Python 3 with pip and venv; installs the Debian packages of scripts/clients/packages.txt where apt is there, and
@@ -15,7 +15,7 @@ export BIN PYTHONDONTWRITEBYTECODE=1
 scripts=$here/scripts/clients
 
 names=("$@")
-[ "${names[*]}" != quick ] || names=(authlib browser_apps console flows mails pages passkeys)
+[ "${names[*]}" != quick ] || names=(authlib console)
 if [ "$#" = 0 ]; then
   mapfile -t names < <(grep -l '__main__\|with Cluster' "$scripts"/*.py | xargs -n 1 basename | sed 's/\(_client\)\?\.py$//' | grep -v '^cluster$')
 fi

@@ -4,9 +4,9 @@
 # after, old audit records go into files and the log stays whole, and the old program does not start on what the new one
 # wrote.
 #
-# OLD and NEW are two programs. By default NEW is built from this tree, and OLD is the release of tests/formats/1, which
-# runs on x86-64 with glibc. If OLD is 0.3.0 or later, users also sign in with OIDC, MFA and email links at every stage.
-# SAME_LEVEL=1 if both have the same feature level: then nothing is new to OLD. Needs bash, curl, xz and Python 3.
+# OLD and NEW are two binaries. By default NEW is built from this tree, and OLD from the commit of the last release
+# (scripts/build_release.sh). If OLD is 0.3.0 or later, users also sign in with OIDC, MFA and email links at every stage.
+# SAME_LEVEL=1 if both have the same feature level: then nothing is new to OLD. Needs bash, curl and Python 3.
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 
@@ -15,11 +15,9 @@ if [ -z "${NEW:-}" ]; then
   (cd "$here" && cargo build --locked --bin conclave --example bare >&2)
   NEW=$here/target/debug/conclave
 fi
-if [ -z "${OLD:-}" ]; then
-  OLD=$work/old
-  xz -dc "$here"/tests/formats/1/conclave-0.2.0.xz > "$OLD"
-  chmod +x "$OLD"
-fi
+[ -n "${OLD:-}" ] || OLD=$("$here/scripts/build_release.sh" last)
+# The nodes run in another directory.
+OLD=$(realpath "$OLD") NEW=$(realpath "$NEW")
 for program in "$OLD" "$NEW"; do "$program" --version > /dev/null || die "$program does not run here"; done
 bin=$NEW
 # Hundreds of passwords are checked.

@@ -1,17 +1,18 @@
 #!/usr/bin/env python3
 """Upgrades clusters of release 0.2.0 in situations that only time or a mistake brings about.
 
-usage: clusters.py PROGRAM
+usage: [OLD=FILE] clusters.py PROGRAM
 
 expired: three nodes were off until their certificates had ended, and start with PROGRAM.
 copied: a copy of a node's data folder is started with PROGRAM, while the node itself still runs 0.2.0, and after that.
 
-The program of the release runs on x86-64 with glibc. Needs Debian's faketime. Standard library only.
+OLD is a dynamically linked binary of 0.2.0; by default it is built from its commit. Needs Debian's faketime. Standard
+library only.
 """
 
 import argparse
 import calendar
-import lzma
+import os
 import pathlib
 import shutil
 import subprocess
@@ -24,7 +25,7 @@ from typing import Any
 
 from nodes import HOST, Clock, Failure, Node, call, free_port
 
-RELEASED = pathlib.Path(__file__).resolve().parent / "1" / "conclave-0.2.0.xz"
+BUILD_RELEASE = pathlib.Path(__file__).resolve().parents[2] / "scripts" / "build_release.sh"
 ROOT = {"email": "root@example.com", "password": "a long and unusual sentence"}
 DAY = 86400
 # As long as anything may take on a busy machine.
@@ -193,12 +194,11 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=pathlib.Path)
     program = parser.parse_args().program.resolve()
+    old = os.environ.get("OLD") or subprocess.check_output([BUILD_RELEASE, "0.2.0"], text=True).strip()
+    released = pathlib.Path(old).resolve()
     stories = [expired, copied]
     with tempfile.TemporaryDirectory(prefix="conclave-clusters-") as name, ThreadPoolExecutor() as pool:
         folder = pathlib.Path(name)
-        released = folder / "conclave-0.2.0"
-        released.write_bytes(lzma.decompress(RELEASED.read_bytes()))
-        released.chmod(0o755)
 
         def passes(story: Callable[[pathlib.Path, pathlib.Path, pathlib.Path], None]) -> bool:
             try:

@@ -125,8 +125,8 @@ fn simulation_replays_exactly() {
     }
 }
 
-/// The number in an ordinary test run; `scripts/simulate.sh` runs more.
-const SEEDS: u64 = 100;
+/// The number in an ordinary test run; `scripts/release.sh simulation` runs more.
+const SEEDS: u64 = 30;
 const THREADS: u64 = 2;
 const CLIENTS: u64 = 4;
 const FIGHT: Duration = Duration::from_secs(4);

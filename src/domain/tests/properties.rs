@@ -36,10 +36,11 @@ use overlay::Overlay;
 use world::World;
 
 /// The number of cases: `PROPTEST_CASES`, or a small number that is quick enough for every build.
+/// `scripts/release.sh properties` runs more.
 fn config() -> Config {
     let mut config = Config::default();
     if std::env::var_os("PROPTEST_CASES").is_none() {
-        config.cases = 48;
+        config.cases = 16;
     }
     config.failure_persistence = None;
     config

@@ -129,4 +129,5 @@ fn bugs_that_are_put_in_are_found() {
 
 const PEOPLE: u64 = 5;
 const FIGHT: Duration = Duration::from_secs(10);
-const SEEDS: u64 = 12;
+/// `scripts/release.sh simulation` runs more.
+const SEEDS: u64 = 4;
