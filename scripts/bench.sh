@@ -4,11 +4,11 @@
 #
 #   scripts/bench.sh              lists the benchmarks
 #   scripts/bench.sh NAME...      runs them; figures also go to target/bench/NAME.json
-#   scripts/bench.sh plot         puts those into docs/performance.md, as plots and tables
+#   scripts/bench.sh plot         puts those into docs/performance.md (without plots: python3 scripts/bench/docs.py)
 #
-# BIN is the program; without that it is built as for the image. What is missing is installed: wrk, etcd and argon2 by
-# apt-get, the server that has_permission is compared with by pip, below target/bench. Ports from PORT (18080) on. More
-# or less is measured by
+# BIN is the program; without that it is built as for the image. What is missing is installed: wrk, argon2, etcd,
+# openssl and faketime by apt-get, the server that has_permission is compared with by pip, below target/bench. Only what
+# the named benchmarks use is installed or built. Ports from PORT (18080) on. More or less is measured by
 #
 #   SPAN      seconds of each measurement (5)             TIMES   how often gap kills and handover steps down (10)
 #   ROUNDS    how often each is taken (3)                 COUNT   revocations (300)
@@ -16,6 +16,19 @@
 #   ACCOUNTS  the same of accounts (10,1000,10000)        USERS   for large (100000), console and LARGE=1 idle (1000000)
 #   FEEDS     event feeds for console (10000)
 #   RECORDS   of the audit log, for history (1000000,10000000); these alone take a quarter of an hour to write, or more
+#
+# mixed is the headline figure. It counts every unexpected response as an error, and then fails.
+#
+# scale_users and scale_accounts (both: scale) put that load on a large and a small cluster. They print each figure at once.
+#
+#   USERS     on one node (10000000), which needs 10 GB   ACCOUNTS  on three nodes (100000); 1 in 100 has OpenID keys
+#   FILL_S    go on with what exists after so long        IDLE_S    seconds in which idle CPU time is measured (30)
+#   SESSIONS  with which the load begins (12000; at most 1000 for scale_users)
+#
+# burst makes CHANGES (470000), restarts the node two days later, and watches its memory for at most REST_S (600). For
+# that clock, BIN must be linked dynamically, as `cargo build --release` does.
+#
+# credentials measures the memory of LIVE (100000) tokens, then rates. With BESIDE=FILE, it does so for that binary too.
 #
 # Users bring their hashes with them, so that some 10,000 are made in a second.
 set -euo pipefail
@@ -25,12 +38,24 @@ export PYTHONDONTWRITEBYTECODE=1
 
 die() { printf 'bench.sh: %s\n' "$*" >&2; exit 1; }
 
+names=" $* "
+# Whether one of these benchmarks is named.
+runs() {
+  local name
+  for name in "$@"; do [[ $names != *" $name "* ]] || return 0; done
+  return 1
+}
+
 # Debian starts etcd as it installs it.
 install_tools() {
-  local missing=() was_there=
+  local missing=() was_there=1
   command -v wrk > /dev/null || missing+=(wrk)
-  command -v etcd > /dev/null && was_there=1 || missing+=(etcd-server)
-  command -v etcdctl > /dev/null || missing+=(etcd-client)
+  if runs writes; then
+    command -v etcd > /dev/null || { was_there= && missing+=(etcd-server); }
+    command -v etcdctl > /dev/null || missing+=(etcd-client)
+  fi
+  if runs credentials; then command -v openssl > /dev/null || missing+=(openssl); fi
+  if runs burst; then command -v faketime > /dev/null || missing+=(faketime); fi
   command -v argon2 > /dev/null || missing+=(argon2)
   [ "${#missing[@]}" -gt 0 ] || return 0
   command -v apt-get > /dev/null || die "these are missing: ${missing[*]}"
@@ -42,14 +67,19 @@ install_tools() {
 command -v python3 > /dev/null || die "this needs Python 3"
 if [ $# -gt 0 ] && [ "$*" != plot ]; then
   install_tools
-  if [ ! -x "$venv/bin/waitress-serve" ]; then
+  if runs has_permission && [ ! -x "$venv/bin/waitress-serve" ]; then
     python3 -m venv "$venv" || die "this needs the venv of Python"
     "$venv/bin/pip" install --quiet --disable-pip-version-check 'auth==3.7.1' waitress
   fi
   [ -n "${BIN:-}" ] || "$here/scripts/image.sh" binary
 fi
-if [ $# -gt 0 ] && [ "$*" != training ]; then
-  (cd "$here" && cargo build --quiet --release --locked --examples)
-fi
+examples=()
+if runs check introspect oidc; then examples+=(--example bare); fi
+if runs passwords oidc; then examples+=(--example hashes); fi
+if runs introspect; then examples+=(--example eddsa); fi
+if runs oidc; then examples+=(--example signatures); fi
+if runs history; then examples+=(--example history); fi
+if runs plot; then examples+=(--example plot); fi
+[ "${#examples[@]}" -eq 0 ] || (cd "$here" && cargo build --quiet --release --locked "${examples[@]}")
 export BIN=${BIN:-$here/target/release/conclave}
 exec python3 "$here/scripts/bench/main.py" "$@"

@@ -1,53 +1,104 @@
-"""The last figures as the tables of docs/performance.md: each stands under a heading with the benchmark's name."""
+"""Puts the last figures into the table of docs/performance.md. Run alone, it does so without the plots."""
 
 import json
 import re
-import textwrap
 
 from table import FOLDER, HERE, shown
 
 PAGE = HERE / "docs" / "performance.md"
-HEADS = ["", "per second", "p50 ms", "p99 ms", "CPU ms each", "peak MB", "result", "aim"]
+RATE = "{throughput}/s, p99 {p99_ms} ms"
+VALUE = "{ratio} {unit}"
+BARE, ETCD, SMALL = RATE + "; {ratio} × a bare route", RATE + "; {ratio} × etcd", "{ratio} × a small cluster's"
 
 
-def cells(row):
-    figure = "" if row["ratio"] is None else f"{shown(row['ratio'])} {row['unit']}".rstrip()
-    reached = "reached" if row["reached"] else "missed"
-    aim = "" if row["aim"] is None else f"{row['direction']} {shown(row['aim'])}, {reached}"
-    # Seconds for a thousand are milliseconds for each.
-    measured = (shown(row[name]) for name in ("throughput", "p50_ms", "p99_ms", "cpu_s_per_1000", "peak_mb"))
-    return [row["label"], *measured, figure, aim]
+def scale(what):
+    return {
+        f"{what}: memory": ("memory", VALUE),
+        f"{what}: disk": ("disk", VALUE),
+        f"{what}: start": ("from start to ready", VALUE),
+        f"{what}: idle CPU": ("idle node", VALUE),
+        **{f"{what}: p99 of {kind}s": (f"{kind}: p99 to the small cluster's", SMALL)
+           for kind in ("check", "sign-in", "write")}}
 
 
-def caption(told):
-    machine = told["machine"]
-    text = (f"{told['title'][:1].upper()}{told['title'][1:]}. Version {machine['version']}, {machine['cores']} cores "
-            f"({machine['cpu']}), {machine['date'].split()[0]}.")
-    return textwrap.fill(text, 120, break_on_hyphens=False)
-
-
-def section(told):
-    """What stands under the heading of one benchmark."""
-    lines = [cells(row) for row in told["rows"]]
-    used = [at == 0 or any(line[at] for line in lines) for at in range(len(HEADS))]
-    kept = [[cell for cell, is_used in zip(line, used) if is_used] for line in [HEADS, *lines]]
-    kept.insert(1, ["---"] * len(kept[0]))
-    rows = ["| " + " | ".join(line) + " |" for line in kept]
-    # The first head is empty, and the line below the heads needs no blanks.
-    rows[0], rows[1] = rows[0].replace("|  |", "| |", 1), rows[1].replace(" ", "")
-    return "\n".join([caption(told), "", *rows])
+# benchmark: {what the page calls a figure: (the label of its row in the benchmark, how it is shown)}
+FIGURES = {
+    "mixed": {
+        "all requests": ("all", RATE),
+        "checks": ("check", RATE),
+        "introspections": ("introspection", RATE),
+        "refreshes": ("refresh", RATE),
+        "sign-ins": ("sign-in", RATE)},
+    "check": {
+        "bounded, leader": ("bounded, leader", BARE),
+        "linearizable, leader": ("linearizable, leader", BARE),
+        "linearizable, follower": ("linearizable, follower", BARE)},
+    "introspect": {
+        "known token, linearizable": ("a known token, linearizable", BARE),
+        "new tokens, bounded": ("new tokens, bounded", RATE)},
+    "writes": {
+        "1 connection, leader": ("ours, leader, 1", ETCD),
+        "64 connections, leader": ("ours, leader, 64", ETCD),
+        "64 connections, follower": ("ours, follower, 64", ETCD)},
+    "passwords": {"sign-ins": ("sign-ins", RATE + "; {ratio} × the bare hashes")},
+    "factors": {"sign-ins with TOTP": ("password and code: CPU", "{ratio} × the CPU time of a password alone")},
+    "credentials": {
+        "client credentials, ES256": ("ours: ES256 to a confidential refresh", RATE),
+        "client credentials, RS256": ("ours: RS256 to the bare signatures", RATE + "; {ratio} × OpenSSL's signatures"),
+        "memory per live token": ("ours: memory for each live token", VALUE)},
+    "oidc": {
+        "refresh, public client": ("refresh, public client", RATE),
+        "refresh, confidential client": ("refresh, confidential client", RATE),
+        "the same with RS256": ("refresh, confidential client, RS256", RATE),
+        "code exchange": ("/token, code: CPU to a write and two signatures", RATE),
+        "`/authorize`, signed in": ("/authorize, signed in", RATE),
+        "`/userinfo`": ("/userinfo, known token", RATE)},
+    "has_permission": {"check of RODMENA auth": ("three nodes, leader", RATE + "; {ratio} × auth 3.7.1")},
+    "storm": {
+        "checks while 500 clients sign in":
+            ("checks on the leader, storm: p99", "p99 {p99_ms} ms, {ratio} × that without them")},
+    "revocation": {"until all nodes have applied it": ("until all nodes have applied it", "p99 {p99_ms} ms")},
+    "gap": {"no writes after `kill -9` of the leader": ("until the next write, longest", "at most " + VALUE)},
+    "rolling": {"no writes in a rolling restart": ("longest time without an answer", "at most " + VALUE)},
+    "idle": {
+        "memory of an empty node": ("a node of three: memory", VALUE),
+        "its start": ("first answer with a folder that is there", VALUE)},
+    "growth": {"memory per user": ("memory of each user", VALUE)},
+    "scale_users": scale("10,000,000 users"),
+    "scale_accounts": scale("100,000 accounts"),
+    "burst": {
+        "memory after 470,000 writes": ("memory after the burst", VALUE),
+        "two days later, above that before": ("memory above that before", VALUE),
+        "disk after the next start": ("disk after the next start", VALUE)},
+    "history": {
+        "memory with 10,000,000 audit records": ("memory", VALUE),
+        "disk per audit record": ("disk for each record", VALUE)},
+    "console": {
+        "search among 1,000,000 users": ("slowest search: p99", "p99 " + VALUE),
+        "memory per event feed": ("memory of each feed, with its connection", VALUE)},
+}
 
 
 def publish():
-    """Puts every table of target/bench in the place of the last one. Says which."""
+    """Replaces the figures of every benchmark that has a result in target/bench. Says which."""
     page, names = PAGE.read_text(), []
-    for file in sorted(FOLDER.glob("*.json")):
+    for name, figures in FIGURES.items():
+        file = FOLDER / f"{name}.json"
+        if not file.exists():
+            continue
         told = json.loads(file.read_text())
-        place = re.compile(rf"(?<=^### `{told['name']}`\n\n).*?(?=\n+#)", re.DOTALL | re.MULTILINE)
-        if place.search(page):
-            page = place.sub(lambda _, told=told: section(told), page, count=1)
-            names.append(told["name"])
-    reached, missed = page.count(", reached |"), page.count(", missed |")
-    page = re.sub(r"reaches \d+ of \d+ aims", f"reaches {reached} of {reached + missed} aims", page)
+        rows = {row["label"]: row for row in told["rows"]}
+        for text, (label, template) in figures.items():
+            values = {key: shown(rows[label][key]) for key in ("throughput", "p99_ms", "ratio", "unit")}
+            head = f"| `{name}` | {text} |"
+            line = f"{head} {template.format(**values)} | {told['machine']['version']} |"
+            page, count = re.subn(rf"^{re.escape(head)}.*$", line, page, flags=re.MULTILINE)
+            if count != 1:
+                raise LookupError(f"{PAGE} has {count} lines that begin with {head}")
+        names.append(name)
     PAGE.write_text(page)
     return names
+
+
+if __name__ == "__main__":
+    print("figures:", *publish())

@@ -11,8 +11,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import beside
+import burst
 import checks
 import console
+import credentials
 import docs
 import factors
 import faults
@@ -21,11 +23,13 @@ import growth
 import history
 import idle
 import mails
+import mixed
 import oauth
 import openid
 import passwords
 import permissions
 import revocation
+import scale
 import storm
 import tokens
 import training
@@ -36,11 +40,12 @@ from table import FOLDER, HERE
 
 def plot(bench):
     say(run(bench.example("plot"), FOLDER, HERE / "docs" / "performance").strip())
-    say("tables: " + " ".join(docs.publish()))
+    say("figures: " + " ".join(docs.publish()))
 
 
 # name: what is run, and what it measures
 RUNS = {
+    "mixed": (mixed.mixed, "1 sign-in to 5 refreshes, 10 introspections and 20 checks, with default settings"),
     "check": (checks.check, "permission checks against a bare route with the same bytes"),
     "introspect": (tokens.introspect, "introspection: a known token to a bare route, new ones to EdDSA alone"),
     "writes": (writes.writes, "replicated writes against etcd"),
@@ -48,12 +53,17 @@ RUNS = {
     "factors": (factors.factors, "sign-ins with a second factor against those without"),
     "oauth": (oauth.oauth, "grants, refreshes and sign-ins for each core, against Keycloak's published sizing"),
     "oidc": (openid.oidc, "the OpenID Provider against /api/v1, /v1 and a bare route"),
+    "credentials": (credentials.credentials, "client credentials: ES256, RS256, memory of a token; also BESIDE=FILE"),
     "has_permission": (permissions.has_permission, "the check of RODMENA auth against its own server"),
     "functions": (functions.functions, "what single functions take: applying, finding, verifying"),
     "beside": (beside.beside, "the same work for this program and another one, BESIDE=FILE, built with the same flags"),
     "idle": (idle.idle, "idle nodes, first answers, size of the program; LARGE=1: with 1000000 USERS"),
     "revocation": (revocation.revocation, "COUNT (300) revocations: refused at once, and applied how soon"),
     "growth": (growth.growth, "p99, memory and disk by SIZES users and ACCOUNTS accounts, and with many roles"),
+    "scale": (scale.scale, "scale_users, then scale_accounts"),
+    "scale_users": (scale.users, "one node with USERS (10000000) beside a small one: p99, memory, start, idle CPU"),
+    "scale_accounts": (scale.accounts, "the same for three nodes with ACCOUNTS (100000)"),
+    "burst": (burst.burst, "memory and disk after CHANGES (470000) of one role, and two days later"),
     "history": (history.history, "memory, start, snapshot and reads with RECORDS (1000000,10000000) in an audit log"),
     "storm": (storm.storm, "checks of others while 500 clients sign in"),
     "mails": (mails.mails, "checks of others while 10000 mails are sent"),
@@ -63,7 +73,7 @@ RUNS = {
     "rolling": (faults.rolling, "writes while each node is started again"),
     "large": (faults.large, "starts, a new node and a backup with USERS (100000) users"),
     "training": (training.training, "nothing: the work for scripts/profile.sh"),
-    "plot": (plot, "nothing: puts the figures of target/bench into docs/performance.md, as plots and tables"),
+    "plot": (plot, "nothing: puts the figures of target/bench into docs/performance.md, as plots and a table"),
 }
 
 

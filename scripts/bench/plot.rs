@@ -22,14 +22,8 @@ struct Figures {
 
 #[derive(Deserialize)]
 struct Row {
-    label: String,
     throughput: Option<f64>,
     p99_ms: Option<f64>,
-    ratio: Option<f64>,
-    unit: String,
-    aim: Option<f64>,
-    direction: Option<String>,
-    reached: Option<bool>,
     /// Of writes.
     system: Option<String>,
     r#where: Option<String>,
@@ -48,8 +42,6 @@ struct Line {
 const INK: RGBColor = RGBColor(31, 35, 40);
 const PAPER: RGBColor = RGBColor(255, 255, 255);
 const FAINT: RGBColor = RGBColor(208, 215, 222);
-const REACHED: RGBColor = RGBColor(26, 127, 55);
-const MISSED: RGBColor = RGBColor(207, 34, 46);
 const LINES: [RGBColor; 4] =
     [RGBColor(9, 105, 218), RGBColor(130, 80, 223), RGBColor(191, 135, 0), RGBColor(150, 110, 80)];
 
@@ -57,14 +49,8 @@ const LINES: [RGBColor; 4] =
 const DARK: &str = "<style>text{font-family:sans-serif}@media(prefers-color-scheme:dark){\
 [fill=\"#FFFFFF\"]{fill:#0D1117}\
 [fill=\"#1F2328\"]{fill:#E6EDF3}[stroke=\"#1F2328\"]{stroke:#E6EDF3}[stroke=\"#D0D7DE\"]{stroke:#3D444D}\
-[fill=\"#1A7F37\"]{fill:#3FB950}[fill=\"#CF222E\"]{fill:#F85149}[stroke=\"#0969DA\"]{stroke:#58A6FF}\
+[stroke=\"#0969DA\"]{stroke:#58A6FF}\
 [fill=\"#0969DA\"]{fill:#58A6FF}[stroke=\"#8250DF\"]{stroke:#BC8CFF}[fill=\"#8250DF\"]{fill:#BC8CFF}}</style>";
-
-const WIDTH: u32 = 860;
-const ROW: u32 = 17;
-/// The least and the most that a bar shows, as powers of ten.
-const LEAST: f64 = 0.02;
-const MOST: f64 = 1.0;
 
 fn main() -> Outcome {
     let mut arguments = std::env::args().skip(1);
@@ -77,10 +63,8 @@ fn main() -> Outcome {
             all.push(serde_json::from_str::<Figures>(&fs::read_to_string(path)?)?);
         }
     }
-    all.sort_by(|a, b| a.name.cmp(&b.name));
     fs::create_dir_all(&to)?;
     let to = Path::new(&to);
-    aims(&all, &to.join("aims.svg"))?;
     let named = |name: &str| all.iter().find(|figures| figures.name == name);
     if let Some(writes) = named("writes") {
         let lines = lines(writes, |row| {
@@ -106,60 +90,6 @@ fn lines(figures: &Figures, point: impl Fn(&Row) -> Option<(String, (f64, f64))>
         }
     }
     lines
-}
-
-/// A bar for each figure that has an aim: to the right of the line what is better than it, to the left what is worse.
-fn aims(all: &[Figures], file: &Path) -> Outcome {
-    let rows: Vec<(&str, &Row, f64)> = all
-        .iter()
-        .flat_map(|figures| figures.rows.iter().map(move |row| (figures.name.as_str(), row)))
-        .filter_map(|(name, row)| Some((name, row, better(row)?)))
-        .collect();
-    let count = u32::try_from(rows.len())?;
-    draw(file, (WIDTH, ROW * (count + 3)), |area| {
-        let mut chart =
-            ChartBuilder::on(&area).margin(6).build_cartesian_2d(-4.6..2.6, 0.0..f64::from(count) + 2.0)?;
-        let top = f64::from(count) + 1.0;
-        for (at, label) in [(-MOST, "10 times worse"), (0.0, "aim"), (MOST, "10 times better")] {
-            let ink = if at == 0.0 { INK } else { FAINT };
-            chart.draw_series([PathElement::new([(at, 0.0), (at, top - 0.2)], ink)])?;
-            chart.draw_series([text(label, (at - 0.1, top + 0.6))])?;
-        }
-        for (number, (name, row, better)) in (1_u32..).zip(&rows) {
-            let y = top - f64::from(number);
-            let label = format!("{name}: {}", row.label.trim());
-            chart.draw_series([text(label, (-4.6, y + 0.75))])?;
-            // What is at its aim is to be seen too.
-            let (colour, end) = if row.reached == Some(true) {
-                (REACHED, better.log10().clamp(LEAST, MOST))
-            } else {
-                (MISSED, better.log10().clamp(-MOST, -LEAST))
-            };
-            chart.draw_series([Rectangle::new([(0.0, y + 0.15), (end, y + 0.75)], colour.filled())])?;
-            chart.draw_series([text(figure(row), (1.15, y + 0.75))])?;
-        }
-        Ok(())
-    })
-}
-
-fn text(what: impl Into<String>, at: (f64, f64)) -> Text<'static, (f64, f64), String> {
-    Text::new(what.into(), at, ("sans-serif", 12).into_font().color(&INK))
-}
-
-/// How many times as good as the aim: at least a thousandth, where the figure is nothing.
-fn better(row: &Row) -> Option<f64> {
-    let (figure, aim) = (row.ratio?, row.aim?);
-    if row.direction.as_deref()? == ">=" {
-        return Some((figure / aim).max(0.001));
-    }
-    // Where nothing is the aim, it is reached or it is not.
-    Some(if figure <= 0.0 { if aim > 0.0 { 1000.0 } else { 1.0 } } else { (aim / figure).max(0.001) })
-}
-
-fn figure(row: &Row) -> String {
-    let short = |value: Option<f64>| value.map_or_else(String::new, short);
-    let direction = row.direction.as_deref().unwrap_or("");
-    format!("{} {} ({direction} {})", short(row.ratio), row.unit, short(row.aim))
 }
 
 /// Three digits or so.

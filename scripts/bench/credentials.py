@@ -1,0 +1,105 @@
+"""Client credentials at the OpenID Provider: their rate with each algorithm, and the memory of a live token."""
+
+import dataclasses
+import os
+import statistics
+import time
+from collections.abc import Callable
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import seed
+import tokens
+from figures import Figures
+from load import SPAN, Saw, ratio, rounds, together, wrk
+from openid import CONNECTIONS, Provider
+from processes import Failed, rss_mb, run
+
+from cluster import CHEAP, Cluster, expect
+
+LIVE = int(os.environ.get("LIVE", "100000"))
+# Within this time, a node moves old audit records to files.
+ARCHIVED_S = 12
+REFRESH = "confidential refresh"
+
+
+def signed_with(algorithm: str) -> Callable[[Any], bool]:
+    return lambda body: bool(tokens.part(body["access_token"], 0)["alg"] == algorithm)
+
+
+class Subject:
+    """The cluster of one binary, and its token requests by label."""
+
+    def __init__(self, cluster: Any) -> None:
+        self.cluster, self.url = cluster, cluster.leader().url
+        account = seed.account(self.url)
+        provider = Provider(self.url, account, f"/oidc/{account.id}")
+        self.asks = {}
+        for algorithm in ("ES256", "RS256"):
+            service = {"name": f"job-{algorithm.lower()}", "roles": ["deployer"]}
+            expect(201, self.url, "POST", f"{account.base}/service-accounts", account.root, service)
+            client = provider.client(service_account=service["name"], algorithm=algorithm)
+            self.asks[algorithm] = provider.granting(client, signed_with(algorithm), grant_type="client_credentials")
+        client = provider.client()
+        provider.sign_in()
+        grant = {"grant_type": "refresh_token", "refresh_token": provider.tokens(client)["refresh_token"]}
+        self.asks[REFRESH] = provider.granting(client, signed_with("ES256"), **grant)
+
+    def load(self, label: str, seconds: float = SPAN) -> Any:
+        return wrk(self.url, self.asks[label], CONNECTIONS, seconds, self.cluster.pids)
+
+    def issue(self, count: int) -> tuple[int, float]:
+        """Issues at least so many tokens. Returns their number, and the mean memory of the nodes afterwards."""
+        issued = 0
+        while issued < count:
+            issued += self.load("ES256", 2).requests
+        time.sleep(ARCHIVED_S)
+        return issued, statistics.mean(map(rss_mb, self.cluster.pids))
+
+
+def signatures() -> Any:
+    """RSA signatures a second on all cores, by OpenSSL."""
+    output = run("openssl", "speed", "-mr", "-elapsed", "-seconds", 2, "-multi", os.cpu_count() or 1, "rsa2048")
+    # One line for each process: Got: +F2:index:bits:signatures a second:...
+    rates = [float(line.split("+F2:")[1].split(":")[2]) for line in output.splitlines() if line.startswith("Got: +F2:")]
+    if not rates:
+        raise Failed(f"openssl speed printed no result: {output}")
+    return Saw(sum(rates))
+
+
+def memory(figures: Figures, name: str, subject: Subject) -> float:
+    # The first tokens also fill the caches of the log and of sled.
+    first, before = subject.issue(LIVE // 2)
+    issued, after = subject.issue(LIVE)
+    each = (after - before) * 2**20 / issued
+    figures.add(f"{name}: memory of a node with {first + issued:,} tokens", after, "MB")
+    figures.add(f"{name}: memory for each live token", each, "bytes")
+    return each
+
+
+def credentials(bench: Any) -> None:
+    benches = {"ours": bench}
+    if other := os.environ.get("BESIDE"):
+        benches["other"] = dataclasses.replace(bench, binary=Path(other).resolve(), port=bench.port + 10)
+    figures = Figures("credentials", f"client credentials with {CONNECTIONS} connections to the leader of three nodes")
+    with ExitStack() as stack:
+        subjects = {name: Subject(stack.enter_context(Cluster(one, one.port, **CHEAP))) for name, one in benches.items()}
+        each = {name: memory(figures, name, subject) for name, subject in subjects.items()}
+        loads = {f"{name}: {label}": partial(one.load, label) for name, one in subjects.items() for label in one.asks}
+        seen = rounds({"bare signatures": signatures, **loads})
+        figures.table.add("bare signatures", seen["bare signatures"])
+        for name in subjects:
+            refresh, es256, rs256 = (seen[f"{name}: {label}"] for label in (REFRESH, "ES256", "RS256"))
+            figures.table.add(f"{name}: {REFRESH}", refresh)
+            figures.add(f"{name}: ES256 to a {REFRESH}", ratio(es256, refresh), "x", es256, at_least=0.5)
+            bare = ratio(rs256, seen["bare signatures"])
+            figures.add(f"{name}: RS256 to the bare signatures", bare, "x", rs256, at_least=0.8)
+        if other:
+            # At the same time, as in `beside`, because turns cannot show a small difference.
+            seen = together({name: partial(subject.load, "ES256") for name, subject in subjects.items()})
+            figures.add("ours to other: ES256", ratio(seen["ours"], seen["other"]), "x")
+            figures.add("ours to other: CPU time of ES256", ratio(seen["ours"], seen["other"], "per_1000"), "x")
+            figures.add("ours to other: memory for each live token", each["ours"] / each["other"], "x", at_most=0.67)
+    figures.table.finish()
