@@ -6,7 +6,9 @@
 --   SIGN_IN, CHECK  the path of sign-ins; the permission that is checked
 --   ADMIN           the token that introspects and writes; if empty, each session's own
 --   RUN             makes the names of new roles unique
--- Prints a line of JSON for each connection.
+-- wrk cannot copy tables out of its threads, so each writes a journal, INPUT-0.out and so on, which is flushed at exit:
+-- "ok KIND MICROSECONDS", "error KIND STATUS", "session ..." as above, "used REFRESH-TOKEN".
+-- The last line of the output has the seconds, and the number of requests that got no response.
 local ffi = require("ffi")
 ffi.cdef("typedef struct { long s, ns; } at_t; int clock_gettime(int, at_t *);")
 local at = ffi.new("at_t")
@@ -24,9 +26,9 @@ end
 local get = os.getenv
 local cycle, sign_in, permission, run = words(get("CYCLE")), get("SIGN_IN"), get("CHECK"), get("RUN")
 local admin = get("ADMIN") ~= "" and get("ADMIN") or nil
-local logins, step, kind, sent = {}, 0, nil, 0
+local logins, sessions, step, kind, sent, journal = {}, {}, 0, nil, 0, nil
 -- Globals, so that `done` can read them.
-sessions, micros, errors, begun, ended = {}, {}, {}, 0, 0
+begun, ended = 0, 0
 
 local threads = {}
 function setup(thread)
@@ -43,10 +45,10 @@ function init()
     local what, rest = line:match("(%S+) (.*)")
     if what == "login" then logins[#logins + 1] = rest else sessions[#sessions + 1] = words(rest) end
   end
-  for _, name in ipairs(cycle) do micros[name] = {} end
+  journal = assert(io.open(get("INPUT") .. "-" .. index .. ".out", "w"))
   math.randomseed(tonumber(run, 16) + index)
-  -- Connections do not all sign in at once. The first begins with a check, as wrk discards its first request.
-  step = index
+  -- wrk discards the first request of the first thread.
+  if index == 0 then step = -1 end
 end
 
 local function format(method, path, token, body)
@@ -71,6 +73,7 @@ local function next_request()
   -- A second use of a refresh token ends its session. So the session returns only with the response.
   sessions[place] = sessions[#sessions]
   sessions[#sessions] = nil
+  journal:write("used ", refresh, "\n")
   return format("POST", base .. "/tokens/refresh", nil, '{"refresh_token":"' .. refresh .. '"}')
 end
 
@@ -96,33 +99,24 @@ local function accept(status, body)
   local account, access, refresh = member(body, "account"), member(body, "access_token"), member(body, "refresh_token")
   if not (account and access and refresh) then return false end
   sessions[#sessions + 1] = { account, access, refresh }
+  journal:write("session ", account, " ", access, " ", refresh, "\n")
   return true
 end
 
 function response(status, _, body)
   ended = now()
   if accept(status, body or "") then
-    table.insert(micros[kind], math.floor((ended - sent) * 1e6))
+    journal:write("ok ", kind, " ", math.floor((ended - sent) * 1e6), "\n")
   else
-    local label = kind .. " " .. status
-    errors[label] = (errors[label] or 0) + 1
+    journal:write("error ", kind, " ", status, "\n")
   end
-end
-
-local function joined(items, show)
-  local texts = {}
-  for key, value in pairs(items) do texts[#texts + 1] = show(key, value) end
-  return table.concat(texts, ",")
 end
 
 function done(summary)
-  for place, thread in ipairs(threads) do
-    local failed, all = thread:get("errors"), summary.errors
-    if place == 1 then failed["no response"] = all.connect + all.read + all.write + all.timeout end
-    io.write(string.format('\nSAW {"begun":%.6f,"ended":%.6f,"micros":{%s},"errors":{%s},"sessions":[%s]}\n',
-      thread:get("begun"), thread:get("ended"),
-      joined(thread:get("micros"), function(name, times) return '"' .. name .. '":[' .. table.concat(times, ",") .. "]" end),
-      joined(failed, function(label, count) return '"' .. label .. '":' .. count end),
-      joined(thread:get("sessions"), function(_, session) return '"' .. table.concat(session, " ") .. '"' end)))
+  local first, last, errors = math.huge, 0, summary.errors
+  for _, thread in ipairs(threads) do
+    if thread:get("begun") > 0 then first = math.min(first, thread:get("begun")) end
+    last = math.max(last, thread:get("ended"))
   end
+  io.write(string.format("\nSAW %.6f %d\n", last - first, errors.connect + errors.read + errors.write + errors.timeout))
 end

@@ -28,9 +28,10 @@ SCRIPT = Path(__file__).with_name("mixed.lua")
 
 
 def cycle(mix: dict[str, int]) -> list[str]:
-    """Each kind as often as `mix` says, evenly spread."""
+    """Each kind as often as `mix` says, evenly spread. Sign-ins come first: they are slow, so at the end of a round
+    most connections wait for one, and would have sent the other kinds once too often."""
     places = sorted(((at + 0.5) / count, kind) for kind, count in mix.items() for at in range(count))
-    return [kind for _, kind in places]
+    return sorted((kind for _, kind in places), key=lambda kind: kind != "sign-in")
 
 
 def summary(micros: list[int], seconds: float) -> Any:
@@ -63,6 +64,25 @@ class Load:
 
         fill.repeat(self.cluster.leader().url, "sessions", count, sign_in)
 
+    def read_journals(self, prefix: Path, mix: dict[str, int]) -> tuple[dict[str, list[int]], Counter[str]]:
+        """The microseconds by kind, and the errors. Keeps the sessions whose refresh token is unused."""
+        micros: dict[str, list[int]] = {kind: [] for kind in mix}
+        errors: Counter[str] = Counter()
+        used = set()
+        for index in range(CONNECTIONS):
+            for line in Path(f"{prefix}-{index}.out").read_text().splitlines():
+                match line.split():
+                    case ["ok", kind, time]:
+                        micros[kind].append(int(time))
+                    case ["error", kind, status]:
+                        errors[f"{kind} {status}"] += 1
+                    case ["session", *session]:
+                        self.sessions.append(" ".join(session))
+                    case ["used", token]:
+                        used.add(token)
+        self.sessions = [session for session in self.sessions if session.split()[-1] not in used]
+        return micros, errors
+
     def run(self, mix: dict[str, int], seconds: float = SPAN) -> dict[str, Any]:
         """One round: a `Saw` of the successful requests of each kind, and one of "all"."""
         prefix, pids = self.cluster.folder / "mixed", self.cluster.pids
@@ -80,20 +100,16 @@ class Load:
         before = cpu_seconds(pids)
         output = run("wrk", *options, "-s", SCRIPT, urls[0], env={**os.environ, **environment})
         cpu_s = cpu_seconds(pids) - before
-        results = [json.loads(line[4:]) for line in output.splitlines() if line.startswith("SAW ")]
-        if len(results) != CONNECTIONS:
-            raise Failed(f"wrk reports {len(results)} of {CONNECTIONS} connections")
-        self.sessions = [session for result in results for session in result["sessions"]]
-        errors = sum((Counter(result["errors"]) for result in results), Counter[str]())
+        _, took, unanswered = output.splitlines()[-1].split()
+        micros, errors = self.read_journals(prefix, mix)
+        errors += Counter({"no response": int(unanswered)})
         if errors:
             say(f"  errors: {dict(errors)}")
         self.errors += errors
-        micros = {kind: [time for result in results for time in result["micros"][kind]] for kind in mix}
         if missing := [kind for kind, times in micros.items() if not times]:
             raise Failed(f"no {' and no '.join(missing)} succeeded in {seconds} s")
         micros = {"all": [time for times in micros.values() for time in times], **micros}
-        took = max(result["ended"] for result in results) - min(result["begun"] or math.inf for result in results)
-        seen = {kind: summary(times, took) for kind, times in micros.items()}
+        seen = {kind: summary(times, float(took)) for kind, times in micros.items()}
         seen["all"].per_1000, seen["all"].peak_mb = 1000 * cpu_s / seen["all"].requests, peak_mb(pids)
         return seen
 
