@@ -71,6 +71,8 @@ def burst(bench: Any) -> None:
             return memory
 
         account = seed.account(node.url)
+        # The memory of password hashes would count in the first figure, but not after the later starts.
+        restart(node)
         time.sleep(SETTLED_S)
         before = footprint("before")
         figures.add("changes", change(node, account), "")
