@@ -1,6 +1,7 @@
 //! Keeps the state of a node: in memory for reads, and in the state database.
 
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use arc_swap::ArcSwap;
@@ -91,12 +92,15 @@ struct Inner {
     progress: watch::Sender<Progress>,
     durability: watch::Sender<Durability>,
     snapshots: Mutex<Kept>,
+    has_read_failed: Arc<AtomicBool>,
 }
 
 /// How many bytes of commands the state database may be behind before applying must wait. Its next batch
 /// takes about as much memory, and each leaf of rows that changed meanwhile exists twice. After a crash,
 /// these commands are applied again.
 const MAX_BEHIND: u64 = 64 << 20;
+/// A snapshot of this length is checked in some milliseconds.
+pub(super) const CHECKED_BYTES: u64 = 16 << 20;
 
 impl Store {
     /// Reads and checks the state database. A damaged one is moved aside, and replaced by the newest good
@@ -123,6 +127,7 @@ impl Store {
             progress: watch::Sender::new(progress),
             durability,
             snapshots: Mutex::new(recovered.snapshots),
+            has_read_failed: Arc::default(),
         };
         Ok((Self { inner: Arc::new(inner) }, recovered.recovery))
     }
@@ -271,6 +276,9 @@ impl Store {
     /// Opens the newest snapshot, to be sent to another node. Checks it first, and replaces a damaged one by
     /// a new one. `None` when there has never been one.
     ///
+    /// A long one is checked only after reading it has failed. Raft opens it at each start, and applies nothing while it
+    /// waits. Sealing makes sure that damage fails the read.
+    ///
     /// # Errors
     /// When the disk failed; the node must stop.
     pub async fn open_snapshot(&self) -> Result<Option<(SnapshotInfo, SnapshotReader)>, Fault> {
@@ -278,8 +286,10 @@ impl Store {
         let whole = self
             .on_media("checking a snapshot", move |inner| {
                 let id = info.id();
+                let is_checked =
+                    inner.has_read_failed.swap(false, Ordering::Relaxed) || info.bytes <= CHECKED_BYTES;
                 let good = match inner.media.open_snapshot(&id) {
-                    Ok((input, _)) => snapshot::verify(input).is_ok(),
+                    Ok((input, _)) => !is_checked || snapshot::verify(input).is_ok(),
                     Err(_) => false,
                 };
                 if !good {
@@ -297,7 +307,7 @@ impl Store {
             .media
             .open_snapshot(&info.id())
             .map_err(|error| self.inner.fail(Fault::io("opening a snapshot", &error)))?;
-        Ok(Some((info, SnapshotReader::new(input))))
+        Ok(Some((info, SnapshotReader::new(input, Arc::clone(&self.inner.has_read_failed)))))
     }
 
     /// Makes a writer for a snapshot that another node sends. The snapshot takes effect once it is installed.

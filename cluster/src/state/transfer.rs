@@ -2,6 +2,8 @@
 
 use std::fmt;
 use std::io::{self, Read, Write as _};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 
@@ -10,11 +12,13 @@ use super::media::Sink;
 /// A snapshot being sent.
 pub struct SnapshotReader {
     input: Box<dyn Read + Send>,
+    // Tells the store that the snapshot may be damaged.
+    has_failed: Arc<AtomicBool>,
 }
 
 impl SnapshotReader {
-    pub(super) fn new(input: Box<dyn Read + Send>) -> Self {
-        Self { input }
+    pub(super) fn new(input: Box<dyn Read + Send>, has_failed: Arc<AtomicBool>) -> Self {
+        Self { input, has_failed }
     }
 
     /// The next bytes, at most `max_bytes`; `None` at the end. Reads a file: with blocks of up to 1 MiB that
@@ -24,7 +28,8 @@ impl SnapshotReader {
     /// When the file cannot be read.
     pub fn next(&mut self, max_bytes: usize) -> io::Result<Option<Bytes>> {
         let mut bytes = Vec::new();
-        let read = self.input.by_ref().take(max_bytes as u64).read_to_end(&mut bytes)?;
+        let read = self.input.by_ref().take(max_bytes as u64).read_to_end(&mut bytes);
+        let read = read.inspect_err(|_| self.has_failed.store(true, Ordering::Relaxed))?;
         Ok((read > 0).then(|| bytes.into()))
     }
 }

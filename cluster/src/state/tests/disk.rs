@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::super::copy::{SPARE_ROWS, SledCopy};
+use super::super::store::CHECKED_BYTES;
 use super::super::{Disk, Entry, Fault, Folder, Recovery, Space, State, Store};
 use super::*;
 use crate::identity::{ClusterId, Identity, NodeId};
@@ -380,6 +381,25 @@ async fn a_small_state_frees_the_disk_after_a_burst_without_a_start() {
     drop(store);
     let (store, recovery) = open(dir.path());
     assert_eq!((recovery, store.view().digest()), (Recovery::Clean, digest));
+}
+
+#[tokio::test]
+async fn a_long_snapshot_is_replaced_after_reading_it_has_failed() {
+    let dir = tempfile::tempdir().unwrap();
+    let (store, _) = open(dir.path());
+    let proposals = [put(0, "long", &vec![1; CHECKED_BYTES as usize])];
+    store.apply(at_index(0), Entry::Commands { at: LogTime(1), proposals: &proposals }).unwrap();
+    store.build_snapshot().await.unwrap();
+    write(&store, 1);
+    let files = fs::read_dir(dir.path().join("snapshots")).unwrap().map(|entry| entry.unwrap().path());
+    let file = files.max_by_key(|file| fs::metadata(file).unwrap().len()).unwrap();
+    let mut bytes = fs::read(&file).unwrap();
+    bytes[1 << 20] ^= 1;
+    fs::write(file, bytes).unwrap();
+    for (index, is_whole) in [(0, false), (1, true)] {
+        let (info, mut reader) = store.open_snapshot().await.unwrap().unwrap();
+        assert_eq!((info.applied, reader.next(usize::MAX).is_ok()), (Some(at_index(index)), is_whole));
+    }
 }
 
 #[test]
