@@ -46,6 +46,12 @@ pub trait Machine: Send + Sync + 'static {
         false
     }
 
+    /// Whether this reply to a command that changed nothing means "try again later". The request is then not remembered, so
+    /// that a retry is decided anew.
+    fn is_transient(&self, _reply: &[u8]) -> bool {
+        false
+    }
+
     /// The removed nodes and the certificates that the rows record; `None` if they cannot be read. Called before the
     /// node listens, and at each [`crate::Cluster::follow_roster`].
     fn roster(&self, _rows: &View) -> Option<Roster> {

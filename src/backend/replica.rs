@@ -57,6 +57,10 @@ impl Machine for Rules {
         self.level(rows) >= FORGETTING
     }
 
+    fn is_transient(&self, reply: &[u8]) -> bool {
+        decode_reply(reply) == Err(Rejection::Restoring)
+    }
+
     fn roster(&self, rows: &View) -> Option<Roster> {
         roster(rows).ok()
     }
@@ -194,5 +198,47 @@ pub(crate) mod testing {
         let applied = state.apply_entry(&Rules, position, LogTime(1), &[proposal]);
         let [Applied::Done { reply, .. }] = &applied[..] else { panic!("{applied:?}") };
         decode_reply(reply).unwrap();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use conclave_cluster::state::{LogPosition, State};
+    use conclave_cluster::{Applied, Proposal, RequestId};
+
+    use super::testing::apply;
+    use super::*;
+    use crate::domain::restore::{NewPart, RestoreCommand, RestoredRow, WholeRestore};
+    use crate::domain::rows::prefix_of;
+    use crate::domain::{AccountId, Action, Actor, Origin, RestoreId, SecretHash};
+
+    /// Otherwise a client with an idempotency key would get 503 for a day.
+    #[test]
+    fn a_request_that_a_restore_rejected_is_decided_anew() {
+        let (mut state, account) = (State::default(), AccountId::parse("100000000001").unwrap());
+        apply(&mut state, AccountId::CLUSTER, Action::RaiseLevel { to: LEVEL });
+        apply(&mut state, account, Action::OpenKeyAccount { key: SecretHash::new([1; 32]) });
+        let (view, prefix, id) = (state.view(), prefix_of(account), RestoreId::new(uuid::Uuid::nil()));
+        let rows = view
+            .scan(&prefix, None)
+            .map(|row| RestoredRow { key: row.key()[prefix.len()..].to_vec(), value: row.value().to_vec() });
+        let rows: Vec<_> = rows.collect();
+        let whole = WholeRestore { id, parts: 1, rows: rows.len() as u64, backup: 1 };
+        apply(&mut state, account, Action::BeginRestore { id });
+        apply(&mut state, account, Action::RestoreRows(NewPart { id, number: 0, rows }));
+        apply(&mut state, account, Action::Restore(RestoreCommand::Commit { whole, rows_per_step: 100 }));
+        let send = |state: &mut State| {
+            let (by, origin, action) = (Actor::System, Origin::default(), Action::BeginRestore { id });
+            let command =
+                encode_command(&Command { account, by, origin, expect: Vec::new(), action }).unwrap();
+            let proposal = Proposal { request: RequestId([9; 16]), fingerprint: 1, command };
+            let position = LogPosition { term: 1, node: 1, index: state.revision() };
+            let applied = state.apply_entry(&Rules, position, LogTime(1), &[proposal]);
+            let [Applied::Done { reply, .. }] = &applied[..] else { panic!("{applied:?}") };
+            decode_reply(reply)
+        };
+        assert_eq!(send(&mut state), Err(Rejection::Restoring));
+        apply(&mut state, account, Action::Restore(RestoreCommand::Continue));
+        assert_eq!(send(&mut state), Ok(Reply::Done));
     }
 }

@@ -21,7 +21,7 @@ use crate::config::Config;
 /// Timeout between two parts, and for a connection.
 const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 /// Timeout of a whole request: a restore answers only when it is complete.
-const LONGEST: Duration = Duration::from_hours(4);
+const LONGEST: Duration = Duration::from_hours(48);
 const PART_BYTES: usize = 256 * 1024;
 /// Longer than any error answer.
 const MAX_REFUSAL_BYTES: usize = 64 * 1024;

@@ -6,7 +6,7 @@ use crate::key::{self, NewSigningKey};
 use crate::openid::logout;
 use crate::operator::{self, Rights};
 use crate::role::{self, NewRole};
-use crate::rows::{next_account, tables};
+use crate::rows::{Ungated, next_account, tables};
 use crate::settings::{self, Registration, SettingsChanges};
 use crate::user::{self, NewUser, UserStatus};
 use crate::{
@@ -120,8 +120,8 @@ pub fn next(rows: &dyn Read, after: Option<AccountId>) -> Option<AccountId> {
     next_account(rows, after)
 }
 
-/// At most `limit` accounts that follow `after`, ordered by id, including closed ones. For operators only: an
-/// account must not learn about other accounts.
+/// At most `limit` accounts that follow `after`, ordered by id, including closed ones and those that are being restored.
+/// For operators only: an account must not learn about other accounts.
 pub fn list(
     rows: &dyn Read,
     mut after: Option<AccountId>,
@@ -133,7 +133,7 @@ pub fn list(
     {
         after = Some(id);
         // The cluster itself has rows but is not an account.
-        found.extend(find(rows, id)?);
+        found.extend(find(&Ungated(rows), id)?);
     }
     Ok(found)
 }

@@ -6,6 +6,8 @@
 //! effect one step, so this check decides.
 
 use crate::authority::{self, Caller, administrators};
+use crate::restore::RestoreCommand;
+use crate::rows::check_available;
 use crate::rule::WHOLE_COMMAND;
 use crate::{
     AccountId, Action, Command, Origin, Rejection, Reply, Resource, Rows, Timestamp, account, audit, cluster,
@@ -44,6 +46,9 @@ pub fn apply(
     if command.level() > level {
         return Err(Rejection::UnknownCommand);
     }
+    if !matches!(command.action, Action::Restore(RestoreCommand::Continue)) {
+        check_available(rows, command.account)?;
+    }
     let caller = authority::caller(rows, command.account, &command.by, at)?;
     for expectation in &command.expect {
         expectation.check(rows, command.account).or_else(|unmet| {
@@ -73,7 +78,9 @@ pub fn apply(
     };
     page.map_or(Ok(()), |page| page.after(&mut context, action))?;
     administrators::check(context.rows, &caller, administrators_before)?;
-    session::prune(context.rows, command.account, at, session::PRUNED_PER_COMMAND)?;
+    if !matches!(action, Action::Restore(_)) || check_available(context.rows, account).is_ok() {
+        session::prune(context.rows, account, at, session::PRUNED_PER_COMMAND)?;
+    }
     Ok(reply)
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::account::{self, Owner};
-use crate::rows::tables;
+use crate::rows::{check_available, tables};
 use crate::{AccountId, Context, Noun, Principal, Read, Rejection, Reply, SecretHash, settings, subject_key};
 
 /// The secrets of an account that is owned by its key.
@@ -31,7 +31,9 @@ pub struct Recovery {
 
 /// The account that is owned by this key.
 pub fn account_of(rows: &dyn Read, key: &SecretHash) -> Result<Option<AccountId>, Rejection> {
-    Ok(tables::HOLDER_KEY.get(rows, key.as_bytes())?.map(|row| row.value))
+    let account = tables::HOLDER_KEY.get(rows, key.as_bytes())?.map(|row| row.value);
+    // The key authenticates its holder, without any row of the account.
+    account.map(|account| check_available(rows, account).map(|()| account)).transpose()
 }
 
 /// The account that has this recovery secret.

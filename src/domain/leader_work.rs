@@ -1,6 +1,6 @@
 //! Lists the accounts that have work for the leader, so that the leader need not search all accounts.
 
-use crate::rows::tables;
+use crate::rows::{check_available, tables};
 use crate::{AccountId, Read, Rejection, Rows};
 
 /// A kind of work that the leader does without a request.
@@ -12,6 +12,8 @@ pub enum Work {
     Deletions,
     /// Sends logout tokens to applications.
     Logouts,
+    /// Continues a restore in steps, and deletes its staged parts.
+    Restore,
 }
 
 impl Work {
@@ -21,15 +23,19 @@ impl Work {
             Self::Webhooks => b'w',
             Self::Deletions => b'd',
             Self::Logouts => b'l',
+            Self::Restore => b'r',
         }
     }
 }
 
-/// The accounts that have this kind of work.
+/// The accounts that have this kind of work. All other work in an account waits while it is being restored.
 pub fn accounts_with(rows: &dyn Read, work: Work) -> Result<Vec<AccountId>, Rejection> {
     let account = |key: &[u8]| AccountId::parse(std::str::from_utf8(key.get(1..)?).ok()?).ok();
     let found = tables::LEADER_WORK.scan(rows, &[work.tag()])?;
-    found.iter().map(|(key, _)| account(key).ok_or(Rejection::Damaged)).collect()
+    let mut accounts =
+        found.iter().map(|(key, _)| account(key).ok_or(Rejection::Damaged)).collect::<Result<Vec<_>, _>>()?;
+    accounts.retain(|account| work == Work::Restore || check_available(rows, *account).is_ok());
+    Ok(accounts)
 }
 
 /// Stores whether the account has this kind of work.

@@ -85,7 +85,7 @@ use openid::OpenIdCommand;
 pub use principal::Principal;
 pub use rejection::{Noun, Rejection};
 use reseal::Resealed;
-use restore::{NewPart, WholeRestore};
+use restore::{NewPart, RestoreCommand, WholeRestore};
 use role::{NewRole, RoleChanges};
 pub use rows::{RawRow, Read, Rows, Stored};
 pub use secret::{PasswordHash, Sealed, SecretHash};
@@ -344,6 +344,8 @@ pub enum Action {
         #[serde(deserialize_with = "nesting::action")]
         action: Box<Action>,
     },
+    /// Restores a large account in steps.
+    Restore(RestoreCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

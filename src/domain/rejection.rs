@@ -90,6 +90,9 @@ pub enum Rejection {
     /// The user has no second factor yet, and an attacker may have changed the address that receives the codes.
     #[error("the user's e-mail address was changed, and its former owner may take it back for a while")]
     AddressChanged { until: Timestamp },
+    /// The account is being restored in steps. The same request may succeed later.
+    #[error("the account is being restored from a backup")]
+    Restoring,
 }
 
 /// The kinds of resources that can be missing.
@@ -183,6 +186,7 @@ impl Rejection {
             Self::NoMail => "mail_not_configured",
             Self::AddressUnproven => "email_code_needed",
             Self::AddressChanged { .. } => "email_changed_recently",
+            Self::Restoring => "account_restoring",
         }
     }
 }

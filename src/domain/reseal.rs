@@ -8,7 +8,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::rows::tables;
+use crate::rows::{Ungated, tables};
 use crate::webhook;
 use crate::{
     AccountId, Context, Read, Rejection, Reply, Sealed, WebhookId, cluster, key, mail, node, openid,
@@ -50,6 +50,8 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Se
         let password = password.map(|password| (SealedSecret::MailPassword, password));
         return Ok(mint_key.into_iter().chain(authority).chain(password).collect());
     }
+    // A node checks its keys when it starts, also during a restore.
+    let rows = &Ungated(rows);
     let keys = key::list(rows, account)?.into_iter();
     let keys = keys.map(|key| (SealedSecret::SigningKey(key.id), key.private));
     let for_applications = openid::key::list(rows, account)?.into_iter();

@@ -39,9 +39,12 @@
 //!   restored, so that a trail keeps its beginning.
 //! - **One account arrives in parts and changes in one command.** The parts are staged under the account's id, outside its
 //!   tables, until all have arrived. The keys in them do not contain the account, so a part cannot change another account.
+//!   An account with more than [`MAX_ROWS`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
 
 mod merge;
 pub(crate) mod present;
+mod staged;
+mod steps;
 #[cfg(test)]
 mod tests;
 
@@ -56,20 +59,27 @@ use crate::holder::KeyHolder;
 use crate::key::SigningKey;
 use crate::leader_work::{self, Work};
 use crate::level::{self, LEVEL};
-use crate::rows::{Page, RestoreRule, from_bytes, is_row, next_account, prefix_of, tables};
+use crate::rows::{Page, RestoreRule, check_available, from_bytes, is_row, next_account, prefix_of, tables};
+use crate::subject::Subject;
 use crate::user::deletion;
 use crate::webhook::{self, Webhook};
 use crate::{
     AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Reply, RestoreId, Rows, Sealed,
-    Timestamp, mail, membership, node, openid, subject_key,
+    Timestamp, membership, node, openid, subject_key,
 };
-use merge::{Backup, Merge, move_indexes};
+#[cfg(test)]
+pub(crate) use merge::Cursor;
+use merge::Merge;
 pub use present::{MovedTrail, move_back};
+use staged::{Backup, part_key};
+pub(crate) use steps::Progress;
+pub use steps::RestoreCommand;
 
 /// The state of an unfinished restore.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restore {
     pub id: RestoreId,
+    /// When it began, or when [`RestoreCommand::Stage`] last added a part.
     pub begun_at: Timestamp,
     /// The number of parts that have arrived. They are numbered from 0 without gaps.
     pub parts: u32,
@@ -130,7 +140,7 @@ pub struct Dropped {
     pub recovery_secrets: u64,
 }
 
-/// The most rows of a restored account, because one command changes them all.
+/// The most rows that one command restores. Larger accounts are restored in steps.
 pub const MAX_ROWS: u64 = 1_000_000;
 /// After this time, an unfinished restore is deleted.
 pub const KEPT_UNFINISHED: Lifetime = Lifetime::from_secs(3_600);
@@ -143,6 +153,13 @@ pub fn renew(
     why: Renewal,
     detail: &str,
 ) -> Result<Dropped, Rejection> {
+    let (caller, origin, level) = (Caller::System, Origin::default(), level::of(rows)?);
+    // The last node of a cluster may be in the middle of a restore.
+    for account in leader_work::accounts_with(rows, Work::Restore)? {
+        let mut context = Context { rows, level, account, at, revision, caller: &caller, origin: &origin };
+        while steps::merge_next(&mut context)? {}
+        leader_work::set(rows, account, Work::Restore, false)?;
+    }
     let mut dropped = Dropped::default();
     let keep_api_keys = match why {
         Renewal::Restored { keep_api_keys } => keep_api_keys,
@@ -179,8 +196,8 @@ pub fn renew(
     for (account, _) in tables::RESTORE.scan(rows, &[])? {
         tables::RESTORE.delete(rows, &account);
     }
-    for (path, _) in tables::RESTORE_PART.scan(rows, &[])? {
-        tables::RESTORE_PART.delete(rows, &path);
+    for key in keys_below(rows, &tables::RESTORE_PART.key(&[])) {
+        rows.delete(&key);
     }
     for (due, _) in tables::MAIL_DUE.scan(rows, &[])? {
         tables::MAIL_DUE.delete(rows, &due);
@@ -206,8 +223,7 @@ pub fn renew(
         count: 1,
         used: None,
     };
-    let (account, level) = (AccountId::CLUSTER, level::of(rows)?);
-    let (caller, origin) = (Caller::System, Origin::default());
+    let account = AccountId::CLUSTER;
     let mut context = Context { rows, level, account, at, revision, caller: &caller, origin: &origin };
     audit::observe(&mut context, &[seen])?;
     Ok(dropped)
@@ -233,7 +249,15 @@ pub fn is_of_trail(below_account: &[u8]) -> bool {
 /// Whether the account does not exist in the cluster and is not being restored.
 pub fn is_unknown(rows: &dyn Read, account: AccountId) -> bool {
     let is_idle = || tables::RESTORE.get(rows, account.as_bytes()).is_ok_and(|row| row.is_none());
-    account != AccountId::CLUSTER && !tables::ACCOUNT.has(rows, account, &[]) && is_idle()
+    account != AccountId::CLUSTER
+        && !tables::ACCOUNT.has(rows, account, &[])
+        && is_idle()
+        && check_available(rows, account).is_ok()
+}
+
+/// Rejects with [`Rejection::Restoring`] while any account is being restored in steps.
+pub fn check_all_available(rows: &dyn Read) -> Result<(), Rejection> {
+    if rows.count(&tables::RESTORE_PROGRESS.key(&[]), 1) == 0 { Ok(()) } else { Err(Rejection::Restoring) }
 }
 
 /// The sealed secret in a row, and its name; `None` if rows of this table have no sealed secret.
@@ -259,8 +283,10 @@ pub(super) fn begin(context: &mut Context<'_>, id: RestoreId) -> Result<Reply, R
     }
     for (account, restore) in tables::RESTORE.scan(context.rows, &[])? {
         let is_over = restore.value.begun_at.plus(KEPT_UNFINISHED) < context.at;
-        if is_over || account == context.account.as_bytes() {
-            forget(context.rows, &account)?;
+        let account = std::str::from_utf8(&account).ok().and_then(|id| AccountId::parse(id).ok());
+        let account = account.ok_or(Rejection::Damaged)?;
+        if is_over || account == context.account {
+            forget(context.rows, account, &restore.value)?;
         }
     }
     let restore = Restore { id, begun_at: context.at, parts: 0, rows: 0 };
@@ -270,7 +296,16 @@ pub(super) fn begin(context: &mut Context<'_>, id: RestoreId) -> Result<Reply, R
 
 /// Stages a part.
 pub(super) fn add_part(context: &mut Context<'_>, part: &NewPart) -> Result<Reply, Rejection> {
-    let mut restore = begun(context, part.id)?;
+    let restore = begun(context, part.id)?;
+    stage(context, restore, part, MAX_ROWS)
+}
+
+fn stage(
+    context: &mut Context<'_>,
+    mut restore: Restore,
+    part: &NewPart,
+    max_rows: u64,
+) -> Result<Reply, Rejection> {
     if part.number != restore.parts {
         return Err(Rejection::Misplaced(format!("part {} comes next", restore.parts)));
     }
@@ -280,23 +315,25 @@ pub(super) fn add_part(context: &mut Context<'_>, part: &NewPart) -> Result<Repl
     }
     restore.parts += 1;
     restore.rows += part.rows.len() as u64;
-    if restore.rows > MAX_ROWS {
-        return Err(Rejection::LimitReached {
-            what: "rows of a restored account".to_owned(),
-            limit: MAX_ROWS,
-        });
-    }
-    let path = [context.account.as_bytes(), &part.number.to_be_bytes()[..]].concat();
+    check_size(restore.rows, max_rows)?;
+    let path = part_key(context.account, part.number);
     tables::RESTORE_PART.put(context.rows, &path, &RestorePart { rows: part.rows.clone() })?;
     tables::RESTORE.put(context.rows, context.account.as_bytes(), &restore)?;
     Ok(Reply::Done)
 }
 
-/// Cancels an unfinished restore.
+fn check_size(rows: u64, limit: u64) -> Result<(), Rejection> {
+    if rows > limit {
+        return Err(Rejection::LimitReached { what: "rows of a restored account".to_owned(), limit });
+    }
+    Ok(())
+}
+
+/// Cancels a restore that has not changed the account yet.
 pub(super) fn abandon(context: &mut Context<'_>, id: RestoreId) -> Result<Reply, Rejection> {
     match tables::RESTORE.get(context.rows, context.account.as_bytes())? {
         Some(restore) if restore.value.id == id => {
-            forget(context.rows, context.account.as_bytes())?;
+            forget(context.rows, context.account, &restore.value)?;
             Ok(Reply::Changed(true))
         }
         Some(_) | None => Ok(Reply::Changed(false)),
@@ -305,38 +342,37 @@ pub(super) fn abandon(context: &mut Context<'_>, id: RestoreId) -> Result<Reply,
 
 /// Replaces the rows of the account by the staged rows, merged with the current data of the cluster.
 pub(super) fn finish(context: &mut Context<'_>, whole: &WholeRestore) -> Result<Reply, Rejection> {
-    let restore = begun(context, whole.id)?;
-    if (restore.parts, restore.rows) != (whole.parts, whole.rows) {
-        return Err(Rejection::Misplaced("not all parts of the restore have come".to_owned()));
-    }
-    let backup = Backup::of_parts(context)?;
-    let is_known = tables::ACCOUNT.has(context.rows, context.account, &[]);
-    let rows =
-        Merge { now: context.rows, at: context.at, account: context.account, backup: &backup }.merged()?;
-    move_indexes(context, &rows)?;
-    mail::forget_all(context)?;
-    let prefix = prefix_of(context.account);
-    for key in keys_below(context.rows, &prefix) {
-        if !rows.0.contains_key(&key) {
-            context.rows.delete(&key);
-        }
-    }
-    for (key, value) in rows.0 {
-        // An unchanged row keeps its revision.
-        if context.rows.get(&key).is_none_or(|row| row.value != value) {
-            context.rows.put(&key, &value);
-        }
-    }
+    let restore = complete(context, whole)?;
+    check_size(restore.rows, MAX_ROWS)?;
+    let (account, at) = (context.account, context.at);
+    let backup = Backup::of_parts(context.rows, account, restore.parts)?;
+    let plan = Merge { now: context.rows, at, account, backup: &backup }.plan()?;
+    plan.move_indexes(context.rows, account)?;
+    merge::all_pages(context.rows, at, account, &backup, plan.is_known)?;
+    conclude(context, plan.is_known)?;
+    forget(context.rows, account, &restore)?;
+    Ok(Reply::Done)
+}
+
+/// Gives the leader its work in the account, after all rows are merged.
+fn conclude(context: &mut Context<'_>, is_known: bool) -> Result<(), Rejection> {
     if context.level >= level::CONSOLE {
         if !is_known {
             webhook::renew(context.rows, context.account, context.at, true)?;
         }
-        deletion::renew(context.rows, context.account)?;
+        deletion::note_work(context.rows, context.account)?;
     }
     // No session of a browser or an application is kept.
-    openid::logout::notify(context, openid::logout::Scope::Account)?;
-    forget(context.rows, context.account.as_bytes())?;
-    Ok(Reply::Done)
+    openid::logout::notify(context, openid::logout::Scope::Account).map(drop)
+}
+
+/// The restore, if all its parts are staged.
+fn complete(context: &Context<'_>, whole: &WholeRestore) -> Result<Restore, Rejection> {
+    let restore = begun(context, whole.id)?;
+    if (restore.parts, restore.rows) != (whole.parts, whole.rows) {
+        return Err(Rejection::Misplaced("not all parts of the restore have come".to_owned()));
+    }
+    Ok(restore)
 }
 
 fn begun(context: &Context<'_>, id: RestoreId) -> Result<Restore, Rejection> {
@@ -348,24 +384,32 @@ fn begun(context: &Context<'_>, id: RestoreId) -> Result<Restore, Rejection> {
     }
 }
 
-/// Deletes the staged data of a restore. `account` is the account id as bytes.
-fn forget(rows: &mut dyn Rows, account: &[u8]) -> Result<(), Rejection> {
-    for (path, _) in tables::RESTORE_PART.scan(rows, account)? {
-        tables::RESTORE_PART.delete(rows, &path);
+/// Deletes the staged data of a restore. If there are too many parts for one command, the leader deletes them in steps.
+fn forget(rows: &mut dyn Rows, account: AccountId, restore: &Restore) -> Result<(), Rejection> {
+    tables::RESTORE.delete(rows, account.as_bytes());
+    if restore.rows > MAX_ROWS {
+        return leader_work::set(rows, account, Work::Restore, true);
     }
-    tables::RESTORE.delete(rows, account);
+    for number in 0..restore.parts {
+        tables::RESTORE_PART.delete(rows, &part_key(account, number));
+    }
     Ok(())
 }
 
 /// Deletes subjects without roles and keys.
 fn tidy(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
     for (id, subject) in all(tables::SUBJECT.scan(rows, account, &[], None, usize::MAX))? {
-        let has_role = membership::has_any(rows, account, &Principal::Subject(subject.id))?;
-        if !has_role && !subject_key::has_any(rows, account, subject.id)? {
+        if !is_needed(rows, account, &subject)? {
             tables::SUBJECT.delete(rows, account, &id);
         }
     }
     Ok(())
+}
+
+/// Whether the subject has a role or a key.
+fn is_needed(rows: &dyn Read, account: AccountId, subject: &Subject) -> Result<bool, Rejection> {
+    Ok(membership::has_any(rows, account, &Principal::Subject(subject.id))?
+        || subject_key::has_any(rows, account, subject.id)?)
 }
 
 fn drop_recovery_codes(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {

@@ -67,6 +67,7 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         account: AccountId,
         rest: &[u8],
     ) -> Result<Option<Stored<V>>, Rejection> {
+        check_available(rows, account)?;
         rows.get(&self.key(account, rest)).map(decode).transpose()
     }
 
@@ -115,6 +116,7 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         after: Option<&[u8]>,
         limit: usize,
     ) -> Result<Page<V>, Rejection> {
+        check_available(rows, account)?;
         let head = self.key(account, &[]).len();
         let after = after.map(|rest| self.key(account, rest));
         let mut found = Vec::new();
@@ -143,6 +145,10 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         may_fit: &dyn Fn(&[u8]) -> bool,
         visit: &mut dyn FnMut(Result<Stored<V>, Rejection>) -> ControlFlow<()>,
     ) {
+        if let Err(rejection) = check_available(rows, account) {
+            let _ = visit(Err(rejection));
+            return;
+        }
         rows.search(&self.key(account, &[]), may_fit, &mut |_, row| {
             if may_fit(row.value) { visit(decode(row)) } else { ControlFlow::Continue(()) }
         });
@@ -162,6 +168,40 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
             ControlFlow::Continue(())
         });
         found
+    }
+}
+
+/// Rejects with [`Rejection::Restoring`] while the account is being restored in steps.
+///
+/// Each method of [`Table`] that decodes a row calls this, so that no code can see a half-restored account, or take a row that
+/// is not restored yet for a missing one.
+pub fn check_available(rows: &dyn Read, account: AccountId) -> Result<(), Rejection> {
+    // On the stack, because every read passes here.
+    let mut key = [0; GATE.len() + AccountId::DIGITS];
+    for (to, from) in key.iter_mut().zip(GATE.iter().chain(account.as_bytes())) {
+        *to = *from;
+    }
+    if rows.get(&key).is_some() { Err(Rejection::Restoring) } else { Ok(()) }
+}
+
+/// The prefix of the rows that make an account unavailable.
+const GATE: [u8; 2] = [b'g', tables::RESTORE_PROGRESS.tag];
+
+/// Rows that pass [`check_available`] for every account. Only for the restore itself, and for operators.
+pub struct Ungated<'r>(pub &'r dyn Read);
+
+impl Read for Ungated<'_> {
+    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
+        if key.starts_with(&GATE) { None } else { self.0.get(key) }
+    }
+
+    fn scan(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        self.0.scan(prefix, after, visit);
     }
 }
 
@@ -191,7 +231,7 @@ pub(super) enum RestoreRule {
     /// The rows that `restore/merge.rs` selects; none without code there. A new cluster keeps the rows of the backup, unless
     /// `restore::renew` deletes them.
     Merge,
-    /// None.
+    /// None, except those that belong to a session which the merge keeps.
     Never,
 }
 
@@ -220,8 +260,13 @@ impl<V: Serialize + DeserializeOwned> GlobalTable<V> {
         Self { tag, value: PhantomData }
     }
 
-    fn key(&self, rest: &[u8]) -> Vec<u8> {
+    pub(crate) fn key(&self, rest: &[u8]) -> Vec<u8> {
         [&[b'g', self.tag], rest].concat()
+    }
+
+    /// The row under `rest` as a type with the same encoding that borrows its bytes; `None` if it is missing or damaged.
+    pub(crate) fn borrow<'r, B: Deserialize<'r>>(&self, rows: &'r dyn Read, rest: &[u8]) -> Option<B> {
+        from_bytes(rows.get(&self.key(rest))?.value).ok()
     }
 
     /// The row under `rest`.
@@ -306,7 +351,7 @@ pub(super) fn joined(head: &[u8], last: &[u8]) -> Vec<u8> {
 /// The initial capacity. Most rows fit without a reallocation.
 const USUAL_BYTES: usize = 256;
 
-fn encode<V: Serialize>(value: &V) -> Result<Vec<u8>, Rejection> {
+pub(super) fn encode<V: Serialize>(value: &V) -> Result<Vec<u8>, Rejection> {
     let mut row = Vec::with_capacity(USUAL_BYTES);
     row.push(VERSION);
     postcard::to_extend(value, row).map_err(|_| Rejection::Damaged)
@@ -317,7 +362,7 @@ fn decode<V: DeserializeOwned>(row: RawRow<'_>) -> Result<Stored<V>, Rejection> 
 }
 
 /// Decodes a stored value.
-pub(super) fn from_bytes<V: DeserializeOwned>(bytes: &[u8]) -> Result<V, Rejection> {
+pub(super) fn from_bytes<'b, V: Deserialize<'b>>(bytes: &'b [u8]) -> Result<V, Rejection> {
     match bytes.split_first() {
         Some((&VERSION, rest)) => match postcard::take_from_bytes(rest) {
             Ok((value, [])) => Ok(value),

@@ -73,6 +73,8 @@ impl Spec {
 pub(crate) const SESSION: &str = "a session is opened or refreshed by a command of its own";
 /// For [`Spec::standalone`], if the command is not audited.
 pub(crate) const UNAUDITED: &str = "it leaves no record, which others in it would";
+/// For the commands of a restore.
+pub(crate) const RESTORE: &str = "each step of a restore is a command of its own";
 /// For an [`Action::Hosted`] inside another action.
 pub(crate) const WHOLE_COMMAND: &str = "a hosted page sends a whole command";
 
@@ -90,6 +92,7 @@ impl Action {
             Self::Console(ConsoleCommand::Operators(command)) => Some(command),
             Self::Console(ConsoleCommand::Webhooks(command)) => Some(command),
             Self::Console(ConsoleCommand::Deletions(command)) => Some(command),
+            Self::Restore(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

@@ -93,6 +93,7 @@ impl From<Failure> for Problem {
             )
             .with("first", first)
             .with("last", last),
+            Failure::Restoring => Rejection::Restoring.into(),
             Failure::NotReady => Self::unavailable("not_ready", "This node is still starting.", 1),
             Failure::Internal(reason) => {
                 tracing::error!(reason, "a request failed");
@@ -271,6 +272,7 @@ impl From<Rejection> for Problem {
             Rejection::LimitReached { limit, .. } => {
                 Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, said).with("limit", limit)
             }
+            Rejection::Restoring => Self::unavailable(code, "An account is being restored from a backup. Try again later.", 10),
             Rejection::UnknownCommand => {
                 Self::new(StatusCode::NOT_IMPLEMENTED, code, "Not every node of the cluster knows this yet.")
             }

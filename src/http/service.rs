@@ -241,7 +241,7 @@ impl Edge {
 const READY: &str = "/ready";
 
 /// The longest time for a body in parts, including all work on it.
-const UPLOAD: Duration = Duration::from_hours(4);
+const UPLOAD: Duration = Duration::from_hours(48);
 
 /// Reads up to the limit. Bytes beyond it are read for a while and discarded, because a client that is still sending
 /// when we close may never see the reason.

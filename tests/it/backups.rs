@@ -1,6 +1,7 @@
 //! Backups of real nodes under writes, what becomes of them, and a cluster that lost its majority.
 
 mod old_records;
+mod steps;
 
 use std::fs;
 use std::path::{Path, PathBuf};

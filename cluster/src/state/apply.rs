@@ -112,6 +112,9 @@ impl State {
         let mut transaction = Transaction::new(&self.rows, revision);
         let verdict = machine.apply(at, revision, &mut transaction, &proposal.command);
         let writes = transaction.into_writes();
+        if !verdict.keep && machine.is_transient(&verdict.reply) {
+            return Applied::Done { revision, at, reply: verdict.reply, replayed: false };
+        }
         let ended = if verdict.keep { self.write(machine, &writes) } else { 0 };
         let remembered =
             Remembered { fingerprint: proposal.fingerprint, revision, at, reply: &verdict.reply };

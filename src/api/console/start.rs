@@ -16,6 +16,7 @@ use crate::api::{Answer, Api, Route, route};
 use crate::app::Failure;
 use crate::app::sign_in::Who;
 use crate::auth::password::Password;
+use crate::domain::rows::check_available;
 use crate::domain::{AccountId, Email, Rejection, account};
 use crate::http::form;
 use crate::http::problem::Problem;
@@ -71,6 +72,7 @@ async fn start(api: &Api, call: &Call) -> Answer {
     let address = base.address.as_str();
     if let Some(input) = account.as_deref() {
         let known = AccountId::parse(input.trim()).ok();
+        known.map_or(Ok(()), |id| check_available(&view, id))?;
         if let Some(id) = known.filter(|id| account::open_account(&view, *id).is_ok()) {
             return redirect(&sign_in_page(address, id));
         }

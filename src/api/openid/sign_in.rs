@@ -325,7 +325,7 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
                 Some(exceeded.retry_after.as_secs() + u64::from(exceeded.retry_after.subsec_nanos() > 0));
             refuse(StatusCode::TOO_MANY_REQUESTS, &t.too_often_for(seconds), seconds)
         }
-        Failure::Unavailable(_) | Failure::Busy { .. } | Failure::NotReady => {
+        Failure::Unavailable(_) | Failure::Busy { .. } | Failure::NotReady | Failure::Restoring => {
             refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1))
         }
         // The API explains these to its clients in full; a page cannot help with them.

@@ -6,13 +6,14 @@
 //!   only this thread. A node writes only a few backups at a time, because each one can hold the whole state.
 //! - **The node decrypts an uploaded backup** with its own keys, row by row, and stages the rows through the log. After the end
 //!   of the backup was read, one command changes the account. If anything fails before, the account is unchanged and the staged
-//!   rows are discarded.
+//!   rows are discarded. For a large account, that command only commits the restore, and the leader finishes it in steps.
 //! - **Old audit records are in files**, see [`trails`](super::trails). If the restored account is new to the cluster, a
 //!   majority stores its files before the account exists: then they are as safe as the files of any other account.
 
 pub mod aside;
 mod incoming;
 mod schedule;
+mod steps;
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -25,8 +26,8 @@ use tokio::time::{Duration, Instant, sleep};
 use super::{App, Done, Failure, Request};
 use crate::auth::kek::KeyId;
 use crate::auth::seal::key_of;
-use crate::domain::level::HISTORY;
-use crate::domain::restore::{NewPart, WholeRestore};
+use crate::domain::level::{HISTORY, STEPPED_RESTORE};
+use crate::domain::restore::{self, NewPart, RestoreCommand, WholeRestore};
 use crate::domain::rows::prefix_of;
 use crate::domain::{AccountId, Action, Actor, Command, Noun, Origin, Rejection, RestoreId, Sealed, account};
 use crate::replica::Consistency;
@@ -56,6 +57,20 @@ pub struct Outgoing {
     pub parts: mpsc::Receiver<io::Result<Bytes>>,
 }
 
+/// When an account is restored in steps, and how large these are.
+#[derive(Clone, Copy, Debug)]
+pub struct RestoreLimits {
+    /// The most rows, in the backup and in the cluster, for a restore in one command. At most [`restore::MAX_ROWS`].
+    pub rows_at_once: u64,
+    pub rows_per_step: u32,
+}
+
+impl Default for RestoreLimits {
+    fn default() -> Self {
+        Self { rows_at_once: restore::MAX_ROWS, rows_per_step: 2_000 }
+    }
+}
+
 /// The result of a restore.
 #[derive(Clone, Debug)]
 pub struct Restored {
@@ -65,7 +80,7 @@ pub struct Restored {
     pub backup_created: crate::domain::Timestamp,
     /// Number of the account's rows in the backup.
     pub rows: u64,
-    /// The revision at which the restore changed the account.
+    /// A revision at which the account is restored.
     pub revision: u64,
 }
 
@@ -81,7 +96,7 @@ pub enum NotRestored {
     /// The backup holds no row of the account.
     #[error("the backup does not hold the account")]
     Absent,
-    /// A row is too long for the log, or there are too many rows.
+    /// A row is too long for the log, or there are too many rows for the feature level of the cluster.
     #[error("the account is too large to be restored into a running cluster")]
     TooLarge,
     /// No majority of the voters has stored the old audit records of the account.
@@ -110,8 +125,8 @@ impl App {
     /// Begins a backup of the whole cluster, or of one account, with all changes that were acknowledged before.
     ///
     /// # Errors
-    /// If this node cannot read the latest state in time, there is no such account, too many backups are being written, or this
-    /// node is still copying old audit records.
+    /// If this node cannot read the latest state in time, there is no such account, too many backups are being written, this
+    /// node is still copying old audit records, or the backup would contain a half-restored account.
     pub async fn backup(&self, account: Option<AccountId>, deadline: Instant) -> Result<Outgoing, Failure> {
         let retry_after = Duration::from_secs(5);
         let place = Arc::clone(&self.backups.places)
@@ -120,6 +135,8 @@ impl App {
         let view = self.view(Consistency::Linearizable, deadline).await?;
         if let Some(account) = account {
             account::find(&view, account)?.ok_or(Rejection::NotFound(Noun::Account))?;
+        } else {
+            restore::check_all_available(&view)?;
         }
         let mut files = self.files_behind(&view, account, deadline).await?;
         let part = account.map(|account| Part { name: account.to_string(), prefix: prefix_of(account) });
@@ -156,13 +173,24 @@ impl App {
         upload: mpsc::Receiver<io::Result<Bytes>>,
         origin: Origin,
     ) -> Result<Restored, NotRestored> {
+        self.restore_account_within(account, upload, origin, RestoreLimits::default()).await
+    }
+
+    /// Like [`App::restore_account`], with other limits.
+    pub async fn restore_account_within(
+        self: &Arc<Self>,
+        account: AccountId,
+        upload: mpsc::Receiver<io::Result<Bytes>>,
+        origin: Origin,
+        limits: RestoreLimits,
+    ) -> Result<Restored, NotRestored> {
         let id = RestoreId::new(crate::auth::mint::Mint::random().uuid().map_err(Failure::from)?);
         let app = Arc::clone(self);
         // A separate task, which cleans up even if the caller is cancelled.
         let restoring = tokio::spawn(async move {
-            let restored = app.take_in(account, id, upload, &origin).await;
+            let restored = app.stage_and_restore(account, id, upload, &origin, limits).await;
             if restored.is_err() {
-                // If this fails, the next restore removes the staged rows.
+                // If this fails, the next restore removes the staged rows. A committed restore is not affected.
                 drop(app.execute_step(account, Action::AbandonRestore { id }, &origin, 1).await);
             }
             restored
@@ -170,26 +198,38 @@ impl App {
         restoring.await.map_err(|_| Failure::Internal("a restore panicked"))?
     }
 
-    async fn take_in(
+    async fn stage_and_restore(
         &self,
         account: AccountId,
         id: RestoreId,
         upload: mpsc::Receiver<io::Result<Bytes>>,
         origin: &Origin,
+        limits: RestoreLimits,
     ) -> Result<Restored, NotRestored> {
         let view = self.view(Consistency::Linearizable, Instant::now() + STEP).await?;
         let is_known = account::find(&view, account).map_err(Failure::from)?.is_some();
+        // An old view would keep all replaced rows in memory.
+        drop(view);
+        let has_steps = self.level()? >= STEPPED_RESTORE;
+        let max_rows = if has_steps { u64::MAX } else { restore::MAX_ROWS };
         let (keys, (to, mut chunks)) = (Arc::clone(&self.keyring), mpsc::channel(1));
-        let reading = move || read_account(Archive::open(In::new(upload), &*keys)?, account, is_known, &to);
+        let reading =
+            move || read_account(Archive::open(In::new(upload), &*keys)?, account, is_known, max_rows, &to);
         let reading = tokio::task::spawn_blocking(reading);
         self.execute_step(account, Action::BeginRestore { id }, origin, TRIES).await?;
-        let mut parts = 0;
+        let (mut parts, mut staged) = (0, 0);
         while let Some(chunk) = chunks.recv().await {
             match chunk {
                 Chunk::File(file) => self.keep_file(file).await?,
                 Chunk::Rows(rows) => {
+                    staged += rows.len() as u64;
                     let part = NewPart { id, number: parts, rows };
-                    self.execute_step(account, Action::RestoreRows(part), origin, TRIES).await?;
+                    let action = if staged > limits.rows_at_once {
+                        Action::Restore(RestoreCommand::Stage(part))
+                    } else {
+                        Action::RestoreRows(part)
+                    };
+                    self.execute_step(account, action, origin, TRIES).await?;
                     parts += 1;
                 }
             }
@@ -200,12 +240,22 @@ impl App {
         }
         let backup = read.header.revision;
         let whole = WholeRestore { id, parts, rows: read.rows, backup };
-        let done = self.execute_step(account, Action::FinishRestore(whole), origin, TRIES).await?;
+        let most = usize::try_from(limits.rows_at_once).unwrap_or(usize::MAX);
+        let is_large = staged > limits.rows_at_once
+            || self.cluster.view().count(&prefix_of(account), most.saturating_add(1)) > most;
+        let revision = if has_steps && is_large {
+            let commit = RestoreCommand::Commit { whole, rows_per_step: limits.rows_per_step };
+            self.execute_step(account, Action::Restore(commit), origin, TRIES).await?;
+            tracing::info!(%account, rows = read.rows, "the account is unavailable until its restore is finished");
+            self.restored_at(account).await?
+        } else {
+            self.execute_step(account, Action::FinishRestore(whole), origin, TRIES).await?.revision
+        };
         Ok(Restored {
             backup_revision: backup,
             backup_created: crate::domain::Timestamp(read.header.created.0),
             rows: read.rows,
-            revision: done.revision,
+            revision,
         })
     }
 

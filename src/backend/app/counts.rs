@@ -122,9 +122,11 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::RecordsLost { .. }
         | Failure::KeyReused => REFUSED,
         Failure::Busy { .. } | Failure::Limited(_) => BUSY,
-        Failure::Unavailable(_) | Failure::Revision(_) | Failure::NotReady | Failure::Upgrading(_) => {
-            UNAVAILABLE
-        }
+        Failure::Unavailable(_)
+        | Failure::Revision(_)
+        | Failure::NotReady
+        | Failure::Upgrading(_)
+        | Failure::Restoring => UNAVAILABLE,
     }
 }
 

@@ -21,7 +21,7 @@ use crate::replica::ReadError;
 pub enum Failure {
     /// A rule refuses the request.
     #[error(transparent)]
-    Rejected(#[from] Rejection),
+    Rejected(Rejection),
     /// The length of the password is not allowed.
     #[error(transparent)]
     Password(#[from] PasswordError),
@@ -82,6 +82,16 @@ pub enum Failure {
     /// A bug or damaged data: the node's log has the details, the client does not get them.
     #[error("internal: {0}")]
     Internal(&'static str),
+    /// The account is being restored in steps. The same request may succeed later.
+    #[error("the account is being restored from a backup")]
+    Restoring,
+}
+
+impl From<Rejection> for Failure {
+    /// Callers take [`Failure::Rejected`] as final: they end sessions, or drop what they were to write.
+    fn from(rejection: Rejection) -> Self {
+        if rejection == Rejection::Restoring { Self::Restoring } else { Self::Rejected(rejection) }
+    }
 }
 
 impl Failure {
@@ -107,7 +117,7 @@ impl From<ReadError> for Failure {
 impl From<LeaderError> for Failure {
     fn from(error: LeaderError) -> Self {
         match error {
-            LeaderError::Rejected(rejection) => Self::Rejected(rejection),
+            LeaderError::Rejected(rejection) => rejection.into(),
             LeaderError::Mismatch => Self::KeyReused,
             LeaderError::Busy { retry_after } => Self::Busy { retry_after },
             LeaderError::Unavailable(unavailable) => Self::Unavailable(unavailable),

@@ -22,6 +22,7 @@ use crate::app::permit::ReadAudit;
 use crate::app::{App, Caller, Failure};
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditHead, AuditRecord, Trail};
+use crate::domain::rows::check_available;
 use crate::domain::{AccountId, Principal, Timestamp, session};
 use crate::replica::{Consistency, MAX_STALENESS};
 
@@ -344,6 +345,8 @@ impl Feed {
     async fn beat(&self) -> Option<Event> {
         let app = &self.place.app;
         let rows = app.view(Consistency::Bounded(MAX_STALENESS), Instant::now() + READ_TIMEOUT).await.ok()?;
+        // The session has not ended, so the feed ends without an event.
+        check_available(&rows, self.subscription.account).ok()?;
         let over = self.subscription.listener.is_over(app, &rows);
         Some(over.map_or(Event::Reached(self.at), Event::End))
     }

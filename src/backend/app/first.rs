@@ -6,6 +6,7 @@ use super::{App, Done, Failure, Request};
 use crate::domain::account::{self, DefaultAccount, Owner};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::role::NewRole;
+use crate::domain::rows::Ungated;
 use crate::domain::{
     AccountId, Action, Command, Expectation, Origin, Permission, Rejection, Reply, RoleName, UserId,
 };
@@ -30,7 +31,8 @@ impl App {
     /// Opens the default account if it does not exist. Every node calls this when it starts.
     pub async fn open_default_account(&self, request: &Request) -> Result<(), Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
-        if account::find(&view, AccountId::DEFAULT)?.is_some() {
+        // A node must also start while this account is being restored.
+        if account::find(&Ungated(&view), AccountId::DEFAULT)?.is_some() {
             return Ok(());
         }
         let kid = self.mint(request)?.uuid()?.simple().to_string();

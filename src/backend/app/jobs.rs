@@ -20,6 +20,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>) -> JoinSet<()> {
     jobs.spawn(app().send_notices());
     jobs.spawn(app().keep_trails());
     jobs.spawn(app().keep_tidy());
+    jobs.spawn(app().finish_restores());
     jobs.spawn(app().watch_cluster());
     jobs.spawn(app().wake_feeds());
     if let Some(schedule) = backups {

@@ -18,7 +18,7 @@ use crate::auth::kek::KeyId;
 use crate::auth::key_file::KekError;
 use crate::auth::seal::{Sealer, key_of};
 use crate::domain::reseal::{self, Resealed, SealedSecret};
-use crate::domain::{AccountId, Action, Origin, Rejection, Reply, Sealed, account};
+use crate::domain::{AccountId, Action, Origin, Rejection, Reply, Sealed, account, restore};
 use crate::replica::Consistency;
 
 /// The keys of a node, and the secrets that they encrypt.
@@ -96,6 +96,8 @@ impl App {
         let _only_one = self.keyring.try_begin().ok_or(Failure::Busy { retry_after })?;
         let sealer = self.keyring.read_again()?;
         let view = self.view(Consistency::Linearizable, deadline).await?;
+        // Staged rows may contain secrets, which cannot be resealed yet.
+        restore::check_all_available(&view).map_err(Failure::from)?;
         let rows = in_rows(view).await?;
         check(&sealer, &rows, &self.data_keys().await?)?;
         self.keyring.replace(sealer);

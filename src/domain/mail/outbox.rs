@@ -8,7 +8,7 @@ use super::sent::{self, Kind};
 use super::text::{self, MailText, TextKind};
 use super::{ItemId, server};
 use crate::authority::{Caller, Me, permission, system_only};
-use crate::rows::tables;
+use crate::rows::{check_available, tables};
 use crate::rule::{Callers, Rule, Spec};
 use crate::user::{self, UserStatus};
 use crate::{AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Timestamp, UserId, level};
@@ -400,7 +400,9 @@ pub fn due(rows: &dyn Read, now: Timestamp, limit: usize) -> Result<Vec<Due>, Re
     let is_due = |key: &[u8]| key.get(1..9).is_none_or(|since| since <= now.as_slice());
     for rank in 0..=queue::ENDED {
         for (key, row) in tables::MAIL_DUE.first(rows, &[rank], limit - found.len(), is_due)? {
-            found.push(queue::read_due(&key, row.value).ok_or(Rejection::Damaged)?);
+            let due = queue::read_due(&key, row.value).ok_or(Rejection::Damaged)?;
+            // The restore deletes the emails of its account.
+            found.extend(check_available(rows, due.account).is_ok().then_some(due));
         }
     }
     Ok(found)

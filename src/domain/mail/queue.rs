@@ -187,14 +187,6 @@ pub(super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
     Ok(())
 }
 
-/// Deletes all mails of an account that is restored from a backup.
-pub(crate) fn forget_all(context: &mut Context<'_>) -> Result<(), Rejection> {
-    for mail in outbox::list(context.rows, context.account, None, usize::MAX)? {
-        remove(context, &mail)?;
-    }
-    Ok(())
-}
-
 fn remove(context: &mut Context<'_>, mail: &Mail) -> Result<(), Rejection> {
     sent::forget(context, mail);
     invitation::forget(context, mail.id);
@@ -273,7 +265,7 @@ pub(super) fn key(id: ItemId) -> [u8; 10] {
     id.to_bytes().map(|byte| !byte)
 }
 
-fn due_key(account: AccountId, mail: &Mail) -> Vec<u8> {
+pub(crate) fn due_key(account: AccountId, mail: &Mail) -> Vec<u8> {
     let at = mail.due_at().0.to_be_bytes();
     [&[mail.rank()][..], &at, account.as_bytes(), &mail.id.to_bytes()].concat()
 }

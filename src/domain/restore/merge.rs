@@ -1,127 +1,124 @@
-//! Merges the rows of an account in a backup with its current rows in the cluster.
+//! Merges the rows of an account in a backup into its current rows, page by page. A restore in one command and a restore in
+//! steps differ only in how many pages a command handles.
+//!
+//! # Why the order of the tables matters
+//! The rows change in place, so that no third copy is needed. A rule that reads another table therefore sees its old rows or
+//! its restored rows, depending on [`order`].
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
-use super::{all, below, keys_below, tidy};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::{below, is_needed};
 use crate::account::{self, Account, Owner};
-use crate::factor::FactorKind;
+use crate::factor::{Factor, FactorKind};
 use crate::holder::KeyHolder;
 use crate::level::{self, HISTORY};
 use crate::openid::client::Client;
-use crate::rows::{RestoreRule, prefix_of, tables};
+use crate::openid::secret::ClientSecret;
+use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables};
 use crate::service::{ApiKey, ServiceAccount};
-use crate::session::{self, TokenProfile};
+use crate::session::{self, RefreshPointer, Session, TokenProfile};
 use crate::subject_key::SubjectKey;
-use crate::user::{self, User, UserStatus};
-use crate::{AccountId, Context, RawRow, Read, Rejection, Rows, SessionId, Stored, Timestamp};
-
-/// The rows of one account by their complete keys.
-#[derive(Default)]
-pub(super) struct Backup(pub(super) BTreeMap<Vec<u8>, Vec<u8>>);
-
-impl Backup {
-    pub(super) fn of_parts(context: &Context<'_>) -> Result<Self, Rejection> {
-        let prefix = prefix_of(context.account);
-        let mut backup = Self::default();
-        for (_, part) in tables::RESTORE_PART.scan(context.rows, context.account.as_bytes())? {
-            for row in part.value.rows {
-                backup.0.insert([&prefix[..], &row.key].concat(), row.value);
-            }
-        }
-        Ok(backup)
-    }
-
-    /// Copies the row from `from`, if it exists there.
-    fn copy(&mut self, from: &dyn Read, key: Vec<u8>) {
-        if let Some(row) = from.get(&key) {
-            self.0.insert(key, row.value.to_vec());
-        }
-    }
-}
-
-impl Read for Backup {
-    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
-        self.0.get(key).map(|value| RawRow { revision: 0, value })
-    }
-
-    fn scan(
-        &self,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        for (key, value) in self.0.range(prefix.to_vec()..).take_while(|(key, _)| key.starts_with(prefix)) {
-            let is_after = after.is_none_or(|after| key.as_slice() > after);
-            if is_after && visit(key, RawRow { revision: 0, value }).is_break() {
-                break;
-            }
-        }
-    }
-}
-
-impl Rows for Backup {
-    fn put(&mut self, key: &[u8], value: &[u8]) {
-        self.0.insert(key.to_vec(), value.to_vec());
-    }
-
-    fn delete(&mut self, key: &[u8]) {
-        self.0.remove(key);
-    }
-
-    fn forget(&mut self, key: &[u8]) {
-        self.delete(key);
-    }
-}
+use crate::user::{self, User, UserStatus, deletion};
+use crate::{AccountId, Read, Rejection, Rows, SecretHash, SessionId, Timestamp, mail};
 
 /// The inputs of a merge: the account in the cluster and in the backup.
 pub(super) struct Merge<'m> {
     pub(super) now: &'m dyn Read,
     pub(super) at: Timestamp,
     pub(super) account: AccountId,
-    pub(super) backup: &'m Backup,
+    pub(super) backup: &'m dyn Read,
+}
+
+/// What must be known before the first row changes.
+pub(super) struct Plan {
+    /// Whether the cluster has the account.
+    pub(super) is_known: bool,
+    /// The email address of the root user before and after the restore.
+    root_email: (Option<String>, Option<String>),
+    /// The key that owns the account, if only the backup has one.
+    new_holder: Option<SecretHash>,
+}
+
+/// Where the next page begins.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Cursor {
+    /// The tag of the table.
+    pub(crate) table: u8,
+    /// The complete key of the last row that was merged in this table.
+    pub(crate) after: Option<Vec<u8>>,
+}
+
+impl Cursor {
+    pub(super) const FIRST: Self = Self { table: MAIL, after: None };
+}
+
+/// The changes to some rows of one table.
+pub(super) struct Page {
+    /// The number of keys that were compared.
+    pub(super) rows: usize,
+    /// `None` deletes the row.
+    writes: Vec<(Vec<u8>, Value)>,
+    next: Option<Cursor>,
+}
+
+/// The encoded value of a row, if it exists.
+type Value = Option<Vec<u8>>;
+
+/// The values of one key.
+#[derive(Default)]
+struct Versions {
+    current: Value,
+    saved: Value,
+}
+
+macro_rules! tags {
+    ($($table:ident),*) => { $(const $table: u8 = tables::$table.tag();)* };
+}
+
+tags! {
+    ACCOUNT, HOLDER, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
+    API_KEY_HASH, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
+    OPENID_CLIENT, CLIENT_SECRET, MAIL
+}
+
+/// The position of a table in the merge. Nodes of two releases must agree on it.
+const fn order(table: u8) -> (u8, u8) {
+    let phase = match table {
+        // First, so that they leave the queue that all accounts share.
+        MAIL => 0,
+        // These need the old account, users and service accounts.
+        SESSION => 1,
+        ATTEMPTS | FACTOR | FAILED_CODES => 2,
+        // It needs the restored memberships.
+        SUBJECT => 4,
+        // By tag: an index follows its table, and `DELETION` follows `USER`.
+        _ => 3,
+    };
+    (phase, table)
 }
 
 impl Merge<'_> {
-    /// The new rows of the account.
-    pub(super) fn merged(&self) -> Result<Backup, Rejection> {
-        let mut rows = Backup::default();
+    /// Rejects a backup that does not contain this account.
+    pub(super) fn plan(&self) -> Result<Plan, Rejection> {
         let known = account::find(self.now, self.account)?.map(|row| row.value);
-        for table in tables::OF_ACCOUNTS {
-            let from: &dyn Read = match (table.restore, &known) {
-                (RestoreRule::FromBackup, _) | (RestoreRule::KeepCurrent, None) => self.backup,
-                (RestoreRule::KeepCurrent | RestoreRule::OnlyCurrent, Some(_)) => self.now,
-                (RestoreRule::OnlyCurrent, None) | (RestoreRule::Merge | RestoreRule::Never, _) => continue,
-            };
-            for key in keys_below(from, &below(self.account, table.tag)) {
-                rows.copy(from, key);
-            }
-        }
-        self.account(&mut rows, known.as_ref())?;
-        self.holder(&mut rows)?;
-        self.principals(&mut rows)?;
-        self.factors(&mut rows)?;
-        self.sessions(&mut rows)?;
-        self.keys(&mut rows)?;
-        self.clients(&mut rows)?;
-        tidy(&mut rows, self.account)?;
-        Ok(rows)
-    }
-
-    fn account(&self, rows: &mut Backup, known: Option<&Account>) -> Result<(), Rejection> {
         let found = account::find(self.backup, self.account)?;
-        let mut account = found.ok_or_else(|| Rejection::invalid("backup", "it has no such account"))?.value;
-        if let Some(known) = known
-            && !self.is_same(known, &account)?
+        let found = found.ok_or_else(|| Rejection::invalid("backup", "it has no such account"))?.value;
+        if let Some(known) = &known
+            && !self.is_same(known, &found)?
         {
             return Err(Rejection::AccountIdTaken);
         }
-        if let (Owner::Cluster { has_had_admin }, Some(Owner::Cluster { has_had_admin: before })) =
-            (account.owner, known.map(|known| known.owner))
-        {
-            account.owner = Owner::Cluster { has_had_admin: has_had_admin || before };
-        }
-        tables::ACCOUNT.put(rows, self.account, &[], &account)
+        let holder = tables::HOLDER.get(self.backup, self.account, &[])?.map(|row| row.value.key);
+        Ok(Plan {
+            is_known: known.is_some(),
+            root_email: (root_email(self.now, self.account)?, root_email(self.backup, self.account)?),
+            new_holder: holder.filter(|_| !tables::HOLDER.has(self.now, self.account, &[])),
+        })
     }
 
     /// Whether the cluster and the backup have the same account under this id.
@@ -148,166 +145,279 @@ impl Merge<'_> {
         Ok(known.root().is_some() || key_in(self.now)? == key_in(self.backup)?)
     }
 
-    /// The owner key as in the cluster, or else as in the backup. The recovery secret of a backup is never
-    /// restored.
-    fn holder(&self, rows: &mut Backup) -> Result<(), Rejection> {
-        if let Some(known) = tables::HOLDER.get(self.now, self.account, &[])? {
-            return tables::HOLDER.put(rows, self.account, &[], &known.value);
-        }
-        match tables::HOLDER.get(self.backup, self.account, &[])? {
-            Some(row) => {
-                let holder = KeyHolder { recovery: None, ..row.value };
-                tables::HOLDER.put(rows, self.account, &[], &holder)
+    /// Merges at most `limit` keys, which is at least 1. All earlier pages must have been written.
+    pub(super) fn page(&self, is_known: bool, from: &Cursor, limit: usize) -> Result<Page, Rejection> {
+        let table =
+            tables::OF_ACCOUNTS.iter().find(|table| table.tag == from.table).ok_or(Rejection::Damaged)?;
+        let keeps_current =
+            is_known && matches!(table.restore, RestoreRule::KeepCurrent | RestoreRule::OnlyCurrent);
+        let prefix = below(self.account, table.tag);
+        let mut versions = BTreeMap::<Vec<u8>, Versions>::new();
+        if !keeps_current || table.tag == DELETION {
+            let after = from.after.as_deref();
+            for (key, value) in first_rows(self.now, &prefix, after, limit) {
+                versions.entry(key).or_default().current = Some(value);
             }
-            None => Ok(()),
+            if !keeps_current && !matches!(table.restore, RestoreRule::Never | RestoreRule::OnlyCurrent) {
+                for (key, value) in first_rows(self.backup, &prefix, after, limit) {
+                    versions.entry(key).or_default().saved = Some(value);
+                }
+            }
         }
+        let (rows, mut writes, mut last) = (versions.len().min(limit), Vec::new(), None);
+        for (key, row) in versions.into_iter().take(limit) {
+            if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
+                writes.push((tables::MAIL_DUE.key(&mail::due_key(self.account, &mail)), None));
+            }
+            let value =
+                self.value(table, keeps_current, key.get(prefix.len()..).unwrap_or_default(), &row)?;
+            // An unchanged row keeps its revision.
+            if value != row.current {
+                writes.push((key.clone(), value));
+            }
+            last = Some(key);
+        }
+        let next = if rows == limit {
+            Some(Cursor { table: table.tag, after: last })
+        } else {
+            let later = tables::OF_ACCOUNTS
+                .iter()
+                .map(|next| order(next.tag))
+                .filter(|next| *next > order(table.tag));
+            later.min().map(|(_, table)| Cursor { table, after: None })
+        };
+        Ok(Page { rows, writes, next })
     }
 
-    /// Epochs never decrease, and a restore does not end lockouts.
-    fn principals(&self, rows: &mut Backup) -> Result<(), Rejection> {
-        for (id, row) in all(tables::USER.scan(self.backup, self.account, &[], None, usize::MAX))? {
-            let Some(known) = tables::USER.get(self.now, self.account, &id)? else { continue };
-            let epoch = row.epoch.max(known.value.epoch);
-            tables::USER.put(rows, self.account, &id, &User { epoch, ..row })?;
-            if tables::ATTEMPTS.has(self.now, self.account, &id) {
-                rows.copy(self.now, tables::ATTEMPTS.key(self.account, &id));
+    /// The restored value of the row under `rest`.
+    fn value(
+        &self,
+        table: &Kind,
+        keeps_current: bool,
+        rest: &[u8],
+        row: &Versions,
+    ) -> Result<Value, Rejection> {
+        let Versions { current, saved } = row;
+        let current_if = |is_kept: bool| current.clone().filter(|_| is_kept);
+        let by_rule = match table.restore {
+            _ if keeps_current => current,
+            RestoreRule::FromBackup | RestoreRule::KeepCurrent => saved,
+            RestoreRule::OnlyCurrent | RestoreRule::Merge | RestoreRule::Never => &None,
+        };
+        Ok(match table.tag {
+            ACCOUNT => row.combined(|known: Account, saved| match (known.owner, saved.owner) {
+                (Owner::Cluster { has_had_admin: true }, Owner::Cluster { .. }) => {
+                    Account { owner: known.owner, ..saved }
+                }
+                _ => saved,
+            })?,
+            // The recovery secret of a backup is never restored.
+            HOLDER => match (current, decode::<KeyHolder>(saved.as_deref())?) {
+                (None, Some(saved)) => Some(encode(&KeyHolder { recovery: None, ..saved })?),
+                _ => current.clone(),
+            },
+            // Epochs never decrease.
+            USER => {
+                row.combined(|known: User, saved| User { epoch: saved.epoch.max(known.epoch), ..saved })?
             }
-        }
-        for (id, row) in all(tables::SERVICE.scan(self.backup, self.account, &[], None, usize::MAX))? {
-            let Some(known) = tables::SERVICE.get(self.now, self.account, &id)? else { continue };
-            let epoch = row.epoch.max(known.value.epoch);
-            tables::SERVICE.put(rows, self.account, &id, &ServiceAccount { epoch, ..row })?;
-        }
-        Ok(())
+            SERVICE => row.combined(|known: ServiceAccount, saved| ServiceAccount {
+                epoch: saved.epoch.max(known.epoch),
+                ..saved
+            })?,
+            // A restore does not end lockouts.
+            ATTEMPTS => {
+                let is_in_both =
+                    [self.now, self.backup].iter().all(|rows| tables::USER.has(*rows, self.account, rest));
+                current_if(is_in_both).or_else(|| saved.clone())
+            }
+            FACTOR | FAILED_CODES => self.factor(table.tag, rest, row)?,
+            SESSION => current_if(self.keeps_session(rest, row)?),
+            PRINCIPAL_SESSION | REFRESH | SESSION_EXPIRY | SESSION_REFRESH | SESSION_PROOF => {
+                current_if(self.is_of_kept_session(table.tag, rest, row)?)
+            }
+            API_KEY => {
+                current_if(row.both::<ApiKey>()?.is_some_and(|(known, saved)| known.hash == saved.hash))
+            }
+            SUBJECT_KEY => {
+                current_if(row.both::<SubjectKey>()?.is_some_and(|(known, saved)| known.hash == saved.hash))
+            }
+            CLIENT_SECRET => {
+                current_if(row.both::<ClientSecret>()?.is_some_and(|(known, saved)| known.hash == saved.hash))
+            }
+            API_KEY_HASH | SUBJECT_KEY_HASH => current_if(self.is_of_kept_key(table.tag, rest, row)?),
+            // A disabled client stays disabled, and keeps its current keys.
+            OPENID_CLIENT if saved.is_some() => row.combined(|known: Client, saved| Client {
+                keys: known.keys,
+                is_enabled: saved.is_enabled && known.is_enabled,
+                ..saved
+            })?,
+            OPENID_CLIENT => {
+                current_if(decode::<Client>(current.as_deref())?.is_some_and(|known| known.id.is_self_made()))
+            }
+            SUBJECT => match decode(saved.as_deref())? {
+                Some(subject) if is_needed(self.now, self.account, &subject)? => saved.clone(),
+                _ => None,
+            },
+            DELETION => match decode(by_rule.as_deref())? {
+                Some(due) if !deletion::is_cancelled(self.now, self.account, rest, &due)? => by_rule.clone(),
+                _ => None,
+            },
+            _ => by_rule.clone(),
+        })
     }
 
     /// A removed factor must not return, and a used code must not become valid again.
-    fn factors(&self, rows: &mut Backup) -> Result<(), Rejection> {
-        // The factors of a deleted user are deleted, except those of a root user, whose account may be
-        // reopened.
-        let keeps_them = |user: &User| user.is_root || user.status != UserStatus::Deleted;
-        for (id, user) in all(tables::USER.scan(self.backup, self.account, &[], None, usize::MAX))? {
-            if !keeps_them(&user) {
-                continue;
+    fn factor(&self, table: u8, rest: &[u8], row: &Versions) -> Result<Value, Rejection> {
+        // The factors of a deleted user are deleted, except those of a root user, whose account may be reopened.
+        let has_factors = |rows: &dyn Read| {
+            let user = tables::USER.get(rows, self.account, rest.get(..ID).unwrap_or_default())?;
+            Ok::<_, Rejection>(
+                user.is_some_and(|user| user.value.is_root || user.value.status != UserStatus::Deleted),
+            )
+        };
+        if !has_factors(self.backup)? {
+            return Ok(None);
+        }
+        if has_factors(self.now)? {
+            return Ok(row.current.clone());
+        }
+        let factor = decode::<Factor>(row.saved.as_deref().filter(|_| table == FACTOR))?;
+        let is_codes = factor.is_some_and(|factor| matches!(factor.kind, FactorKind::RecoveryCodes(_)));
+        Ok(row.saved.clone().filter(|_| !is_codes))
+    }
+
+    /// Whether the session is live, and is in the backup too.
+    fn keeps_session(&self, id: &[u8], row: &Versions) -> Result<bool, Rejection> {
+        let Some((known, saved)) = row.both::<Session>()? else { return Ok(false) };
+        // An authorization code names the session that it opens. If that session were deleted, the code would be valid again.
+        // So the users must sign in again.
+        let is_openid = matches!(known.grant.profile, TokenProfile::Browser | TokenProfile::OpenId);
+        // The id of a deleted session may have been generated again.
+        if is_openid || (known.principal, known.opened_at) != (saved.principal, saved.opened_at) {
+            return Ok(false);
+        }
+        let id = SessionId::new(Uuid::from_slice(id).map_err(|_| Rejection::Damaged)?);
+        match session::live(self.now, self.account, id, self.at) {
+            Ok(_) => Ok(true),
+            Err(Rejection::Unauthenticated) => Ok(false),
+            Err(other) => Err(other),
+        }
+    }
+
+    /// Whether a row belongs to a session that was kept.
+    fn is_of_kept_session(&self, table: u8, rest: &[u8], row: &Versions) -> Result<bool, Rejection> {
+        let pointer = decode::<RefreshPointer>(row.current.as_deref().filter(|_| table == REFRESH))?;
+        let id = match (table, pointer) {
+            (_, Some(pointer)) => Some(*pointer.session.uuid().as_bytes()),
+            (PRINCIPAL_SESSION | SESSION_EXPIRY, None) => rest.last_chunk::<ID>().copied(),
+            (_, None) => rest.first_chunk::<ID>().copied(),
+        };
+        Ok(id.is_some_and(|id| tables::SESSION.has(self.now, self.account, &id)))
+    }
+
+    /// Whether a row of an index by hash leads to a key that was kept.
+    fn is_of_kept_key(&self, table: u8, hash: &[u8], row: &Versions) -> Result<bool, Rejection> {
+        let Some((owner, key)) = decode::<(Uuid, Uuid)>(row.current.as_deref())? else { return Ok(false) };
+        let path = [*owner.as_bytes(), *key.as_bytes()].concat();
+        let kept = if table == API_KEY_HASH {
+            tables::API_KEY.get(self.now, self.account, &path)?.map(|key| key.value.hash)
+        } else {
+            tables::SUBJECT_KEY.get(self.now, self.account, &path)?.map(|key| key.value.hash)
+        };
+        Ok(kept.is_some_and(|kept| kept.as_bytes() == hash))
+    }
+}
+
+/// The bytes of an id in a key.
+const ID: usize = 16;
+
+impl Versions {
+    /// The current and the saved value, if both exist.
+    fn both<V: DeserializeOwned>(&self) -> Result<Option<(V, V)>, Rejection> {
+        let (Some(current), Some(saved)) = (&self.current, &self.saved) else { return Ok(None) };
+        Ok(Some((from_bytes(current)?, from_bytes(saved)?)))
+    }
+
+    /// The saved value; combined with the current one, if both exist.
+    fn combined<V: Serialize + DeserializeOwned>(
+        &self,
+        combine: impl FnOnce(V, V) -> V,
+    ) -> Result<Value, Rejection> {
+        match self.both()? {
+            Some((current, saved)) => encode(&combine(current, saved)).map(Some),
+            None => Ok(self.saved.clone()),
+        }
+    }
+}
+
+impl Page {
+    /// Changes the rows. Returns where the next page begins, or `None` after the last one.
+    pub(super) fn write(self, rows: &mut dyn Rows) -> Option<Cursor> {
+        for (key, value) in self.writes {
+            match value {
+                Some(value) => rows.put(&key, &value),
+                None => rows.delete(&key),
             }
-            let known = tables::USER.get(self.now, self.account, &id)?;
-            let is_known = known.is_some_and(|known| keeps_them(&known.value));
-            let from: &dyn Read = if is_known { self.now } else { self.backup };
-            for (path, factor) in all(tables::FACTOR.scan(from, self.account, &id, None, usize::MAX))? {
-                if is_known || !matches!(factor.kind, FactorKind::RecoveryCodes(_)) {
-                    rows.copy(from, tables::FACTOR.key(self.account, &path));
+        }
+        self.next
+    }
+}
+
+impl Plan {
+    /// Updates the indexes that are unique in the whole cluster, or rejects the restore if another account has an entry.
+    pub(super) fn move_indexes(&self, rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
+        let (before, after) = &self.root_email;
+        if before != after {
+            if let Some(before) = before {
+                tables::ROOT_EMAIL.delete(rows, before.as_bytes());
+            }
+            if let Some(after) = after {
+                if tables::ROOT_EMAIL.get(rows, after.as_bytes())?.is_some() {
+                    return Err(Rejection::EmailTaken);
                 }
-            }
-            rows.copy(from, tables::FAILED_CODES.key(self.account, &id));
-        }
-        Ok(())
-    }
-
-    fn sessions(&self, rows: &mut Backup) -> Result<(), Rejection> {
-        for (id, row) in all(tables::SESSION.scan(self.backup, self.account, &[], None, usize::MAX))? {
-            let session = SessionId::new(uuid::Uuid::from_slice(&id).map_err(|_| Rejection::Damaged)?);
-            let live = match session::live(self.now, self.account, session, self.at) {
-                Ok(live) => live.session,
-                Err(Rejection::Unauthenticated) => continue,
-                Err(other) => return Err(other),
-            };
-            // An authorization code names the session that it opens. If that session were deleted, the code
-            // would be valid again. So the users must sign in again.
-            if matches!(live.grant.profile, TokenProfile::Browser | TokenProfile::OpenId) {
-                continue;
-            }
-            // The id of a deleted session may have been generated again.
-            if (live.principal, live.opened_at) != (row.principal, row.opened_at) {
-                continue;
-            }
-            rows.copy(self.now, tables::SESSION.key(self.account, &id));
-            rows.copy(self.now, tables::SESSION_PROOF.key(self.account, &id));
-            let of_principal = [live.principal.key().as_slice(), &id].concat();
-            rows.copy(self.now, tables::PRINCIPAL_SESSION.key(self.account, &of_principal));
-            let expiry = [&live.expires_at.0.to_be_bytes()[..], &id].concat();
-            rows.copy(self.now, tables::SESSION_EXPIRY.key(self.account, &expiry));
-            for (path, hash) in
-                all(tables::SESSION_REFRESH.scan(self.now, self.account, &id, None, usize::MAX))?
-            {
-                rows.copy(self.now, tables::SESSION_REFRESH.key(self.account, &path));
-                rows.copy(self.now, tables::REFRESH.key(self.account, hash.as_bytes()));
+                tables::ROOT_EMAIL.put(rows, after.as_bytes(), &account)?;
             }
         }
-        Ok(())
-    }
-
-    /// A disabled client stays disabled, and the current keys of a client are kept.
-    fn clients(&self, rows: &mut Backup) -> Result<(), Rejection> {
-        for (path, known) in all(tables::OPENID_CLIENT.scan(self.now, self.account, &[], None, usize::MAX))? {
-            if let Some(row) = tables::OPENID_CLIENT.get(self.backup, self.account, &path)? {
-                let is_enabled = row.value.is_enabled && known.is_enabled;
-                let client = Client { keys: known.keys, is_enabled, ..row.value };
-                tables::OPENID_CLIENT.put(rows, self.account, &path, &client)?;
-            } else if known.id.is_self_made() {
-                rows.copy(self.now, tables::OPENID_CLIENT.key(self.account, &path));
+        if let Some(key) = self.new_holder {
+            if tables::HOLDER_KEY.get(rows, key.as_bytes())?.is_some() {
+                return Err(Rejection::KeyTaken);
             }
-        }
-        Ok(())
-    }
-
-    fn keys(&self, rows: &mut Backup) -> Result<(), Rejection> {
-        for (path, key) in all(tables::API_KEY.scan(self.backup, self.account, &[], None, usize::MAX))? {
-            let known = tables::API_KEY.get(self.now, self.account, &path)?;
-            if known.is_some_and(|known: Stored<ApiKey>| known.value.hash == key.hash) {
-                rows.copy(self.now, tables::API_KEY.key(self.account, &path));
-                rows.copy(self.now, tables::API_KEY_HASH.key(self.account, key.hash.as_bytes()));
-            }
-        }
-        for (path, secret) in
-            all(tables::CLIENT_SECRET.scan(self.backup, self.account, &[], None, usize::MAX))?
-        {
-            let known = tables::CLIENT_SECRET.get(self.now, self.account, &path)?;
-            if known.is_some_and(|known| known.value.hash == secret.hash) {
-                rows.copy(self.now, tables::CLIENT_SECRET.key(self.account, &path));
-            }
-        }
-        for (path, key) in all(tables::SUBJECT_KEY.scan(self.backup, self.account, &[], None, usize::MAX))? {
-            let known = tables::SUBJECT_KEY.get(self.now, self.account, &path)?;
-            if known.is_some_and(|known: Stored<SubjectKey>| known.value.hash == key.hash) {
-                rows.copy(self.now, tables::SUBJECT_KEY.key(self.account, &path));
-                rows.copy(self.now, tables::SUBJECT_KEY_HASH.key(self.account, key.hash.as_bytes()));
-            }
+            tables::HOLDER_KEY.put(rows, key.as_bytes(), &account)?;
         }
         Ok(())
     }
 }
 
-/// Updates the indexes that are unique in the whole cluster, or refuses the restore if another account has an
-/// entry.
-pub(super) fn move_indexes(context: &mut Context<'_>, rows: &Backup) -> Result<(), Rejection> {
-    let account = context.account;
-    let (before, after) = (root_email(context.rows, account)?, root_email(rows, account)?);
-    if before != after {
-        if let Some(before) = before {
-            tables::ROOT_EMAIL.delete(context.rows, before.as_bytes());
-        }
-        if let Some(after) = after {
-            if tables::ROOT_EMAIL.get(context.rows, after.as_bytes())?.is_some() {
-                return Err(Rejection::EmailTaken);
-            }
-            tables::ROOT_EMAIL.put(context.rows, after.as_bytes(), &account)?;
-        }
-    }
-    // If the cluster has a holder for this account, the merge kept it unchanged.
-    if tables::HOLDER.has(context.rows, account, &[]) {
-        return Ok(());
-    }
-    if let Some(holder) = tables::HOLDER.get(rows, account, &[])? {
-        let key = holder.value.key;
-        if tables::HOLDER_KEY.get(context.rows, key.as_bytes())?.is_some() {
-            return Err(Rejection::KeyTaken);
-        }
-        tables::HOLDER_KEY.put(context.rows, key.as_bytes(), &account)?;
+/// Merges all pages.
+pub(super) fn all_pages(
+    rows: &mut dyn Rows,
+    at: Timestamp,
+    account: AccountId,
+    backup: &dyn Read,
+    is_known: bool,
+) -> Result<(), Rejection> {
+    const ROWS: usize = 10_000;
+    let mut next = Some(Cursor::FIRST);
+    while let Some(from) = next {
+        next = Merge { now: rows, at, account, backup }.page(is_known, &from, ROWS)?.write(rows);
     }
     Ok(())
 }
 
-/// The e-mail address of the account's root user in lower case, as in the index.
+fn decode<V: DeserializeOwned>(value: Option<&[u8]>) -> Result<Option<V>, Rejection> {
+    value.map(from_bytes).transpose()
+}
+
+fn first_rows(rows: &dyn Read, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+    let mut found = Vec::new();
+    rows.scan(prefix, after, &mut |key, row| {
+        found.push((key.to_vec(), row.value.to_vec()));
+        if found.len() < limit { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    found
+}
+
+/// The email address of the account's root user in lower case, as in the index.
 fn root_email(rows: &dyn Read, account: AccountId) -> Result<Option<String>, Rejection> {
     let Some(found) = account::find(rows, account)? else { return Ok(None) };
     let Some(root) = found.value.root().filter(|_| found.value.is_open()) else { return Ok(None) };
@@ -319,15 +429,16 @@ fn root_email(rows: &dyn Read, account: AccountId) -> Result<Option<String>, Rej
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::UserId;
     use crate::account::AccountState;
     use crate::level::LEVEL;
-    use crate::{SecretHash, UserId};
+    use crate::testing::MemoryRows;
 
     #[test]
     fn an_account_is_known_by_its_root_user_or_key_when_its_time_was_moved() {
         let id = AccountId::parse("100000000001").unwrap();
         let with = |level: u32, owner: Owner, key: u8, created_at: u64| {
-            let (mut rows, created_at) = (Backup::default(), Timestamp(created_at));
+            let (mut rows, created_at) = (MemoryRows::of_the_first_release(), Timestamp(created_at));
             let account = Account { id, owner, created_at, state: AccountState::Open };
             tables::ACCOUNT.put(&mut rows, id, &[], &account).unwrap();
             let holder = KeyHolder { key: SecretHash::new([key; 32]), recovery: None };
@@ -348,7 +459,7 @@ mod tests {
             let (now, backup) = (with(level, now.0, now.1, 1), with(level, backup.0, backup.1, 2));
             let merge = Merge { now: &now, at: Timestamp(3), account: id, backup: &backup };
             let expected = if is_same { Ok(()) } else { Err(Rejection::AccountIdTaken) };
-            assert_eq!(merge.merged().map(drop), expected, "{level} {:?}", merge.account);
+            assert_eq!(merge.plan().map(drop), expected, "{level} {:?}", merge.account);
         }
     }
 }

@@ -31,6 +31,18 @@ fn rows_of(id: AccountId, owner: Owner) -> MemoryRows {
     rows
 }
 
+impl Merge<'_> {
+    /// The rows of the account after the merge.
+    fn merged(&self) -> Result<Backup, Rejection> {
+        let mut rows = MemoryRows::of_the_first_release();
+        for key in keys_below(self.now, &prefix_of(self.account)) {
+            rows.put(&key, self.now.get(&key).unwrap().value);
+        }
+        merge::all_pages(&mut rows, self.at, self.account, self.backup, self.plan()?.is_known)?;
+        Ok(backup_of(rows))
+    }
+}
+
 fn backup_of(rows: MemoryRows) -> Backup {
     Backup(rows.rows.into_iter().map(|(key, row)| (key, row.value)).collect())
 }
@@ -153,10 +165,7 @@ fn an_account_is_restored_with_a_million_rows_at_most() {
 
 #[test]
 fn a_backup_is_read_behind_a_key_as_rows_are() {
-    let mut backup = Backup::default();
-    for key in ["a1", "a2", "a3", "b1"] {
-        backup.put(key.as_bytes(), &[]);
-    }
+    let backup = Backup(["a1", "a2", "a3", "b1"].map(|key| (key.into(), Vec::new())).into());
     for (after, expected) in [(None, "a1a2a3"), (Some("a1"), "a2a3"), (Some("a2"), "a3"), (Some("a3"), "")] {
         let mut seen = Vec::new();
         backup.scan(b"a", after.map(str::as_bytes), &mut |key, _| {
@@ -165,8 +174,6 @@ fn a_backup_is_read_behind_a_key_as_rows_are() {
         });
         assert_eq!(String::from_utf8(seen).unwrap(), expected, "{after:?}");
     }
-    backup.delete(b"a1");
-    assert!(backup.get(b"a1").is_none() && backup.get(b"a2").is_some());
 }
 
 #[test]
@@ -442,19 +449,9 @@ fn no_device_is_remembered_after_a_restore() {
 
 #[test]
 fn what_is_unique_among_accounts_follows_a_restored_one_or_refuses_it() {
-    let (caller, origin) = (Caller::System, Origin::default());
     let (id, other) = (account(1), account(2));
     let move_to = |now: &mut MemoryRows, backup: MemoryRows| {
-        let mut context = Context {
-            rows: now,
-            level: crate::level::LEVEL,
-            account: id,
-            at: AT,
-            revision: 1,
-            caller: &caller,
-            origin: &origin,
-        };
-        move_indexes(&mut context, &backup_of(backup))
+        Merge { now, at: AT, account: id, backup: &backup }.plan()?.move_indexes(now, id)
     };
 
     let by_email = |rows: &MemoryRows, email: &str| {

@@ -35,7 +35,7 @@ use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
 use crate::operator::Rights;
 use crate::restore::present::{Times, move_trails};
-use crate::restore::{Restore, RestorePart};
+use crate::restore::{Progress, Restore, RestorePart};
 use crate::role::Role;
 use crate::self_service::SelfService;
 use crate::service::{ApiKey, ServiceAccount};
@@ -251,6 +251,8 @@ pub(crate) const LEADER_WORK: GlobalTable<()> = GlobalTable::new(0x0d);
 pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 /// By account, then number (big endian).
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
+/// By account: a restore in steps that has begun to change the account.
+pub(crate) const RESTORE_PROGRESS: GlobalTable<Progress> = GlobalTable::new(0x22);
 /// The cluster's level; see [`crate::level`].
 pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 

@@ -2,12 +2,10 @@
 //! `Me::may`, `is_sensitive`, `dispatch` and `described`.
 
 use super::Callers::{Anyone, KeyHolder, SignedIn, System};
-use super::{Rule, SESSION, Spec, WHOLE_COMMAND};
+use super::{RESTORE, Rule, SESSION, Spec, WHOLE_COMMAND};
 use crate::Action;
 use crate::level::{FACTORS, FAMILIES, FIRST, HISTORY, HOSTED_FLOWS, OPERATIONS, ORDINARY_LIFE};
 use crate::sign_in::SignInSetting;
-
-const RESTORE: &str = "each step of a restore is a command of its own";
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
 pub(super) fn spec(action: &Action) -> Spec {

@@ -33,7 +33,7 @@ use crate::level::LEVEL;
 use crate::mail::text::TextKind;
 use crate::membership::Membership;
 use crate::operator::Rights;
-use crate::restore::{Restore, RestorePart};
+use crate::restore::{Cursor, Progress, Restore, RestorePart, WholeRestore};
 use crate::rows::{is_row, prefix_of, tables};
 use crate::testing::MemoryRows;
 use crate::{AccountId, Action, Rejection, Reply};
@@ -126,6 +126,7 @@ fn all_actions() -> Vec<Action> {
         mails::mail_commands().into_iter().map(Action::Mail).collect(),
         mails::link_commands().into_iter().map(Action::Link).collect(),
         console::actions(),
+        sample::restore_commands().into_iter().map(Action::Restore).collect(),
     ];
     actions.concat()
 }
@@ -243,6 +244,7 @@ fn lines() -> String {
     variants_of("TokenProfile", &sessions::token_profiles(), &mut text);
     variants_of("Trail", &sample::trails(), &mut text);
     variants_of("TrailCommand", &sample::trail_commands(), &mut text);
+    variants_of("RestoreCommand", &sample::restore_commands(), &mut text);
     variants_of("Why", &sample::reasons(), &mut text);
     one("Command", &sample::command(), &mut text);
     one("Verdict/Ok", &Ok::<_, Rejection>(sample::replies().remove(0)), &mut text);
@@ -408,6 +410,11 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     let part = RestorePart { rows: vec![sample::restored_row()] };
     tables::RESTORE_PART.put(rows, b"path", &part).unwrap();
     put("RESTORE_PART", rows, text);
+    let whole = WholeRestore { id: sample::restore(), parts: 300, rows: 301, backup: 302 };
+    let next = Cursor { table: 0x10, after: Some(b"key".to_vec()) };
+    let progress = Progress { whole, origin: sample::origin(), rows_per_step: 303, is_known: true, next };
+    tables::RESTORE_PROGRESS.put(rows, b"account", &progress).unwrap();
+    put("RESTORE_PROGRESS", rows, text);
     tables::LEVEL.put(rows, &[], &300).unwrap();
     put("LEVEL", rows, text);
 }

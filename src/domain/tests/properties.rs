@@ -23,6 +23,7 @@ mod repair;
 mod restores;
 mod sessions;
 mod step_up;
+mod stepped_restores;
 mod steps;
 mod trail;
 mod world;

@@ -146,22 +146,30 @@ pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<bool, Re
 /// After a restore: cancels the deletion of users who no longer exist, and of users whom the restore enabled.
 pub(crate) fn renew(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
     for (key, row) in tables::DELETION.scan(rows, account, &[], None, usize::MAX)? {
-        let id = user_of(&key)?;
-        let found = user::find(rows, account, id)?.map(|row| row.value.status);
-        let is_kept = match found {
-            Some(UserStatus::Active) => !row.value.is_own(id),
-            Some(UserStatus::Disabled) => false,
-            Some(UserStatus::Deleted) | None => true,
-        };
-        if is_kept {
+        if is_cancelled(rows, account, &key, &row.value)? {
             tables::DELETION.delete(rows, account, &key);
         }
     }
     note_work(rows, account)
 }
 
+/// Whether the restored rows cancel the deletion that is stored under `key`.
+pub(crate) fn is_cancelled(
+    rows: &dyn Read,
+    account: AccountId,
+    key: &[u8],
+    deletion: &Deletion,
+) -> Result<bool, Rejection> {
+    let id = user_of(key)?;
+    Ok(match user::find(rows, account, id)?.map(|row| row.value.status) {
+        Some(UserStatus::Active) => !deletion.is_own(id),
+        Some(UserStatus::Disabled) => false,
+        Some(UserStatus::Deleted) | None => true,
+    })
+}
+
 /// Records whether the account still has scheduled deletions, for which the leader searches.
-fn note_work(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
+pub(crate) fn note_work(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
     let is_there = tables::DELETION.count(rows, account, &[], 1) > 0;
     leader_work::set(rows, account, Work::Deletions, is_there)
 }

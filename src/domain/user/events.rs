@@ -36,7 +36,7 @@ pub(crate) fn watch(
     run: fn(&mut Context<'_>, &Action) -> Result<Reply, Rejection>,
 ) -> Result<(Reply, Touched), Rejection> {
     // A restore writes all users, and gets one record for them.
-    if context.level < level::USER_EVENTS || matches!(action, Action::FinishRestore(_)) {
+    if context.level < level::USER_EVENTS || matches!(action, Action::FinishRestore(_) | Action::Restore(_)) {
         return Ok((run(context, action)?, Touched::default()));
     }
     let mut watched = Watched { rows: context.rows, account: context.account, touched: Touched::default() };

@@ -20,20 +20,21 @@ pub(super) enum Chunk {
 }
 
 /// The header of a backup, the number of the account's rows, and the account's encrypted signing keys.
-pub(super) struct Found {
+pub(super) struct Summary {
     pub(super) header: Header,
     pub(super) rows: u64,
     pub(super) sealed: Vec<(String, Sealed)>,
 }
 
 /// Reads a backup to its end, and passes on the data of the account. If the cluster knows the account, audit records are
-/// skipped: the account keeps those that it has, and there can be more of them than a restore may have rows.
+/// skipped: the account keeps those that it has.
 pub(super) fn read_account<R: Read>(
     mut archive: Archive<R>,
     account: AccountId,
     is_known: bool,
+    max_rows: u64,
     to: &mpsc::Sender<Chunk>,
-) -> Result<Found, NotRestored> {
+) -> Result<Summary, NotRestored> {
     let header = archive.header().clone();
     if let Some(other) = header.part.as_ref().filter(|part| *part != account.as_str()) {
         return Err(NotRestored::OtherAccount(other.clone()));
@@ -45,7 +46,7 @@ pub(super) fn read_account<R: Read>(
         }
     }
     let prefix = prefix_of(account);
-    let mut found = Found { header, rows: 0, sealed: Vec::new() };
+    let mut found = Summary { header, rows: 0, sealed: Vec::new() };
     let (mut part, mut bytes) = (Vec::new(), 0);
     while let Some(row) = archive.next_row()? {
         let Some(below) = row.key().strip_prefix(&prefix[..]) else { continue };
@@ -54,7 +55,7 @@ pub(super) fn read_account<R: Read>(
         }
         let length = below.len() + row.get().value().len() + ROW_OVERHEAD;
         found.rows += 1;
-        if length > MAX_PART_BYTES || found.rows > restore::MAX_ROWS {
+        if length > MAX_PART_BYTES || found.rows > max_rows {
             return Err(NotRestored::TooLarge);
         }
         if bytes + length > MAX_PART_BYTES {

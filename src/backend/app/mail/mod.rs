@@ -398,7 +398,8 @@ impl App {
         let command = by_system(account, action, &request);
         loop {
             match self.execute(&command, &request).await {
-                Ok(_) => {
+                // A restore deletes the emails of its account, so their results are not needed.
+                Ok(_) | Err(Failure::Restoring) => {
                     let mut in_flight = in_flight.lock();
                     for result in part {
                         in_flight.remove(&(account, result.mail));

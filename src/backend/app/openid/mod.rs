@@ -88,10 +88,11 @@ impl App {
     /// account.
     pub fn openid_place(&self, view: &View, id: AccountId) -> Result<Option<IssuerUrls>, Failure> {
         let Some(base) = openid::base(view)? else { return Ok(None) };
-        if account::open_account(view, id).is_err() {
-            return Ok(None);
+        match account::open_account(view, id) {
+            Ok(_) => Ok(Some(IssuerUrls::of(&base, id))),
+            Err(Rejection::NotFound(_)) => Ok(None),
+            Err(rejection) => Err(rejection.into()),
         }
-        Ok(Some(IssuerUrls::of(&base, id)))
     }
 
     /// The issuer of an account's tokens for applications.

@@ -22,6 +22,7 @@ use super::files::{Extent, TrailFiles};
 use super::{LackedBlocks, TrailStatus, Trails, chains_of};
 use crate::domain::audit::block::number_of;
 use crate::domain::audit::{Chain, Released, Trail};
+use crate::domain::rows::check_available;
 use crate::domain::{AccountId, Read};
 
 /// A trail as a key, for sorting: acts before checks.
@@ -93,7 +94,10 @@ impl Trails {
                 Err(error) => {
                     is_complete = false;
                     changed.put_back(chain.account);
-                    tracing::warn!(%error, account = %chain.account, "cannot look at files of old audit records");
+                    // During a restore, the error is expected.
+                    if check_available(&cluster.view(), chain.account).is_ok() {
+                        tracing::warn!(%error, account = %chain.account, "cannot look at files of old audit records");
+                    }
                 }
             }
         }

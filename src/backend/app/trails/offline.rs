@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::files::{Extent, TrailFiles};
 use crate::domain::audit::block::{RECORDS, number_of};
 use crate::domain::audit::{Chain, Trail};
+use crate::domain::rows::Ungated;
 use crate::domain::{Read, Rejection, account};
 
 /// Old audit records that a node has neither in its rows nor in files.
@@ -24,6 +25,8 @@ pub struct Lacking {
 /// Counts what a node with these rows and files lacks. A file that cannot be read counts as missing: a broken disk must not
 /// stop an operator from continuing with the rows.
 pub fn lacking(rows: &dyn Read, blobs: &Blobs) -> Result<Lacking, Rejection> {
+    // The node may have stopped in the middle of a restore.
+    let rows = &Ungated(rows);
     let (mut all, mut last) = (Lacking::default(), None);
     while let Some(account) = account::next(rows, last) {
         let before = all.files;

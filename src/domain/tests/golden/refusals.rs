@@ -33,6 +33,7 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::NoMail,
         Rejection::AddressUnproven,
         Rejection::AddressChanged { until: at() },
+        Rejection::Restoring,
     ]
 }
 

@@ -14,7 +14,7 @@ use crate::node::{Admission, JoinTokenId, MemberRole, NodeAuthority, NodeCommand
 use crate::openid::OpenIdCommand;
 use crate::policy::PasswordPolicy;
 use crate::reseal::{Resealed, SealedSecret};
-use crate::restore::{NewPart, RestoredRow, WholeRestore};
+use crate::restore::{NewPart, RestoreCommand, RestoredRow, WholeRestore};
 use crate::role::{NewRole, RoleChanges};
 use crate::service::{Client, NewApiKey, NewServiceAccount};
 use crate::session::Rotation;
@@ -237,6 +237,16 @@ fn later_actions() -> Vec<Action> {
             },
             action: Box::new(Action::Link(super::mails::link_commands().remove(0))),
         },
+        Action::Restore(RestoreCommand::Continue),
+    ]
+}
+
+pub(super) fn restore_commands() -> Vec<RestoreCommand> {
+    let whole = WholeRestore { id: restore(), parts: 300, rows: 301, backup: 302 };
+    vec![
+        RestoreCommand::Stage(NewPart { id: restore(), number: 300, rows: vec![restored_row()] }),
+        RestoreCommand::Commit { whole, rows_per_step: 303 },
+        RestoreCommand::Continue,
     ]
 }
 

@@ -23,16 +23,16 @@ use crate::{
 const PART_ROWS: usize = 40;
 
 /// Commands of every kind, with many that end sessions. Boxed, because the stack of a test is small.
-fn steps_up_to(most: usize) -> impl Strategy<Value = Vec<steps::Step>> {
+pub(super) fn steps_up_to(most: usize) -> impl Strategy<Value = Vec<steps::Step>> {
     prop::collection::vec(prop_oneof![steps::step().boxed(), lives().boxed()].boxed(), 1..most).boxed()
 }
 
-fn execute(account: AccountId, action: Action) -> Command {
+pub(super) fn execute(account: AccountId, action: Action) -> Command {
     Command { account, by: Actor::System, origin: Origin::default(), expect: Vec::new(), action }
 }
 
 /// The rows of an account as in a backup.
-fn backup(rows: &MemoryRows, account: AccountId) -> Vec<RestoredRow> {
+pub(super) fn backup(rows: &MemoryRows, account: AccountId) -> Vec<RestoredRow> {
     let prefix = prefix_of(account);
     let of_account = rows.rows.iter().filter_map(|(key, row)| {
         Some(RestoredRow { key: key.strip_prefix(&prefix[..])?.to_vec(), value: row.value.clone() })
@@ -107,7 +107,7 @@ fn others(rows: &MemoryRows, account: AccountId) -> Vec<(Vec<u8>, Vec<u8>)> {
     of_others.map(|(key, row)| (key.clone(), row.value.clone())).collect()
 }
 
-fn check_restored(before: &MemoryRows, after: &MemoryRows, account: AccountId, at: Timestamp) {
+pub(super) fn check_restored(before: &MemoryRows, after: &MemoryRows, account: AccountId, at: Timestamp) {
     let good_before = accepted(before, account, at);
     for good in accepted(after, account, at) {
         assert!(good_before.contains(&good), "{good} is good again");

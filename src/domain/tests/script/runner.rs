@@ -409,6 +409,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::LinkExpired
         | Rejection::NoMail
         | Rejection::AddressUnproven
+        | Rejection::Restoring
         | Rejection::NodeRemoved => format!("{rejection:?}"),
         Rejection::AddressChanged { .. } => "AddressChanged".to_owned(),
         Rejection::JoinToken(fault) => format!("{fault:?}"),

@@ -1,0 +1,57 @@
+//! Finishes the restores of large accounts, on the leader: see [`RestoreCommand`].
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use conclave_cluster::Unavailable;
+use tokio::time::{Duration, Instant, sleep};
+
+use super::{App, Failure, PAUSE};
+use crate::domain::leader_work::{self, Work};
+use crate::domain::restore::RestoreCommand;
+use crate::domain::rows::check_available;
+use crate::domain::{AccountId, Action};
+
+/// The time between two searches for restores.
+const IDLE: Duration = Duration::from_secs(1);
+
+impl App {
+    /// Sends the steps of all committed restores while this node is the leader, until the future is dropped.
+    pub async fn finish_restores(self: Arc<Self>) {
+        loop {
+            let begun = Instant::now();
+            let has_advanced = self.cluster.is_leader() && self.advance_restores().await;
+            // Other accounts get at least half of the log's time.
+            sleep(if has_advanced { begun.elapsed().min(IDLE) } else { IDLE }).await;
+        }
+    }
+
+    /// Sends one step of each restore. Returns whether any was applied.
+    async fn advance_restores(&self) -> bool {
+        let accounts = leader_work::accounts_with(&self.cluster.view(), Work::Restore).unwrap_or_default();
+        let mut has_advanced = false;
+        for account in accounts {
+            match self.execute_as_system(account, Action::Restore(RestoreCommand::Continue)).await {
+                Ok(_) => has_advanced = true,
+                Err(Failure::Rejected(rejection)) => {
+                    tracing::error!(%account, %rejection, "a restore cannot continue");
+                }
+                Err(failure) => tracing::debug!(%account, %failure, "a restore continues later"),
+            }
+        }
+        has_advanced
+    }
+
+    /// Waits for the end of a restore whose commit this node has applied. Returns a revision at which the account is restored.
+    pub(super) async fn restored_at(&self, account: AccountId) -> Result<u64, Failure> {
+        while !self.is_stopping.load(Ordering::Relaxed) {
+            let view = self.cluster.view();
+            if check_available(&view, account).is_ok() {
+                return Ok(view.revision());
+            }
+            drop(view);
+            sleep(PAUSE).await;
+        }
+        Err(Unavailable::Timeout { outcome_unknown: true }.into())
+    }
+}
