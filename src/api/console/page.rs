@@ -158,7 +158,9 @@ impl Page<'_> {
 
     /// The permit to read the rows of another revision.
     pub(super) fn permit_at<R: Reading>(&self, rows: &View) -> Result<Permit<R>, Problem> {
-        Ok(self.caller.authorize(self.view, rows)?)
+        // The permission may have been revoked since the request began.
+        let newest = if rows.revision() > self.view.revision() { rows } else { self.view };
+        Ok(self.caller.authorize(newest, rows)?)
     }
 
     /// Requires step-up if the user's sign-ins need a second factor and none was verified recently.
