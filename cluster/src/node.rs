@@ -135,7 +135,7 @@ impl Node {
         tokio::spawn(watch_disk(Arc::downgrade(&core), core.store.durability()));
         tokio::spawn(gossip::keep_asking(Arc::downgrade(&core)));
         tokio::spawn(timekeeper::watch_clocks(Arc::downgrade(&core)));
-        tokio::spawn(shrink_snapshots(Arc::downgrade(&core)));
+        tokio::spawn(maintain_snapshots(Arc::downgrade(&core)));
         tokio::spawn(recover(core, Arc::clone(&node.is_recovered)));
         Ok(node)
     }
@@ -361,14 +361,21 @@ async fn watch_disk(core: Weak<Core>, mut durability: watch::Receiver<Durability
     }
 }
 
-/// Replaces snapshots that are much larger than the state. An idle node would keep them for days.
-async fn shrink_snapshots(core: Weak<Core>) {
+/// Replaces snapshots that are damaged, or much larger than the state. An idle node would keep them for days.
+async fn maintain_snapshots(core: Weak<Core>) {
+    let mut next_check = Instant::now() + FIRST_CHECK;
     loop {
         time::sleep(BETWEEN_SHRINKS).await;
         let Some(core) = core.upgrade().filter(|core| !core.is_stopping()) else { return };
-        if core.store.has_oversized_snapshot() && !core.space.is_short() {
-            // Fails only when Raft has stopped, which `watch_raft` reports.
+        if core.space.is_short() {
+            continue;
+        }
+        // `watch_raft` and `watch_disk` report the errors.
+        if core.store.has_oversized_snapshot() {
             drop(core.raft.trigger().snapshot().await);
+        } else if Instant::now() >= next_check {
+            drop(core.store.check_long_snapshot().await);
+            next_check = Instant::now() + BETWEEN_CHECKS;
         }
     }
 }
@@ -387,6 +394,9 @@ async fn recover(core: Arc<Core>, is_recovered: Arc<AtomicBool>) {
 }
 
 const BETWEEN_SHRINKS: Duration = Duration::from_secs(10);
+/// Not at the start, when the node has to catch up.
+const FIRST_CHECK: Duration = Duration::from_mins(10);
+const BETWEEN_CHECKS: Duration = Duration::from_hours(24);
 /// For a whole stop.
 const STOP: Duration = Duration::from_secs(10);
 /// The part of it for the hand-over.

@@ -38,6 +38,15 @@ pub fn accounts_with(rows: &dyn Read, work: Work) -> Result<Vec<AccountId>, Reje
     Ok(accounts)
 }
 
+/// Whether the account has this kind of work.
+pub fn has(rows: &dyn Read, account: AccountId, work: Work) -> bool {
+    tables::LEADER_WORK.revision(rows, &key(account, work)).is_some()
+}
+
+fn key(account: AccountId, work: Work) -> Vec<u8> {
+    [&[work.tag()][..], account.as_bytes()].concat()
+}
+
 /// Stores whether the account has this kind of work.
 pub(crate) fn set(
     rows: &mut dyn Rows,
@@ -45,7 +54,7 @@ pub(crate) fn set(
     work: Work,
     is_there: bool,
 ) -> Result<(), Rejection> {
-    let key = [&[work.tag()][..], account.as_bytes()].concat();
+    let key = key(account, work);
     match (is_there, tables::LEADER_WORK.revision(rows, &key)) {
         (true, None) => tables::LEADER_WORK.put(rows, &key, &()),
         (false, Some(_)) => {

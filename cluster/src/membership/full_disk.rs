@@ -31,7 +31,7 @@ pub(crate) async fn watch(core: Weak<Core>, folder: PathBuf) {
         let looking = tokio::task::spawn_blocking(move || usage::free_bytes(&folder)).await;
         let Some(core) = core.upgrade().filter(|core| !core.is_stopping()) else { return };
         if let Ok(Some(free_bytes)) = looking {
-            core.space.see(free_bytes, core.store.snapshot().map_or(0, |snapshot| snapshot.bytes));
+            core.space.see(free_bytes, core.store.next_snapshot_bytes());
         }
         if core.space.is_short() && core.leads() && Instant::now() >= next_try {
             step_aside(&core).await;

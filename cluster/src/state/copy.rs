@@ -449,7 +449,9 @@ fn pieces(bytes: usize) -> u32 {
 }
 
 fn is_waste(length: u64, state_bytes: u64, free_bytes: u64) -> bool {
-    length > MAX_WASTE * state_bytes + SMALL_BYTES && free_bytes > length
+    // Replacing a large database delays a start by minutes.
+    let most_waste = if state_bytes > LARGE_BYTES { 2 * MAX_WASTE } else { MAX_WASTE };
+    length > most_waste * state_bytes + SMALL_BYTES && free_bytes > length
 }
 
 const META: u8 = 0;
@@ -463,7 +465,8 @@ pub(super) const SPARE_ROWS: usize = 1_000;
 /// in the worst case; with two, they hold two and a half times.
 const MOVES_PER_RECORD: usize = 2;
 /// A file that is this many times as long as its content is replaced.
-const MAX_WASTE: u64 = 8;
+const MAX_WASTE: u64 = 4;
+const LARGE_BYTES: u64 = 256 << 20;
 /// Shorter files are not replaced.
 const SMALL_BYTES: u64 = 16 << 20;
 /// A beginning, with its length in front, stays under 2 KiB.
@@ -478,7 +481,9 @@ mod tests {
         const MIB: u64 = 1 << 20;
         for (length, read, free, expected) in [
             (700, 20, 9_000, true),
-            (700, 100, 9_000, false),
+            (700, 100, 9_000, true),
+            (700, 200, 9_000, false),
+            (7_000, 1_000, 9_000, false),
             (700, 20, 600, false),
             (15, 0, 9_000, false),
             (60, 0, 9_000, true),

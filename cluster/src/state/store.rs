@@ -258,6 +258,19 @@ impl Store {
         self.inner.snapshots().newest.clone()
     }
 
+    /// The room to keep for the next snapshot: the length of the last one, unless the state has shrunk since.
+    pub(crate) fn next_snapshot_bytes(&self) -> u64 {
+        self.snapshot().map_or(0, |last| last.bytes.min(2 * self.inner.shown.load().bytes()))
+    }
+
+    /// Checks a snapshot that [`Store::open_snapshot`] does not check, and replaces it if it is damaged.
+    pub(crate) async fn check_long_snapshot(&self) -> Result<(), Fault> {
+        if self.snapshot().is_some_and(|snapshot| snapshot.bytes > CHECKED_BYTES) {
+            self.open_checked(true).await?;
+        }
+        Ok(())
+    }
+
     /// Whether a new snapshot is worth its cost.
     pub(crate) fn is_snapshot_due(&self) -> bool {
         self.inner.snapshots().is_due(&self.inner.shown.load())
@@ -282,12 +295,18 @@ impl Store {
     /// # Errors
     /// When the disk failed; the node must stop.
     pub async fn open_snapshot(&self) -> Result<Option<(SnapshotInfo, SnapshotReader)>, Fault> {
+        self.open_checked(self.inner.has_read_failed.swap(false, Ordering::Relaxed)).await
+    }
+
+    async fn open_checked(
+        &self,
+        even_if_long: bool,
+    ) -> Result<Option<(SnapshotInfo, SnapshotReader)>, Fault> {
         let Some(info) = self.snapshot() else { return Ok(None) };
         let whole = self
             .on_media("checking a snapshot", move |inner| {
                 let id = info.id();
-                let is_checked =
-                    inner.has_read_failed.swap(false, Ordering::Relaxed) || info.bytes <= CHECKED_BYTES;
+                let is_checked = even_if_long || info.bytes <= CHECKED_BYTES;
                 let good = match inner.media.open_snapshot(&id) {
                     Ok((input, _)) => !is_checked || snapshot::verify(input).is_ok(),
                     Err(_) => false,

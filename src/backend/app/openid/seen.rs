@@ -9,7 +9,14 @@ use crate::domain::{AccountId, Lifetime, Timestamp};
 
 /// The values that were used in each account.
 #[derive(Default)]
-pub(super) struct Seen(Mutex<BTreeMap<AccountId, OfAccount>>);
+pub(super) struct Seen(Mutex<Accounts>);
+
+#[derive(Default)]
+struct Accounts {
+    all: BTreeMap<AccountId, OfAccount>,
+    /// When accounts with only expired digests were last removed.
+    swept_at: Timestamp,
+}
 
 /// Digests, with the time until which each must be remembered.
 #[derive(Default)]
@@ -25,6 +32,7 @@ const MAX_OF_ACCOUNT: usize = 250_000;
 const FEW: usize = 1_000;
 /// With this many accounts, those with only expired digests are removed.
 const MANY_ACCOUNTS: usize = 1_000;
+const BETWEEN_SWEEPS: Lifetime = Lifetime::from_secs(60);
 
 impl Seen {
     /// Whether this value is used for the first time. It is remembered until `until`.
@@ -37,10 +45,11 @@ impl Seen {
     ) -> bool {
         let id = id_of(parts);
         let mut accounts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if accounts.len() >= MANY_ACCOUNTS && !accounts.contains_key(&account) {
-            accounts.retain(|_, own| own.until.values().any(|until| now < *until));
+        if accounts.all.len() >= MANY_ACCOUNTS && accounts.swept_at.plus(BETWEEN_SWEEPS) <= now {
+            accounts.all.retain(|_, own| own.until.values().any(|until| now < *until));
+            accounts.swept_at = now;
         }
-        let own = accounts.entry(account).or_default();
+        let own = accounts.all.entry(account).or_default();
         let (swept_at, left) = own.swept;
         // At most once a second, so that a flood of requests does not hold the lock.
         if own.until.len() >= left.saturating_mul(2).clamp(FEW, MAX_OF_ACCOUNT)

@@ -66,7 +66,9 @@ impl App {
             if self.cluster.is_leader() && self.has_history() {
                 match self.shorten_trails(&mut keeper).await {
                     // A very long trail is shortened in steps, in turn with the others.
-                    Ok(is_shorter) => has_more = is_shorter || keeper.next.is_some(),
+                    Ok(true) => has_more = true,
+                    // After a failure the walk pauses, because each round tries that trail again.
+                    Ok(false) => has_more = keeper.next.is_some() && self.waiting_trails() == 0,
                     Err(failure) => {
                         tracing::debug!(%failure, "cannot move old audit records to files");
                         keeper = Keeper::default();

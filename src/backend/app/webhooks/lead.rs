@@ -4,7 +4,7 @@
 //! Thousands of accounts may have webhooks, and most of them are idle. So the leader reads an account only when the digest of its
 //! rows has changed, or when the pause of one of its receivers is over.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -12,6 +12,7 @@ use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant};
 
 use super::endpoint::{Answer, Change, Endpoint};
+use crate::app::changed_accounts::ChangedAccounts;
 use crate::domain::audit::{self, Trail};
 use crate::domain::leader_work::{self, Work};
 use crate::domain::webhook::{self, Progress, WebhookState};
@@ -40,6 +41,9 @@ pub(super) struct Lead {
     /// Nothing is sent before this time, because another node is about to lead.
     pub(super) held_until: Option<Instant>,
     accounts: BTreeMap<AccountId, Receivers>,
+    changed: ChangedAccounts,
+    /// See [`Receivers::is_active`].
+    active: BTreeSet<AccountId>,
 }
 
 /// The receivers of an account.
@@ -99,29 +103,26 @@ impl Sending {
         if self.lock().is_held() {
             return Vec::new();
         }
-        let accounts = match leader_work::accounts_with(rows, Work::Webhooks) {
-            Ok(accounts) => accounts,
-            Err(rejection) => {
-                tracing::error!(%rejection, "it cannot be read which accounts have webhooks");
-                return Vec::new();
-            }
-        };
         let mut due = Vec::new();
-        for account in &accounts {
-            let digest = rows.group_digest(account.as_bytes());
-            if self.lock().is_at_rest(*account, digest) {
+        let accounts = self.lock().take_accounts(rows);
+        for account in accounts {
+            if !leader_work::has(rows, account, Work::Webhooks) {
+                self.lock().forget(account);
                 continue;
             }
-            match read(rows, *account) {
-                Ok((last, states)) => due.extend(self.lock().look_at(*account, digest, last, &states)),
-                Err(rejection) => {
-                    tracing::error!(%account, %rejection, "the webhooks of an account cannot be read");
-                    // A retry would fail too, until the rows change.
-                    self.lock().account(*account).looked = Some(Look { digest, next: None });
+            let digest = rows.group_digest(account.as_bytes());
+            if !self.lock().is_at_rest(account, digest) {
+                match read(rows, account) {
+                    Ok((last, states)) => due.extend(self.lock().look_at(account, digest, last, &states)),
+                    Err(rejection) => {
+                        tracing::error!(%account, %rejection, "the webhooks of an account cannot be read");
+                        // A retry would fail too, until the rows change.
+                        self.lock().account(account).looked = Some(Look { digest, next: None });
+                    }
                 }
             }
+            self.lock().note_activity(account);
         }
-        self.lock().forget_others(&accounts);
         due
     }
 }
@@ -174,17 +175,30 @@ impl Lead {
         due
     }
 
-    /// Drops accounts without webhooks. `accounts` has all accounts with webhooks, sorted; each of them is in `self.accounts`.
-    fn forget_others(&mut self, accounts: &[AccountId]) {
-        if self.accounts.len() > accounts.len() {
-            self.accounts.retain(|account, _| accounts.binary_search(account).is_ok());
+    /// The accounts that have changed or are active.
+    fn take_accounts(&mut self, rows: &View) -> BTreeSet<AccountId> {
+        &self.changed.take(rows) | &self.active
+    }
+
+    fn note_activity(&mut self, account: AccountId) {
+        if self.accounts.get(&account).is_some_and(Receivers::is_active) {
+            self.active.insert(account);
+        } else {
+            self.active.remove(&account);
         }
+    }
+
+    /// Drops an account without webhooks.
+    fn forget(&mut self, account: AccountId) {
+        self.accounts.remove(&account);
+        self.active.remove(&account);
     }
 
     /// The progress that is to be stored now, by account.
     pub(super) fn take_progress(&mut self, is_last: bool) -> Vec<(AccountId, Vec<Progress>)> {
-        let accounts = self.accounts.iter_mut();
-        let taken = accounts.map(|(account, receivers)| (*account, receivers.take_progress(is_last)));
+        let take =
+            |account: &AccountId| Some((*account, self.accounts.get_mut(account)?.take_progress(is_last)));
+        let taken = self.active.iter().filter_map(take);
         taken.filter(|(_, progress)| !progress.is_empty()).collect()
     }
 
@@ -197,12 +211,19 @@ impl Lead {
                 endpoint.written(progress);
             } else {
                 endpoint.change = Change::Sent;
+                self.active.insert(account);
             }
         }
     }
 }
 
 impl Receivers {
+    /// Whether they need the leader without a change of the rows: one is due, is being sent to, or has progress to store.
+    fn is_active(&self) -> bool {
+        self.looked.as_ref().is_some_and(|look| look.next.is_some())
+            || self.endpoints.values().any(|endpoint| endpoint.is_busy || endpoint.change > Change::None)
+    }
+
     fn take_progress(&mut self, is_last: bool) -> Vec<Progress> {
         let change = self.endpoints.values().map(|endpoint| endpoint.change).max().unwrap_or(Change::None);
         let is_time = match change {
@@ -238,7 +259,9 @@ impl Busy {
             return None;
         }
         let (account, webhook) = self.key;
-        lead.accounts.get_mut(&account)?.endpoints.get_mut(&webhook).map(act)
+        let done = lead.accounts.get_mut(&account)?.endpoints.get_mut(&webhook).map(act);
+        lead.note_activity(account);
+        done
     }
 }
 
@@ -338,6 +361,19 @@ mod tests {
         assert!(catch_unwind(run).is_err());
         assert!(!sending.lock().is_busy());
         assert_eq!(sending.due(&state.view()), [other]);
+    }
+
+    #[test]
+    fn idle_accounts_are_not_visited() {
+        let (state, sending, keys) = begin();
+        assert_eq!(sending.due(&state.view()), keys);
+        for key in keys {
+            send(&state, &sending, key);
+            Busy::new(&sending, TERM, key).with(|endpoint| endpoint.change = Change::Sent);
+        }
+        assert_eq!(sending.lock().take_progress(true).len(), 2);
+        assert!(sending.due(&state.view()).is_empty());
+        assert!(sending.lock().take_accounts(&state.view()).is_empty());
     }
 
     #[test]
