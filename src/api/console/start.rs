@@ -89,7 +89,9 @@ async fn start(api: &Api, call: &Call) -> Answer {
     }
     // If this browser had a session before, the sign-in is for the same account.
     let before = cookies(call, is_secure).into_iter().map(|(account, _)| account);
-    let known = before.chain(base.root).find(|id| account::open_account(&view, *id).is_ok());
+    let exists =
+        |id: &AccountId| matches!(account::open_account(&view, *id), Ok(_) | Err(Rejection::Restoring));
+    let known = before.chain(base.root).find(exists);
     match known {
         Some(id) => redirect(&sign_in_page(address, id)),
         None => ask(StatusCode::OK, &Start::default()),

@@ -26,6 +26,7 @@ use super::{ANSWER, App, Failure, ROUND, Trails, on_disk};
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 use crate::domain::audit::block::RECORDS;
 use crate::domain::audit::{Chain, MAX_TEXT, Released};
+use crate::domain::rows::Ungated;
 use crate::domain::{AccountId, restore};
 use crate::replica::Consistency;
 
@@ -150,7 +151,7 @@ impl App {
         sources: &mut [NodeId],
         deadline: Instant,
     ) -> Result<Copied, Failure> {
-        let extent = Extent::of(&self.cluster.view(), chain)?;
+        let extent = Extent::of(&Ungated(&self.cluster.view()), chain)?;
         let files = self.files_of(chain);
         let proof = on_disk(move || files.proof_of(number, extent.released)).await?;
         let by_itself = self.trails.is_nowhere(chain, number + 1).then_some(Proof::Whole);

@@ -22,7 +22,7 @@ use super::files::{Extent, TrailFiles};
 use super::{LackedBlocks, TrailStatus, Trails, chains_of};
 use crate::domain::audit::block::number_of;
 use crate::domain::audit::{Chain, Released, Trail};
-use crate::domain::rows::check_available;
+use crate::domain::rows::Ungated;
 use crate::domain::{AccountId, Read};
 
 /// A trail as a key, for sorting: acts before checks.
@@ -80,8 +80,8 @@ impl KnownTrails {
 }
 
 impl Trails {
-    /// Brings the knowledge of all trails up to date; reads files only if the rows have changed. Returns the trails whose files contain records that
-    /// expired long ago, with the first record that is kept.
+    /// Brings the knowledge of all trails up to date; reads files only if the rows have changed. Returns the trails whose files
+    /// contain records that expired long ago, with the first record that is kept.
     pub(super) fn look_at_all(&self, cluster: &Cluster) -> Vec<(Chain, u64)> {
         let (mut over, mut is_complete) = (Vec::new(), true);
         let mut changed = self.changed.lock().unwrap_or_else(PoisonError::into_inner);
@@ -89,15 +89,13 @@ impl Trails {
         keys.extend(changed.take(&cluster.view()).into_iter().flat_map(chains_of).map(key));
         for chain in keys.into_iter().map(chain_of) {
             let files = TrailFiles::new(cluster.blobs(), chain, Arc::clone(&self.writing));
-            match self.look(&files, &cluster.view()) {
+            // A restore does not change the files that the rows name, and must not keep nodes from being replaced.
+            match self.look(&files, &Ungated(&cluster.view())) {
                 Ok(first) => over.extend(first.map(|first| (chain, first))),
                 Err(error) => {
                     is_complete = false;
                     changed.put_back(chain.account);
-                    // During a restore, the error is expected.
-                    if check_available(&cluster.view(), chain.account).is_ok() {
-                        tracing::warn!(%error, account = %chain.account, "cannot look at files of old audit records");
-                    }
+                    tracing::warn!(%error, account = %chain.account, "cannot look at files of old audit records");
                 }
             }
         }

@@ -114,6 +114,8 @@ impl Sending {
             if !self.lock().is_at_rest(account, digest) {
                 match read(rows, account) {
                     Ok((last, states)) => due.extend(self.lock().look_at(account, digest, last, &states)),
+                    // The end of the restore changes the rows.
+                    Err(Rejection::Restoring) => {}
                     Err(rejection) => {
                         tracing::error!(%account, %rejection, "the webhooks of an account cannot be read");
                         // A retry would fail too, until the rows change.
