@@ -32,7 +32,7 @@ use serde::{Deserialize, Serialize};
 use super::audit::session_of;
 use super::authority::{Caller, Me, permission, system_only};
 use super::factor::FactorKind;
-use super::rows::tables;
+use super::rows::{Ungated, tables};
 use super::rule::{Callers, Rule, SESSION, Spec, UNAUDITED};
 use super::session::{NewSession, Succession};
 use super::{
@@ -435,7 +435,7 @@ pub fn passkeys_lost(rows: &dyn Read, before: &Base, after: Option<&Base>) -> Re
     let mut lost = 0;
     let mut next = account::next(rows, None);
     while let Some(account) = next {
-        for (_, row) in tables::FACTOR.scan(rows, account, &[], None, usize::MAX)? {
+        for (_, row) in tables::FACTOR.scan(&Ungated(rows), account, &[], None, usize::MAX)? {
             if let FactorKind::Passkey(passkey) = row.value.kind {
                 let is_used = |base: &Base| base.takes_passkeys_of(passkey.host.as_str());
                 lost += usize::from(is_used(before) && !after.is_some_and(is_used));
