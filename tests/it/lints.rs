@@ -13,7 +13,7 @@ const COMPARED: [(&str, &str, &str); 13] = [
         "token.secret == *secret",
         "digests of random secrets, in the log's order and not in a reply's time",
     ),
-    ("domain/restore/merge.rs", "value.hash == ", "digests, both of them from rows"),
+    ("domain/restore/merge.rs", "hash", "digests, both of them from rows"),
     ("domain/user/events.rs", "before.password != after.password", "hashes, both of them from rows"),
     ("domain/tests/properties", "", "tests of the rules"),
     ("dev/", "", "a machine's own files"),

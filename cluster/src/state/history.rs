@@ -94,8 +94,10 @@ impl History {
     /// Builds a history from the items of [`History::ended_after`], in any order.
     pub(super) fn from_parts(mut parts: Vec<(u64, LogTime, Row)>) -> Self {
         parts.sort_unstable_by(|a, b| (a.0, &a.2).cmp(&(b.0, &b.2)));
-        // A command can end only one row of each key.
-        parts.dedup_by(|a, b| a.0 == b.0 && a.2.key() == b.2.key());
+        // Revisions begin with 1. A command has one time, and ends only one row of each key. Other parts are damage,
+        // which the caller notices by the length.
+        parts.retain(|(ended, ..)| *ended > 0);
+        parts.dedup_by(|a, b| a.0 == b.0 && (a.1 != b.1 || a.2.key() == b.2.key()));
         let mut history = Self::default();
         for command in parts.chunk_by(|a, b| a.0 == b.0) {
             let replaced: Vec<Row> = command.iter().map(|(_, _, row)| row.clone()).collect();
