@@ -44,10 +44,10 @@ def change(node: Any, account: Any) -> int:
     return made
 
 
-def rest(node: Any, goal_mb: float) -> float:
-    """Seconds until the node's memory is down to the goal, or `REST_S`."""
+def rest(node: Any, goal_mb: float, disk_goal_mb: float) -> float:
+    """Seconds until the node's memory and disk are down to the goals, or `REST_S`."""
     begun, seconds = time.monotonic(), 0
-    while rss_mb(node.pid) > goal_mb and time.monotonic() - begun < REST_S:
+    while (rss_mb(node.pid) > goal_mb or disk_mb(node.data) > disk_goal_mb) and time.monotonic() - begun < REST_S:
         time.sleep(1)
         seconds += 1
         if seconds % PROGRESS_S == 0:
@@ -74,7 +74,7 @@ def burst(bench: Any) -> None:
         # The memory of password hashes would count in the first figure, but not after the later starts.
         restart(node)
         time.sleep(SETTLED_S)
-        before = footprint("before")
+        before, disk_before = footprint("before"), disk_mb(node.data)
         figures.add("changes", change(node, account), "")
         footprint("after the burst")
         cluster.settings.update(clock)
@@ -82,7 +82,7 @@ def burst(bench: Any) -> None:
         # The token has expired, so the cluster's time has moved.
         expect(401, node.url, "GET", account.base, account.root)
         footprint("two days later")
-        figures.add("idle for", rest(node, before + ALLOWED_MB), "s")
+        figures.add("idle for", rest(node, before + ALLOWED_MB, disk_before + ALLOWED_MB), "s")
         figures.add("memory above that before", footprint("after the rest") - before, "MB", at_most=ALLOWED_MB)
         figures.add("next start", restart(node), "s")
         time.sleep(SETTLED_S)
