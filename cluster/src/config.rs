@@ -27,7 +27,7 @@ pub struct Config {
     pub names: Vec<String>,
     /// Heartbeats and elections; *same*.
     pub timing: Timing,
-    /// The fewest entries between two snapshots. A large snapshot also waits for the log to grow by a share of it.
+    /// Entries between two snapshots of a small state. Otherwise the length of the log decides, see `state/schedule.rs`.
     pub snapshot_every: u64,
     /// Entries kept in the log though a snapshot has them, for followers that are a little late.
     pub log_kept: u64,

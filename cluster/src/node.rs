@@ -361,17 +361,17 @@ async fn watch_disk(core: Weak<Core>, mut durability: watch::Receiver<Durability
     }
 }
 
-/// Replaces snapshots that are damaged, or much larger than the state. An idle node would keep them for days.
+/// Writes the snapshots that Raft does not ask for, because it only counts entries. Also replaces a damaged one.
 async fn maintain_snapshots(core: Weak<Core>) {
     let mut next_check = Instant::now() + FIRST_CHECK;
     loop {
-        time::sleep(BETWEEN_SHRINKS).await;
+        time::sleep(BETWEEN_LOOKS).await;
         let Some(core) = core.upgrade().filter(|core| !core.is_stopping()) else { return };
         if core.space.is_short() {
             continue;
         }
         // `watch_raft` and `watch_disk` report the errors.
-        if core.store.has_oversized_snapshot() {
+        if core.store.is_snapshot_urgent() {
             drop(core.raft.trigger().snapshot().await);
         } else if Instant::now() >= next_check {
             drop(core.store.check_long_snapshot().await);
@@ -393,7 +393,7 @@ async fn recover(core: Arc<Core>, is_recovered: Arc<AtomicBool>) {
     }
 }
 
-const BETWEEN_SHRINKS: Duration = Duration::from_secs(10);
+const BETWEEN_LOOKS: Duration = Duration::from_secs(10);
 /// Not at the start, when the node has to catch up.
 const FIRST_CHECK: Duration = Duration::from_mins(10);
 const BETWEEN_CHECKS: Duration = Duration::from_hours(24);

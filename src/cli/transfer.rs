@@ -25,6 +25,8 @@ const LONGEST: Duration = Duration::from_hours(48);
 const PART_BYTES: usize = 256 * 1024;
 /// Longer than any error answer.
 const MAX_REFUSAL_BYTES: usize = 64 * 1024;
+const INTERRUPTED: &str = "the connection to the node broke, and the outcome is unknown: the cluster may still finish the \
+                           restore. If it does, the account's audit log has the event `account.restore`";
 
 type Body = BoxBody<Bytes, io::Error>;
 
@@ -117,9 +119,11 @@ async fn exchange(config: &Config, request: Request<Body>) -> Result<Response<In
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
     // The task ends when the reply's body has been read.
     tokio::spawn(connection);
+    let is_upload = request.method() == Method::POST;
     let answered = timeout(LONGEST, sender.send_request(request)).await;
     let answered = answered.map_err(|late| ask::no_answer(config, &late.into()))?;
-    answered.map_err(broken)
+    answered
+        .map_err(|error| if is_upload { format!("{INTERRUPTED} ({error})").into() } else { broken(error) })
 }
 
 async fn text(mut response: Response<Incoming>) -> Result<String, Failure> {

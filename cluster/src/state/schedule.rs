@@ -26,16 +26,28 @@ impl Kept {
         self.logged = state.logged;
     }
 
+    /// Whether to write the snapshot that Raft asks for after a number of entries.
     pub(super) fn is_due(&self, state: &State) -> bool {
-        let Some(newest) = &self.newest else { return true };
+        self.newest.as_ref().is_none_or(|newest| newest.bytes <= SMALL_BYTES)
+            || self.has_grown(state, 0)
+            || self.is_oversized(state)
+    }
+
+    /// Whether to write one before that: the entries are long, or the state has shrunk.
+    pub(super) fn is_urgent(&self, state: &State) -> bool {
+        self.has_grown(state, LONG_LOG_BYTES) || self.is_oversized(state)
+    }
+
+    /// Whether the log has grown by its share of the newest snapshot, and by `at_least` bytes.
+    fn has_grown(&self, state: &State, at_least: u64) -> bool {
+        let (revision, bytes) = self.newest.as_ref().map_or((0, 0), |newest| (newest.revision, newest.bytes));
         // The bytes that were logged before the start are not known.
-        let at_least = state.revision().saturating_sub(newest.revision) * SHORT_COMMAND_BYTES;
-        let grown = state.logged.saturating_sub(self.logged).max(at_least);
-        newest.bytes <= SMALL_BYTES || grown >= newest.bytes / SHARE || self.is_oversized(state)
+        let estimate = state.revision().saturating_sub(revision) * SHORT_COMMAND_BYTES;
+        state.logged.saturating_sub(self.logged).max(estimate) >= at_least.max(bytes / SHARE)
     }
 
     /// Whether a snapshot is much larger than a new one would be.
-    pub(super) fn is_oversized(&self, state: &State) -> bool {
+    fn is_oversized(&self, state: &State) -> bool {
         self.newest.as_ref().is_some_and(|newest| {
             newest.applied != state.applied()
                 && newest.bytes.max(self.older_bytes) > 2 * state.bytes() + SMALL_BYTES
@@ -47,6 +59,7 @@ impl Kept {
 const SHARE: u64 = 4;
 /// Snapshots up to this length cost too little to count.
 const SMALL_BYTES: u64 = 4 << 20;
+const LONG_LOG_BYTES: u64 = 32 << 20;
 const SHORT_COMMAND_BYTES: u64 = 128;
 
 #[cfg(test)]
@@ -76,6 +89,16 @@ mod tests {
         assert!(kept.is_due(&state));
         let (kept, state) = after_snapshot(SMALL_BYTES);
         assert!(kept.is_due(&state));
+    }
+
+    #[test]
+    fn a_long_log_does_not_wait_for_a_number_of_entries() {
+        let (kept, mut state) = after_snapshot(8 * MIB);
+        state.logged += LONG_LOG_BYTES - 1;
+        assert!(!kept.is_urgent(&state));
+        state.logged += 1;
+        assert!(kept.is_urgent(&state) && kept.is_due(&state));
+        assert!(Kept::default().is_urgent(&state), "also the first one");
     }
 
     #[test]

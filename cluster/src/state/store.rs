@@ -276,9 +276,9 @@ impl Store {
         self.inner.snapshots().is_due(&self.inner.shown.load())
     }
 
-    /// Whether the state has shrunk so much that a new snapshot frees disk space.
-    pub(crate) fn has_oversized_snapshot(&self) -> bool {
-        self.inner.snapshots().is_oversized(&self.inner.shown.load())
+    /// Whether a new snapshot frees so much disk space that it should not wait for more entries.
+    pub(crate) fn is_snapshot_urgent(&self) -> bool {
+        self.inner.snapshots().is_urgent(&self.inner.shown.load())
     }
 
     /// Whether an entry without commands would forget expired records.

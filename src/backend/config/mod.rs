@@ -101,7 +101,7 @@ pub struct Config {
     pub max_in_flight: usize,
     /// Commands in flight on the leader for one account; further ones are answered with 503.
     pub max_in_flight_per_account: usize,
-    /// The fewest log entries between two snapshots.
+    /// Log entries between two snapshots, while these are small.
     pub snapshot_every: u64,
     /// The schedule of automatic backups.
     pub backup: Option<BackupSchedule>,

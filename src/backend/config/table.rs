@@ -235,7 +235,7 @@ pub const SETTINGS: [Setting; 66] = [
     setting("hash_queue", "256", "number of password hashes that may wait for a thread"),
     setting("max_in_flight", "4096", "number of writes that the leader handles at the same time"),
     setting("max_in_flight_per_account", "512", "the same for one account"),
-    setting("snapshot_every", "10000", "minimum number of log entries between two snapshots"),
+    setting("snapshot_every", "10000", "number of log entries between two snapshots, while these are small"),
     setting(
         "backup_folder",
         "",

@@ -47,6 +47,7 @@ impl App {
         while !self.is_stopping.load(Ordering::Relaxed) {
             let view = self.cluster.view();
             if check_available(&view, account).is_ok() {
+                tracing::info!(%account, "the restore is finished");
                 return Ok(view.revision());
             }
             drop(view);
