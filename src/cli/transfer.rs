@@ -122,8 +122,9 @@ async fn exchange(config: &Config, request: Request<Body>) -> Result<Response<In
     let is_upload = request.method() == Method::POST;
     let answered = timeout(LONGEST, sender.send_request(request)).await;
     let answered = answered.map_err(|late| ask::no_answer(config, &late.into()))?;
-    answered
-        .map_err(|error| if is_upload { format!("{INTERRUPTED} ({error})").into() } else { broken(error) })
+    answered.map_err(|error| {
+        if is_upload && !error.is_parse() { format!("{INTERRUPTED} ({error})").into() } else { broken(error) }
+    })
 }
 
 async fn text(mut response: Response<Incoming>) -> Result<String, Failure> {
