@@ -28,6 +28,8 @@ ACTIVE = 100_000
 WITH_WRITES = {**MIX, "write": 1}
 # A node with less than this share of a core has finished what filling left to do.
 QUIET = 0.1
+# After ten million users, audit records move to files for minutes, and a snapshot follows.
+SETTLE_S = 600
 
 
 def with_users(cluster: Any, count: int, limit_s: float) -> tuple[int, Load]:
@@ -53,7 +55,7 @@ def shares(pids: list[int], seconds: float) -> list[float]:
 def idle(figures: Figures, small: Any, large: Any) -> None:
     """Of the busiest node, which is usually the leader."""
     begun = time.monotonic()
-    while (share := max(shares(large.pids, IDLE_S / 6))) > QUIET and time.monotonic() - begun < 2 * IDLE_S:
+    while (share := max(shares(large.pids, IDLE_S / 6))) > QUIET and time.monotonic() - begun < SETTLE_S:
         say(f"  still busy after {time.monotonic() - begun:.0f} s: {100 * share:.0f} % of a core")
     used = shares(small.pids + large.pids, IDLE_S)
     figures.add("idle node, small cluster", 100 * max(used[: len(small.pids)]), "% of a core")
