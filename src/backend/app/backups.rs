@@ -166,7 +166,7 @@ impl App {
     }
 
     /// Restores an account to its state in a backup, except for data of which the cluster knows better: see
-    /// [`restore`](crate::domain::restore).
+    /// [`restore`].
     pub async fn restore_account(
         self: &Arc<Self>,
         account: AccountId,
