@@ -33,7 +33,7 @@ pub struct Call {
     /// The remaining allowance of the rate limit, once it is known.
     left: Left,
     parameters: Vec<(&'static str, String)>,
-    headers: HeaderMap,
+    pub(super) headers: HeaderMap,
     query: Option<String>,
     body: Bytes,
     asker: Asker,

@@ -25,6 +25,7 @@ pub mod seen;
 pub mod setup_page;
 pub mod signed;
 mod typed;
+mod ui;
 
 use std::sync::Arc;
 

@@ -9,7 +9,9 @@ use warp::http::StatusCode;
 use warp::http::header::{CONTENT_SECURITY_POLICY, ETAG, HeaderName, HeaderValue, LOCATION, REFERRER_POLICY};
 use warp::reply::Response;
 
-use super::call::REVISION;
+use super::call::{Call, REVISION};
+use super::ui::encoding::Encoding;
+use super::ui::icons;
 use crate::clock::LogTime;
 use crate::domain::Timestamp;
 use crate::http::json;
@@ -20,7 +22,17 @@ use crate::http::problem::Problem;
 /// # Errors
 /// When its template fails; the log says why.
 pub fn page(status: StatusCode, page: &impl Template, policy: &'static str) -> Result<Response, Problem> {
-    page_of(status, page.render(), policy)
+    page_of(status, page.render(), policy, Encoding::Identity)
+}
+
+/// Like [`page`], and compressed if that is safe for this request.
+pub fn compressed_page(
+    call: &Call,
+    status: StatusCode,
+    page: &impl Template,
+    policy: &'static str,
+) -> Result<Response, Problem> {
+    page_of(status, page.render(), policy, Encoding::for_page(&call.headers))
 }
 
 /// Not generic, so that it is compiled once.
@@ -28,12 +40,13 @@ fn page_of(
     status: StatusCode,
     text: askama::Result<String>,
     policy: &'static str,
+    encoding: Encoding,
 ) -> Result<Response, Problem> {
     let text = text.map_err(|error| {
-        tracing::error!(%error, "a page could not be made");
+        tracing::error!(%error, "cannot render a page");
         Problem::internal()
     })?;
-    let mut response = crate::http::response(status, "text/html; charset=utf-8", text.into());
+    let mut response = encoding.response(status, "text/html; charset=utf-8", icons::embed(text).into());
     let headers = response.headers_mut();
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     headers.insert(HeaderName::from_static("x-frame-options"), HeaderValue::from_static("DENY"));

@@ -1,7 +1,6 @@
-//! Shared parts of all pages: the navigation, the signed-in user, and the result of the last change.
+//! Shared parts of all pages: the title, the result of the last change, and error pages.
 
 use askama::Template;
-use conclave_cluster::state::View;
 use serde_json::Value;
 use warp::http::StatusCode;
 use warp::http::header::{HeaderValue, RETRY_AFTER};
@@ -9,39 +8,17 @@ use warp::reply::Response;
 
 use super::assets;
 use super::audit::labels;
+use super::navigation::{CLUSTER, Navigation};
+pub(super) use super::navigation::{Section, home};
 use super::page::Page;
-use super::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST, all_here};
+use super::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
 use crate::api::openid::redirect;
-use crate::api::openid::visit::{cookie, cookie_name, host_of, is_secure, set_cookie};
+use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
 use crate::api::{Answer, reply};
-use crate::app::Caller;
 use crate::app::openid::IssuerUrls;
-use crate::domain::authority::{self, permission};
-use crate::domain::openid::settings;
-use crate::domain::{AccountId, Rejection, operator};
+use crate::domain::AccountId;
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
 use crate::http::query::{all_pairs, encode};
-
-/// A section of the console in the navigation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Section {
-    Overview,
-    Users,
-    Groups,
-    Roles,
-    Applications,
-    Services,
-    Check,
-    Audit,
-    Webhooks,
-    Statistics,
-    Mail,
-    Settings,
-    /// The nodes, for operators.
-    Cluster,
-    /// The user's own pages.
-    Me,
-}
 
 /// The shared parts of a page.
 pub(super) struct Frame {
@@ -49,15 +26,9 @@ pub(super) struct Frame {
     /// The name of the account, as on its sign-in page.
     pub(super) site: String,
     pub(super) account: AccountId,
-    pub(super) user: String,
-    /// The start page of the user.
-    pub(super) home: String,
-    /// The links of the navigation: address, label, and whether it is the current section.
-    pub(super) sections: Vec<(String, &'static str, bool)>,
+    pub(super) navigation: Navigation,
     /// Whether it is one of the user's own pages.
     pub(super) is_own: bool,
-    /// Users who are signed in to other accounts in this browser: the start page of each, and a label.
-    pub(super) elsewhere: Vec<(String, String)>,
     pub(super) notice: Option<Notice>,
     /// The idempotency key, a hidden field: a form that is sent twice acts only once. All forms of a page may share it, because
     /// the address and the fields also identify a request.
@@ -98,98 +69,35 @@ struct Message<'p> {
 }
 
 /// Scripts and styles may come only from this node, and only our own Trusted Types policy may turn text into markup.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
+pub(super) const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
     connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'; \
     require-trusted-types-for 'script'; trusted-types console";
-/// The pages for operators, which belong to no account.
-const CLUSTER: &str = "/console/cluster";
 /// The name of the cookie with the result of the last change.
 const NOTICE: &str = "notice";
 /// The code of a problem that only an operator can solve.
 pub(super) const NO_ADDRESS: &str = "no_address";
 
-impl Section {
-    /// All sections, with the last part of their address, their label, and the required permission.
-    const ALL: [(Self, &str, &str, &str); 12] = [
-        (Self::Overview, "", "Overview", permission::READ_USERS),
-        (Self::Users, "/users", "Users", permission::READ_USERS),
-        (Self::Groups, "/groups", "Groups", permission::READ_GROUPS),
-        (Self::Roles, "/roles", "Roles", permission::READ_ROLES),
-        (Self::Applications, "/applications", "Applications", permission::READ_CLIENTS),
-        (Self::Services, "/service-accounts", "Service accounts", permission::READ_SERVICES),
-        (Self::Check, "/check", "Check", permission::CHECK),
-        (Self::Audit, "/audit", "Audit log", permission::READ_AUDIT),
-        (Self::Webhooks, "/webhooks", "Webhooks", permission::READ_WEBHOOKS),
-        (Self::Statistics, "/statistics", "Statistics", permission::READ_AUDIT),
-        (Self::Mail, "/mail", "Mail", permission::READ_USERS),
-        (Self::Settings, "/settings", "Settings", permission::READ_SETTINGS),
-    ];
-}
-
 impl Frame {
     pub(super) fn new(page: &Page<'_>, section: Section, title: impl Into<String>) -> Result<Self, Problem> {
-        let account = page.account;
-        let mut sections = Vec::new();
-        for (of, path, label, permission) in Section::ALL {
-            // The overview is useful for every user who has another section.
-            if of == Section::Overview || page.holds(permission)? {
-                sections.push((format!("/console/{account}{path}"), label, of == section));
-            }
-        }
-        if sections.len() == 1 {
-            sections.clear();
-        }
-        if operator::rights(page.view, account, &page.caller.principal())?.is_some() {
-            sections.push((CLUSTER.to_owned(), "Cluster", section == Section::Cluster));
-        }
-        let mut elsewhere = Vec::new();
-        for caller in all_here(page.api, page.call, page.view, is_secure(page.issuer))? {
-            if caller.account() != account {
-                let site = brand(page.view, caller.account())?;
-                let site = site.unwrap_or_else(|| caller.account().to_string());
-                elsewhere.push((home(page.view, &caller)?, format!("{}, {site}", caller.name())));
-            }
-        }
-        let endpoints = &page.issuer.endpoints;
+        let (account, navigation) = (page.account, Navigation::new(page, section)?);
+        let base = page.issuer.endpoints.split("/oidc/").next().unwrap_or_default();
         Ok(Self {
             title: title.into(),
-            site: brand(page.view, account)?.unwrap_or_else(|| host_of(endpoints).to_owned()),
+            site: navigation.site.clone(),
             account,
-            user: page.caller.name().to_owned(),
-            home: home(page.view, page.caller)?,
-            sections,
+            navigation,
             is_own: section == Section::Me,
-            elsewhere,
             notice: notice(page),
             once: page.app.draw_id(&page.call.request_once())?.to_string(),
-            api: format!("{}/v1/accounts/{account}", endpoints.split("/oidc/").next().unwrap_or_default()),
+            api: format!("{base}/v1/accounts/{account}"),
             style: assets::STYLE.path(),
             script: assets::SCRIPT.path(),
         })
     }
 
-    /// Whether the navigation has a section with this label, so that links to its pages work.
-    pub(super) fn leads_to(&self, label: &str) -> bool {
-        self.sections.iter().any(|(_, own, _)| *own == label)
-    }
-}
-
-/// The name of an account, from its settings.
-fn brand(view: &View, account: AccountId) -> Result<Option<String>, Rejection> {
-    Ok(settings::brand(view, account)?.map(|(brand, _)| brand.name.to_string()))
-}
-
-/// The start page of a user: the console, or the user's own pages if the user may not see anything else.
-pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
-    let account = caller.account();
-    for (.., permission) in Section::ALL {
-        if authority::holds(view, account, &caller.principal(), permission)? {
-            return Ok(format!("/console/{account}"));
-        }
-    }
-    match operator::rights(view, account, &caller.principal())? {
-        Some(_) => Ok(CLUSTER.to_owned()),
-        None => Ok(format!("/me/{account}")),
+    /// Whether the user may open a section, so that links to its pages work.
+    pub(super) fn leads_to(&self, section: Section) -> bool {
+        self.navigation.has(section)
     }
 }
 
@@ -253,21 +161,21 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     let is_unknown = problem.extra().get(OUTCOME_UNKNOWN) == Some(&Value::Bool(true));
     let is_stale = problem.status() == StatusCode::PRECONDITION_FAILED;
     let title = match problem.status() {
-        _ if problem.code() == SIGN_IN_FIRST => "Sign in to go on",
-        _ if problem.code() == NO_ADDRESS => "This cluster has no address yet",
-        _ if is_unknown => "No answer came in time",
-        StatusCode::NOT_FOUND => "There is no such page",
-        StatusCode::FORBIDDEN => "You may not do this",
-        StatusCode::PRECONDITION_FAILED => "Somebody else has changed this",
-        StatusCode::TOO_MANY_REQUESTS => "Wait a moment",
-        status if status.is_server_error() => "That did not work just now",
-        _ => "That did not work",
+        _ if problem.code() == SIGN_IN_FIRST => "Sign in to continue",
+        _ if problem.code() == NO_ADDRESS => "This cluster has no URL yet",
+        _ if is_unknown => "The request timed out",
+        StatusCode::NOT_FOUND => "Page not found",
+        StatusCode::FORBIDDEN => "Access denied",
+        StatusCode::PRECONDITION_FAILED => "Someone else has changed this",
+        StatusCode::TOO_MANY_REQUESTS => "Too many requests",
+        status if status.is_server_error() => "Temporarily unavailable",
+        _ => "The request failed",
     };
     // The detail for API clients contains revisions and keys.
     let text = if is_unknown {
-        "If you were changing something, it may be done or not. Look at it before you try again."
+        "Your change may or may not have been saved. Check the current state before you try again."
     } else if is_stale && problem.extra().contains_key("revision") {
-        "It is no longer as your page showed it, so nothing was changed. Look at it, and decide again."
+        "It changed after you opened the page, so nothing was saved. Review the current state and try again."
     } else {
         problem.detail()
     };
@@ -336,7 +244,7 @@ mod tests {
                 let response = of_problem(problem, &Asked { path, ..Asked::default() });
                 let page = response.into_body().collect().await.unwrap().to_bytes();
                 let page = String::from_utf8(page.to_vec()).unwrap();
-                assert!(page.contains(&format!("href=\"{about}\">Look at it")), "{path}: {page}");
+                assert!(page.contains(&format!("href=\"{about}\">View current state")), "{path}: {page}");
                 assert!(!page.contains("same key") && !page.contains("revision"), "{page}");
             }
         }

@@ -22,6 +22,7 @@ mod leaving;
 mod listed;
 mod mail;
 mod members;
+mod navigation;
 mod numbers;
 mod overview;
 mod page;

@@ -96,7 +96,7 @@ const CHANGES: [&str; 14] = [
 async fn overview(page: &Page<'_>) -> Answer {
     let frame = Frame::new(page, Section::Overview, "Overview")?;
     // Every user who sees a section of the console may open this page.
-    if !frame.sections.iter().any(|(.., is_here)| *is_here) {
+    if !frame.leads_to(Section::Overview) {
         page.require(permission::READ_USERS)?;
     }
     let now = page.now();

@@ -12,7 +12,7 @@ use super::frame::{self, Undo};
 use super::signed_in::{self, SignedIn};
 use crate::api::call::Call;
 use crate::api::openid::redirect;
-use crate::api::{Answer, Api};
+use crate::api::{Answer, Api, reply};
 use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
@@ -265,7 +265,7 @@ impl Page<'_> {
     }
 
     pub(super) fn render(&self, status: StatusCode, template: &impl Template) -> Answer {
-        let mut response = frame::html(status, template)?;
+        let mut response = reply::compressed_page(self.call, status, template, frame::POLICY)?;
         self.signed.remember_use(&mut response)?;
         frame::clear_notice(self, &mut response)?;
         Ok(response)

@@ -81,19 +81,10 @@ static VERBS: [Verb; 3] = [
     },
     Verb { word: "unlock", button: "Unlock", state: State::Locked, action: |user| Action::Unlock { user } },
 ];
-/// The sections that are searched, by their label in the navigation. A user who sees one of them may search.
-const SEARCHED: [&str; 6] = ["Users", "Groups", "Roles", "Applications", "Service accounts", "Audit log"];
 /// The maximum number of users that are shown, and of results of each other kind.
 const SHOWN: usize = 20;
 /// The maximum number of rows of each kind that are searched.
 const LOOKED_AT: usize = 5_000;
-
-impl Frame {
-    /// Whether the user of this page may search.
-    pub(super) fn has_search(&self) -> bool {
-        SEARCHED.iter().any(|label| self.leads_to(label))
-    }
-}
 
 impl Verb {
     /// The command at the start of a search, and the name after it.
@@ -119,7 +110,7 @@ impl Verb {
 
 async fn search(page: &Page<'_>) -> Answer {
     let frame = Frame::new(page, Section::Users, "Search")?;
-    if !frame.has_search() {
+    if !frame.navigation.has_search() {
         page.require(permission::READ_USERS)?;
     }
     let SearchQuery { q } = page.call.query()?;

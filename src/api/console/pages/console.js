@@ -9,7 +9,14 @@ const parse = (text) => new DOMParser().parseFromString(markup ? markup.createHT
 const load = async (address, headers) => {
   const options = { headers: { accept: "text/html", ...headers }, signal: AbortSignal.timeout(10000) };
   const reply = await fetch(address, options).catch(() => undefined);
-  return parse(reply?.ok && !reply.redirected ? await reply.text().catch(() => "") : "");
+  return adoptIcons(parse(reply?.ok && !reply.redirected ? await reply.text().catch(() => "") : ""));
+};
+
+// A page embeds only the icons that it uses, so parts of another page bring theirs.
+const adoptIcons = (page) => {
+  const missing = [...page.querySelectorAll("symbol")].filter(({ id }) => !document.getElementById(id));
+  document.querySelector("symbol")?.parentNode.append(...missing);
+  return page;
 };
 
 // The same for a page that the user waits for. The result is undefined if the user has requested another one since.
@@ -193,9 +200,9 @@ const miss = (part) => {
   }
   if (missed === 3) {
     const note = document.createElement("p");
-    note.className = "note bad field";
+    note.className = "note bad";
     note.setAttribute("role", "alert");
-    note.textContent = "This is not up to date: the node does not answer, or you are signed out. Load the page again.";
+    note.textContent = "This is out of date: the node is unavailable, or you are signed out. Reload the page.";
     part.prepend(note);
   }
 };
@@ -246,7 +253,8 @@ document.addEventListener("click", async (event) => {
     const text = document.getElementById(button.dataset.copy);
     try {
       await navigator.clipboard.writeText(text.textContent);
-      button.textContent = "Copied";
+      button.querySelector("use")?.setAttribute("href", "#i-check");
+      [...document.querySelectorAll("[data-told]")].at(-1).textContent = "Copied";
     } catch {
       // Without TLS, browsers do not allow this: the text is selected, and the user copies it.
       getSelection().selectAllChildren(text);

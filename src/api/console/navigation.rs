@@ -1,0 +1,208 @@
+//! The sidebar and the top bar of the console. They show only the sections that the user may open.
+
+use askama::Template;
+use askama::filters::HtmlSafe;
+use conclave_cluster::state::View;
+
+use super::page::Page;
+use super::signed_in::all_here;
+use crate::api::openid::visit::{host_of, is_secure};
+use crate::app::Caller;
+use crate::domain::authority::{self, permission};
+use crate::domain::openid::settings;
+use crate::domain::{AccountId, Principal, Rejection, operator, user};
+use crate::http::problem::Problem;
+
+/// A section of the console.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Section {
+    Overview,
+    Users,
+    Groups,
+    Roles,
+    Services,
+    Applications,
+    Check,
+    Audit,
+    Statistics,
+    Webhooks,
+    Branding,
+    Mail,
+    Settings,
+    /// The nodes and accounts, for operators.
+    Cluster,
+    /// The user's own pages.
+    Me,
+}
+
+/// It is a template of its own, so that it is compiled once and not into every page.
+#[derive(Template)]
+#[template(path = "navigation.html", config = "src/api/console/pages/askama.toml")]
+pub(super) struct Navigation {
+    /// The name of the account, as on its sign-in page.
+    pub(super) site: String,
+    account: AccountId,
+    /// The revision of the logo, if the account has one.
+    logo: Option<u64>,
+    current: Section,
+    /// Empty for a user who may open no section of the account.
+    groups: Vec<(&'static str, Vec<&'static Link>)>,
+    is_operator: bool,
+    user_id: String,
+    user_name: String,
+    login: String,
+    home: String,
+    /// Users who are signed in to other accounts in this browser: the start page of each, and a label.
+    elsewhere: Vec<(String, String)>,
+}
+
+impl HtmlSafe for Navigation {}
+
+struct Link {
+    section: Section,
+    /// What follows `/console/{account}`.
+    path: &'static str,
+    label: &'static str,
+    icon: &'static str,
+    permission: &'static str,
+}
+
+/// The pages for operators, which belong to no account.
+pub(super) const CLUSTER: &str = "/console/cluster";
+
+/// The links below each heading. The overview comes first for every user who has one of them.
+const GROUPS: [(&str, &[Link]); 4] = [
+    (
+        "Identities",
+        &[
+            link(Section::Users, "/users", "Users", "user", permission::READ_USERS),
+            link(Section::Groups, "/groups", "Groups", "group", permission::READ_GROUPS),
+            link(Section::Roles, "/roles", "Roles", "role", permission::READ_ROLES),
+            link(
+                Section::Services,
+                "/service-accounts",
+                "Service accounts",
+                "bot",
+                permission::READ_SERVICES,
+            ),
+        ],
+    ),
+    (
+        "Access",
+        &[
+            link(Section::Applications, "/applications", "Applications", "apps", permission::READ_CLIENTS),
+            link(Section::Check, "/check", "Check access", "policy", permission::CHECK),
+        ],
+    ),
+    (
+        "Monitoring",
+        &[
+            link(Section::Audit, "/audit", "Audit log", "log", permission::READ_AUDIT),
+            link(Section::Statistics, "/statistics", "Statistics", "chart", permission::READ_AUDIT),
+            link(Section::Webhooks, "/webhooks", "Webhooks", "bolt", permission::READ_WEBHOOKS),
+        ],
+    ),
+    (
+        "Account",
+        &[
+            link(Section::Branding, "/branding", "Branding", "drop", permission::READ_SETTINGS),
+            link(Section::Mail, "/mail", "Email", "mail", permission::READ_USERS),
+            link(Section::Settings, "/settings", "Settings", "settings", permission::READ_SETTINGS),
+        ],
+    ),
+];
+
+impl Navigation {
+    pub(super) fn new(page: &Page<'_>, current: Section) -> Result<Self, Problem> {
+        let (view, account, principal) = (page.view, page.account, page.caller.principal());
+        let mut elsewhere = Vec::new();
+        for caller in all_here(page.api, page.call, view, is_secure(page.issuer))? {
+            if caller.account() != account {
+                let brand = settings::brand(view, caller.account())?;
+                let site =
+                    brand.map_or_else(|| caller.account().to_string(), |(brand, _)| brand.name.to_string());
+                elsewhere.push((home(view, &caller)?, format!("{}, {site}", caller.name())));
+            }
+        }
+        let brand = settings::brand(view, account)?;
+        let (user_id, user_name) = id_and_name(view, page.caller)?;
+        Ok(Self {
+            site: brand
+                .as_ref()
+                .map_or(host_of(&page.issuer.endpoints), |(brand, _)| brand.name.as_str())
+                .to_owned(),
+            account,
+            logo: brand.and_then(|(brand, revision)| brand.logo.map(|_| revision)),
+            current,
+            groups: groups(view, page.caller)?,
+            is_operator: operator::rights(view, account, &principal)?.is_some(),
+            user_id,
+            user_name,
+            login: page.caller.name().to_owned(),
+            home: home(view, page.caller)?,
+            elsewhere,
+        })
+    }
+
+    /// Whether the user may open a section.
+    pub(super) fn has(&self, section: Section) -> bool {
+        let mut links = self.groups.iter().flat_map(|(_, links)| links);
+        links.any(|link| link.section == section || section == Section::Overview)
+    }
+
+    /// Whether the user may open a section that the search covers.
+    pub(super) fn has_search(&self) -> bool {
+        use Section::{Applications, Audit, Groups, Roles, Services, Users};
+        [Users, Groups, Roles, Applications, Services, Audit].into_iter().any(|section| self.has(section))
+    }
+}
+
+/// The start page of a user: the console, or the user's own pages if the user may not see anything else.
+pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
+    let account = caller.account();
+    if !groups(view, caller)?.is_empty() {
+        return Ok(format!("/console/{account}"));
+    }
+    match operator::rights(view, account, &caller.principal())? {
+        Some(_) => Ok(CLUSTER.to_owned()),
+        None => Ok(format!("/me/{account}")),
+    }
+}
+
+/// The links that a user may follow, by heading.
+fn groups(view: &View, caller: &Caller) -> Result<Vec<(&'static str, Vec<&'static Link>)>, Rejection> {
+    let mut groups = Vec::new();
+    for (heading, all) in GROUPS {
+        let mut links = Vec::new();
+        for link in all {
+            if authority::holds(view, caller.account(), &caller.principal(), link.permission)? {
+                links.push(link);
+            }
+        }
+        if !links.is_empty() {
+            groups.push((heading, links));
+        }
+    }
+    Ok(groups)
+}
+
+/// What the avatar of the signed-in user is made of.
+fn id_and_name(view: &View, caller: &Caller) -> Result<(String, String), Rejection> {
+    let Principal::User(id) = caller.principal() else {
+        return Ok((String::new(), caller.name().to_owned()));
+    };
+    let user = user::find(view, caller.account(), id)?.map(|user| user.value);
+    let parts = user.iter().flat_map(|user| [&user.first_name, &user.last_name]).flatten();
+    let name = parts.map(ToString::to_string).collect::<Vec<_>>().join(" ");
+    Ok((id.to_string(), if name.is_empty() { caller.name().to_owned() } else { name }))
+}
+
+const fn link(
+    section: Section,
+    path: &'static str,
+    label: &'static str,
+    icon: &'static str,
+    permission: &'static str,
+) -> Link {
+    Link { section, path, label, icon, permission }
+}

@@ -1,0 +1,29 @@
+//! What the console and the hosted pages share: the base style sheet, icons, avatars and compression.
+
+pub(super) mod avatar;
+pub(super) mod encoding;
+pub(super) mod icons;
+
+/// The base style sheet followed by `own`, without comments and indentation.
+pub(super) fn style_sheet(own: &str) -> String {
+    let mut sheet = String::new();
+    for source in [include_str!("base.css"), own] {
+        let rules: String =
+            source.split("/*").map(|part| part.split_once("*/").map_or(part, |(_, rest)| rest)).collect();
+        sheet.extend(
+            rules.lines().map(str::trim).filter(|line| !line.is_empty()).flat_map(|line| [line, "\n"]),
+        );
+    }
+    sheet
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn comments_and_indentation_are_removed() {
+        let sheet = style_sheet("/* One\n   two */\na {\n  top: 0; /* why */ left: 0 }\n\n");
+        assert!(sheet.starts_with(":root {\n") && sheet.ends_with("\na {\ntop: 0;  left: 0 }\n"), "{sheet}");
+    }
+}
