@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The examples of docs/coming-from/, for clients of older systems, against a fresh cluster of three real processes, each
+# The examples of docs/migrate/, for clients of older systems, against a fresh cluster of three real processes, each
 # page once on each node. Fails on any difference from what a page says is printed.
 # Needs Python 3 with pip: the clients themselves (httpx, auth) are installed beside the cluster's data.
 set -euo pipefail
@@ -33,7 +33,7 @@ say "three nodes, their first administrator, and a key for a program"
 
 export PYTHONPATH=$work/site:$here/scripts/coming_from PYTHONDONTWRITEBYTECODE=1
 failed=0
-for page in "$here"/docs/coming-from/*.md; do
+for page in "$here"/docs/migrate/*.md; do
   python3 "$here/scripts/run_page.py" "$page" "${urls[@]}" || failed=1
 done
 [ "$failed" = 0 ] || die "an example prints something else than its page says"

@@ -4,7 +4,7 @@
 #
 #   scripts/guide.sh [PAGE ...]     all pages by default
 #
-# PAGE is a path below the project's folder (docs/applications/sign-in.md), or the name of a page of docs/operate/ without
+# PAGE is a path below the project's folder (docs/connect/own-sign-in-form.md), or the name of a page of docs/operate/ without
 # .md (install).
 #
 # Needs Python 3 with pip, and curl; the page on proxies also nginx, HAProxy, Caddy and Traefik, the one on second factors

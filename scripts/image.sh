@@ -6,7 +6,7 @@
 #   BIN=FILE scripts/image.sh   puts a static binary that is there already into the image
 #
 # It is built as a whole (profile `shipped`), by a record of what a busy node does, which scripts/profile.sh made for
-# this version and this compiler: two thirds of the processor time of `cargo build --release`, see docs/performance.md.
+# this version and this compiler: two thirds of the processor time of `cargo build --release`, see docs/internals/performance.md.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -3,7 +3,7 @@
 # systems of their own. Needs root and loop devices; installs what it needs.
 #
 #   scripts/power.sh quick              a few cycles of each (CI)
-#   scripts/power.sh full               as many as the figures in docs/promises.md come from
+#   scripts/power.sh full               as many as the figures in docs/internals/guarantees.md come from
 #   scripts/power.sh NAME[,NAME] [N]    one kind, N cycles; the names are in scripts/power/main.py
 #
 # BIN is the program (target/release/conclave), SEED what chance begins with, PORT where the ports begin (21000).

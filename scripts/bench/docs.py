@@ -1,4 +1,4 @@
-"""Puts the last figures into the table of docs/performance.md. Run alone, it does so without the plots."""
+"""Puts the last figures into the table of docs/internals/performance.md. Run alone, it does so without the plots."""
 
 import json
 import re

@@ -73,7 +73,7 @@ RUNS = {
     "rolling": (faults.rolling, "writes while each node is started again"),
     "large": (faults.large, "starts, a new node and a backup with USERS (100000) users"),
     "training": (training.training, "nothing: the work for scripts/profile.sh"),
-    "plot": (plot, "nothing: puts the figures of target/bench into docs/performance.md, as plots and a table"),
+    "plot": (plot, "nothing: puts the figures of target/bench into docs/internals/performance.md, as plots and a table"),
 }
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Scripts of other sites sign somebody in at Chromium: Swagger UI, and that of docs/applications/browser-and-mobile-apps.md.
+"""Scripts of other sites sign somebody in at Chromium: Swagger UI, and that of docs/connect/browser-and-mobile.md.
 And the page of our API document.
 
 Needs Debian's `chromium`, and the Python packages of requirements-pages.txt.
@@ -16,7 +16,7 @@ from playwright.sync_api import Page, sync_playwright
 from cluster import HERE, Cluster, expect
 
 PASSWORD = "correct horse battery staple"
-GUIDE = HERE / "docs/applications/browser-and-mobile-apps.md"
+GUIDE = HERE / "docs/connect/browser-and-mobile.md"
 # What the guide says in place of the issuer.
 ISSUER = "http://localhost:8080/oidc/ACCOUNT"
 

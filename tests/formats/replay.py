@@ -4,7 +4,7 @@
 usage: replay.py PROGRAM
 
 New fields are fine. Any other difference fails, unless exceptions.toml lists it. Each exception must be needed, and
-docs/operate/upgrade.md must name it. record.py records the requests. Standard library only.
+docs/operate/upgrades.md must name it. record.py records the requests. Standard library only.
 """
 
 import argparse
@@ -27,7 +27,7 @@ from nodes import CHEAP_HASHES, HOST, Clock, Failure, Node, Reply, call, free_po
 from peers import Mailbox, claims_of, totp
 
 HERE = pathlib.Path(__file__).resolve().parent
-PAGE = HERE.parents[1] / "docs/operate/upgrade.md"
+PAGE = HERE.parents[1] / "docs/operate/upgrades.md"
 SETTINGS = {"bootstrap_admin_username": "admin", "bootstrap_admin_password": f"{PASSWORD}!", **CHEAP_HASHES}
 # In a request, `<<name>>` stands for a value that an earlier step has saved.
 VARIABLE = re.compile(r"<<(\w+)>>")

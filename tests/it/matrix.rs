@@ -134,13 +134,13 @@ fn the_page_on_permissions_lists_them_with_their_calls() {
             calls.entry(permission).or_default().push(format!("`{} {path}`{mark}", route.method));
         }
     }
-    let page = include_str!("../../docs/applications/api-permissions.md");
+    let page = include_str!("../../docs/reference/permissions.md");
     let named = page.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
     assert_eq!(named.collect::<Vec<_>>(), permission::ALL);
     let (text, _) = page.split_once("\n- `iam:").unwrap();
     let lines = permission::ALL.map(|name| format!("- `{name}`: {}\n", calls[name].join(", ")));
     let changed =
-        differs("../../docs/applications/api-permissions.md", &format!("{text}\n{}", lines.concat()));
+        differs("../../docs/reference/permissions.md", &format!("{text}\n{}", lines.concat()));
     assert!(changed.is_none(), "{}", changed.unwrap_or_default());
 }
 

@@ -166,10 +166,10 @@ fn x15_every_lesson_of_others_is_tested_or_says_why_not() {
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
     let tested = lines.iter().filter(|line| !line.tests.is_empty()).count();
     assert!(tested >= LESSONS, "{tested} lessons are tested");
-    let page = fs::read_to_string(root().join("docs/promises.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/internals/guarantees.md")).unwrap();
     let said =
         format!("lists {} security advisories of other programs; {tested} of them have tests", lines.len());
-    assert!(page.contains(&said), "docs/promises.md does not say that it {said}");
+    assert!(page.contains(&said), "docs/internals/guarantees.md does not say that it {said}");
     let names: BTreeSet<&str> = lines.iter().map(|line| line.id.as_str()).collect();
     assert_eq!(names.len(), lines.len(), "a lesson is there twice");
 }

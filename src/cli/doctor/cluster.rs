@@ -89,7 +89,7 @@ fn membership(members: &Members) -> Vec<Check> {
     }
     let (health, remedy) = match (members.leader, members.tolerance) {
         (None, _) => {
-            (Health::Fail, "bring back the voters that do not answer; see docs/operate/lost-majority.md")
+            (Health::Fail, "bring back the voters that do not answer; see docs/operate/disaster-recovery.md")
         }
         (Some(_), None) => {
             (Health::Warn, "the leader does not answer this node: look at the network between them")
@@ -199,7 +199,7 @@ fn cluster_time(reports: &Reports) -> Option<Check> {
             return Some(Check::is(NAME, Health::Warn, figure, remedy));
         }
         let remedy = "save a backup and make a new cluster from it: see \"A cluster whose time is ahead\" in \
-                      docs/operate/backup-and-restore.md";
+                      docs/operate/backups.md";
         Check::is(NAME, Health::Fail, figure, remedy)
     })
 }
@@ -221,7 +221,7 @@ fn versions(reports: &Reports) -> Check {
         reports.reports.iter().filter_map(|report| report.version.as_deref()).collect();
     let figure = versions.iter().copied().collect::<Vec<_>>().join(", ");
     let health = if versions.len() > 1 { Health::Warn } else { Health::Ok };
-    Check::is("releases", health, figure, "finish the upgrade: see docs/operate/upgrade.md")
+    Check::is("releases", health, figure, "finish the upgrade: see docs/operate/upgrades.md")
 }
 
 /// Compares the states of the nodes. Under load, nodes are seldom at the same revision at the same time. So they are

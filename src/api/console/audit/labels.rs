@@ -198,7 +198,7 @@ mod tests {
             assert!(LABELS.iter().any(|(name, _)| name.starts_with(beginning)), "{kind}");
         }
         // All actions in the guide have a text.
-        let page = include_str!("../../../../docs/operate/audit-log.md");
+        let page = include_str!("../../../../docs/administer/audit-log.md");
         let table = page.split("## Actions").nth(1).unwrap().split("`denied` means").next().unwrap();
         let quoted = table.split('`').skip(1).step_by(2);
         for name in quoted.filter(|name| name.contains('.') && !name.contains(' ')) {
