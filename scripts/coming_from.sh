@@ -32,9 +32,5 @@ export CONCLAVE_API_KEY CONCLAVE_URLS
 say "three nodes, their first administrator, and a key for a program"
 
 export PYTHONPATH=$work/site:$here/scripts/coming_from PYTHONDONTWRITEBYTECODE=1
-failed=0
-for page in "$here"/docs/migrate/*.md; do
-  python3 "$here/scripts/run_page.py" "$page" "${urls[@]}" || failed=1
-done
-[ "$failed" = 0 ] || die "an example prints something else than its page says"
+python3 "$here/scripts/guide/main.py" --binary "$bin" --port "$port" --running-nodes 3 "$here"/docs/migrate/*.md
 say "coming from older systems: all pages hold on all nodes"

@@ -1,73 +1,46 @@
 #!/usr/bin/env bash
-# Runs every command of README.md, docs/applications/ and docs/operate/, page by page, each in an empty folder with nodes
-# of its own, and fails where a command fails or prints something else than its page says.
+# Runs the examples of README.md and docs/, and fails where a command fails or prints something other than its page shows.
 #
-#   scripts/guide.sh [PAGE ...]     all pages by default
+#   scripts/guide.sh [PAGE ...]     such as docs/connect/web.md; by default all, except docs/migrate/ (coming_from.sh)
 #
-# PAGE is a path below the project's folder (docs/connect/own-sign-in-form.md), or the name of a page of docs/operate/ without
-# .md (install).
+# Needs Python 3 with pip, curl and jq. BIN=FILE selects the binary. PORT [18680] to PORT + 29, and the ports 1000 above,
+# must be free. VERBOSE=1 prints each block's real output, KEEP=1 keeps the directories with their logs.
 #
-# Needs Python 3 with pip, and curl; the page on proxies also nginx, HAProxy, Caddy and Traefik, the one on second factors
-# oathtool. BIN=FILE takes another binary; PORT [18680] to PORT + 9 and 1000 above must be free.
-# Blocks of a page that are not marked `sh` (what systemd, Kubernetes or another machine is told) are not run: those
-# files are checked by scripts/deploy/check.sh. Pages on containers run where a Docker engine is there.
+# BLOCKS. A page's ```sh blocks run from top to bottom, in one `bash -euo pipefail` in an empty directory. No other blocks
+# run: use ```console for commands that need another machine. A ```json or ```text block directly after an ```sh block,
+# with no prose between them, is its output (stdout and stderr).
+#
+# CLUSTER. Each page gets a new one-node cluster without rate limits. It may call 127.0.0.1 and sends email to a mock.
+#   $URL                       the cluster, which pages call https://id.example.com in their outputs
+#   $ACCOUNT                   an account with the brand name Fernway; its only user is the root user admin@example.com
+#   $TOKEN                     that user's access token
+#   conclave                   the binary; it finds this node without --config
+# 127.0.0.1 and localhost with the ports 8080 to 8109 and 9080 to 9109 are moved to PORT and PORT + 1000. The node has 8080
+# and 9080, the SMTP mock 8089.
+#
+# COMPARISON. JSON is compared by structure: a page may omit fields of an object, and all that it shows must be there.
+# Text is compared line by line, ignoring the amount of white space; a line `...` stands for any lines. In both, `…` stands
+# for any text, and these match by shape: UUIDs, account IDs, times, durations, versions, tokens and other random strings,
+# revisions, and the cluster's URL. scripts/guide/compare.py has the list.
+#
+# SIDECAR. Whatever else docs/PART/PAGE.md needs is in the optional tests/docs/PART/PAGE.sh (for README.md:
+# tests/docs/README.sh). It is sourced in the page's shell before the cluster starts. TEXT selects each ```sh block that
+# contains it, and must select one. A hook's output is not compared; a hook that fails fails the page.
+#   needs TOOL...              the page cannot run without these
+#   own_nodes                  no cluster is started: the page or `prepare` starts its own
+#   setting 'name = value'     a further setting of the node
+#   prepare() { …; }           runs before the first block, when the cluster is up
+#   before TEXT COMMAND...     runs before the block
+#   after TEXT COMMAND...      runs after the block
+#   instead TEXT COMMAND...    runs in place of the block, and its output is compared
+#   rewrite FROM TO            replaces text in all blocks and outputs, such as a path below /etc
+#   varies REGEX               text of this shape differs from run to run
+#   varying_fields NAME...     the values of these JSON fields differ from run to run; only their types are compared
+#   cleanup() { …; }           runs at the end, also after a failure. Background processes are stopped anyway
+# tests/docs/lib.sh has functions for hooks: api, create_user, sign_in, operator_token, email_to, hosted_sign_in, eventually.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
+here=$(cd "$(dirname "$0")/.." && pwd)
+bin=${BIN:-$here/target/release/conclave}
 [ -x "$bin" ] || (cd "$here" && cargo build --release)
 
-if [ "$#" = 0 ]; then
-  pages=("$here"/README.md "$here"/docs/applications/*.md "$here"/docs/operate/*.md)
-else
-  pages=()
-  for name in "$@"; do
-    case $name in
-      *.md) pages+=("$here/$name") ;;
-      *) pages+=("$here/docs/operate/$name.md") ;;
-    esac
-  done
-fi
-
-# The pages say `conclave`.
-mkdir "$work/bin"
-ln -s "$(realpath "$bin")" "$work/bin/conclave"
-export PATH=$work/bin:$PATH PYTHONDONTWRITEBYTECODE=1
-
-clean() {
-  if [ -n "${CLUSTER_PROJECT:-}" ]; then
-    "$here/scripts/cluster.sh" down --volumes --yes || true
-    docker image ls -q "$CLUSTER_IMAGE" | sort -u | xargs -r docker image rm -f || true
-  fi > /dev/null 2>&1
-  down
-}
-trap clean EXIT
-
-failed=0
-for page in "${pages[@]}"; do
-  [ -f "$page" ] || die "there is no page $page"
-  # Indexes and tables have no commands.
-  grep -q '^```sh$' "$page" || continue
-  if grep -q '^<!-- needs docker -->$' "$page" && ! docker version > /dev/null 2>&1; then
-    say "NOT RUN: $(basename "$page") needs a Docker engine"
-    [ "${NO_DOCKER:-}" = ok ] || failed=1
-    continue
-  fi
-  needs=$(sed -n 's/^<!-- needs \([a-z ]*\) -->$/\1/p' "$page")
-  lacks=
-  for tool in ${needs/docker/}; do command -v "$tool" > /dev/null || lacks+=" $tool"; done
-  if [ -n "$lacks" ]; then
-    say "NOT RUN: $(basename "$page") needs$lacks: Debian and conda-forge have packages of that name"
-    failed=1
-    continue
-  fi
-  if grep -q '^<!-- needs docker -->$' "$page"; then
-    # Its own cluster and image, whatever else runs here; its scripts are run from the folder of the project.
-    export CLUSTER_PROJECT=conclave-guide-$$ CLUSTER_IMAGE=conclave-guide-$$ CLUSTER_PORT=${PORT:-18680}
-    export CLUSTER_SECRETS=$work/secrets
-    folder=$here
-  else
-    folder=$(mktemp -d "$work/$(basename "$page" .md)-XXXX")
-  fi
-  (cd "$folder" && python3 "$here/scripts/run_page.py" --alone "${PORT:-18680}" "$page") || failed=1
-done
-[ "$failed" = 0 ] || die "a page of the guide does not hold"
-say "guide: every command does what its page says"
+PYTHONDONTWRITEBYTECODE=1 exec python3 "$here/scripts/guide/main.py" --binary "$bin" --port "${PORT:-18680}" "$@"

@@ -85,18 +85,18 @@ part_upgrade() { # upgrades from 0.2.0 and from the last release; scripts/upgrad
 
 part_guide() { # the commands of the manual, except the page on containers
   use_shipped_binary
-  install_packages nginx haproxy caddy oathtool
+  install_packages nginx haproxy caddy oathtool jq
   # Debian has no Traefik.
   export PATH=$PATH:$PWD/target/traefik/bin
   command -v traefik > /dev/null || micromamba create -y -q -p "$PWD/target/traefik" -c conda-forge traefik
   local pages
-  mapfile -t pages < <(git ls-files README.md 'docs/applications/*.md' 'docs/operate/*.md' ':!docs/operate/containers.md')
+  mapfile -t pages < <(git ls-files README.md 'docs/*.md' ':!docs/migrate/' ':!docs/operate/containers.md')
   scripts/guide.sh "${pages[@]}"
 }
 
 part_containers() { # the page on containers and the Compose cluster; needs Docker, and BIN must be static
   use_shipped_binary
-  scripts/guide.sh containers
+  scripts/guide.sh docs/operate/containers.md
   scripts/compose_test.sh
 }
 
