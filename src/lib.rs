@@ -5,6 +5,7 @@ pub mod api;
 #[doc(hidden)]
 pub mod fuzzing;
 pub mod node;
+mod sample;
 mod serve;
 
 pub use conclave_backend::{app, auth, clock, config, leader, rate, replica, secret, telemetry, tenants};

@@ -1,4 +1,4 @@
-//! Gives the command line the node that `conclave start` and `conclave join` run.
+//! Gives the command line the nodes that `conclave start`, `join` and `dev --sample` run.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -10,7 +10,10 @@ use crate::telemetry::Metrics;
 
 /// Runs the command of the process's arguments.
 pub fn run() -> ExitCode {
-    cli::run(|config, stop| Box::pin(serve(config, stop)))
+    cli::run(
+        |config, stop| Box::pin(serve(config, stop)),
+        |config, password| Box::pin(crate::sample::fill(config, password)),
+    )
 }
 
 /// Runs a node until a stop signal or a fatal error.

@@ -241,7 +241,7 @@ pub fn check_export(bytes: &[u8]) {
 }
 
 /// Runs the command of the process's arguments.
-pub fn run(serve: Serve) -> ExitCode {
+pub fn run(serve: Serve, fill_sample: dev::FillSample) -> ExitCode {
     // For invalid arguments, this prints an error and exits with code 2.
     let cli = Cli::parse();
     allow_open_files();
@@ -256,7 +256,7 @@ pub fn run(serve: Serve) -> ExitCode {
     } else if let Command::Join(args) = &cli.command {
         join(args, &runtime, serve)
     } else {
-        runtime.block_on(execute(cli.command))
+        runtime.block_on(execute(cli.command, fill_sample))
     };
     // Tasks that still run have had their time to finish.
     runtime.shutdown_timeout(Duration::from_secs(1));
@@ -320,11 +320,13 @@ fn join(args: &JoinArgs, runtime: &Runtime, serve: Serve) -> Result<(), Failure>
 }
 
 /// Runs a command that does not run a node itself.
-async fn execute(command: Command) -> Result<(), Failure> {
+async fn execute(command: Command, fill_sample: dev::FillSample) -> Result<(), Failure> {
     let settings = load_of_running;
     match command {
         Command::Start(_) | Command::Join(_) => Err("this command runs a node".into()),
-        Command::Dev(options) if !options.init_only => Ok(dev::run(options, Stop::new(false)?).await?),
+        Command::Dev(options) if !options.init_only => {
+            Ok(dev::run(options, fill_sample, Stop::new(false)?).await?)
+        }
         Command::Dev(options) | Command::Prepare(options) => Ok(dev::prepare(&options)?),
         // Not `print!`, which panics if standard output is closed.
         Command::Settings => Ok(std::io::stdout().write_all(settings::text().as_bytes())?),

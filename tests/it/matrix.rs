@@ -139,8 +139,7 @@ fn the_page_on_permissions_lists_them_with_their_calls() {
     assert_eq!(named.collect::<Vec<_>>(), permission::ALL);
     let (text, _) = page.split_once("\n- `iam:").unwrap();
     let lines = permission::ALL.map(|name| format!("- `{name}`: {}\n", calls[name].join(", ")));
-    let changed =
-        differs("../../docs/reference/permissions.md", &format!("{text}\n{}", lines.concat()));
+    let changed = differs("../../docs/reference/permissions.md", &format!("{text}\n{}", lines.concat()));
     assert!(changed.is_none(), "{}", changed.unwrap_or_default());
 }
 

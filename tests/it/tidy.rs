@@ -8,8 +8,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// From the outside in.
-const LAYERS: [&str; 12] =
-    ["main", "serve", "cli", "node", "api", "http", "app", "leader", "tenants", "auth", "replica", "domain"];
+const LAYERS: [&str; 13] = [
+    "main", "serve", "sample", "cli", "node", "api", "http", "app", "leader", "tenants", "auth", "replica",
+    "domain",
+];
 
 /// Crates of their own: `crate::x` is a module of theirs, or one that their `lib.rs` imports.
 const CRATES: [&str; 4] = ["cli", "client", "domain", "http"];
@@ -228,7 +230,7 @@ fn refusal(top: &str, path: &str) -> Option<String> {
     if REPLICATION.contains(&root) {
         return Some(format!("{root} is named in cluster/ only"));
     }
-    let may_read = ["api", "http", "auth"].contains(&top) && READ_ONLY.contains(&path);
+    let may_read = ["sample", "api", "http", "auth"].contains(&top) && READ_ONLY.contains(&path);
     if root == "conclave_cluster" && !may_read && !CLUSTER_USERS.contains(&top) {
         return Some(format!("{top} must not know {path}"));
     }

@@ -7,6 +7,7 @@
 //! # Why the link is not stored
 //! It is a sealed value with the id of the session that it will open, and each session can be opened only once.
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 
 use super::sign_in::Opening;
@@ -17,7 +18,8 @@ use crate::auth::sealed_value::{self, Purpose};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::session::Proof;
 use crate::domain::{
-    AccountId, Actor, Lifetime, Noun, Principal, Rejection, SessionId, Timestamp, UserId, account, user,
+    AccountId, Actor, Lifetime, Noun, Principal, Rejection, SessionId, Timestamp, UserId, account, operator,
+    user,
 };
 use crate::replica::Consistency;
 use crate::secret::Secret;
@@ -53,7 +55,7 @@ impl App {
             return Err(Rejection::Misplaced(rule.to_owned()).into());
         };
         let root = account::find(&view, account)?.and_then(|row| row.value.root());
-        let user = root.ok_or(Rejection::NotFound(Noun::Account))?;
+        let user = root.or(first_operator(&view, account)?).ok_or(Rejection::NotFound(Noun::Account))?;
         let password = user::find_password(&view, account, user)?.ok_or(Rejection::NotFound(Noun::User))?;
         let link = Link {
             session: SessionId::new(Mint::random().session_id()?),
@@ -107,4 +109,13 @@ impl App {
             done => done,
         }
     }
+}
+
+/// The account `default` has no root user, so its link is for the operator who was created first.
+fn first_operator(view: &View, account: AccountId) -> Result<Option<UserId>, Rejection> {
+    let mut users = Vec::new();
+    for (id, _) in operator::list(view)? {
+        users.extend(user::find(view, account, id)?.map(|row| (row.value.created_at, id)));
+    }
+    Ok(users.into_iter().min().map(|(_, id)| id))
 }

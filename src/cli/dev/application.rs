@@ -58,16 +58,17 @@ impl Application {
         serde_json::from_slice(&fs::read(folder.join(FILE)).ok()?).ok()
     }
 
-    /// Creates the client as the root user, and saves its data.
+    /// Creates the client as this administrator, and saves its data.
     pub(super) async fn create(
         node: SocketAddr,
         folder: &Path,
         account: &str,
-        email: &str,
+        login: &str,
         password: &Secret<String>,
     ) -> io::Result<Self> {
-        let body = json!({ "email": email, "password": password.expose() }).to_string();
-        let signed_in = good(&ask(node, "POST", "/iam/v1/SignInAsRootUser", Some(&body)).await?)?;
+        let body = json!({ "login": login, "password": password.expose() }).to_string();
+        let signed_in =
+            good(&ask(node, "POST", &format!("/v1/accounts/{account}/sign-in"), Some(&body)).await?)?;
         let token = Secret::new(text(&signed_in, "access_token"));
         let uris =
             CALLBACKS.map(|path| ["localhost", "127.0.0.1"].map(|host| format!("http://{host}{path}")));

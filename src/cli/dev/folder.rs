@@ -98,7 +98,7 @@ impl Folder {
         &self.path
     }
 
-    fn data(&self, node: u16) -> PathBuf {
+    pub(super) fn data(&self, node: u16) -> PathBuf {
         self.path.join(format!("node-{node}"))
     }
 

@@ -17,6 +17,7 @@ mod folder;
 mod inbox;
 mod nodes;
 mod parsed_mail;
+mod sample;
 
 use std::fmt::Write as _;
 use std::io;
@@ -34,7 +35,7 @@ use crate::auth::kek::Kek;
 use crate::clock::SystemClock;
 use crate::config::{Config, Flags};
 use crate::secret::Secret;
-use crate::{Stop, say};
+use crate::{Failure, Stop, say};
 
 use application::Application;
 use folder::Folder;
@@ -43,28 +44,32 @@ use nodes::{Nodes, Started};
 
 pub use folder::{lock_beside, running};
 pub use parsed_mail::ParsedMail;
+pub use sample::{FillSample, SAMPLE_ADMINISTRATOR};
 
-/// The default folder.
+/// The default directory.
 pub const FOLDER: &str = "conclave-dev";
 
 /// What the operator asked for.
 #[derive(Clone, Debug, Args)]
 pub struct Options {
-    /// Number of nodes, 1 to 9 [default: 3, or as many as the folder contains].
+    /// Number of nodes, 1 to 9 [default: 3, or as many as the directory contains].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=9))]
     nodes: Option<u16>,
     /// HTTP port of the first node. The others use the next ports. Nodes connect to each other 1000 ports above.
     #[arg(long, default_value_t = 8080)]
     port: u16,
-    /// Folder for the data, settings and logs of all nodes.
+    /// Directory for the data, configuration and logs of all nodes.
     #[arg(long, value_name = "DIR", default_value = FOLDER)]
     data_dir: PathBuf,
     /// The earlier name of `data_dir`.
     #[arg(long, value_name = "DIR", hide = true, conflicts_with = "data_dir")]
     data: Option<PathBuf>,
-    /// Only create the folders, certificates, key file and settings. Do not start the nodes.
+    /// Only create the directories, certificates, key file and configuration files. Do not start the nodes.
     #[arg(long)]
     pub init_only: bool,
+    /// Fill a new cluster with a sample company: users, groups, applications and two months of history.
+    #[arg(long, conflicts_with = "init_only")]
+    sample: bool,
 }
 
 impl Options {
@@ -121,6 +126,12 @@ pub enum DevError {
     /// The cluster does not create the first account.
     #[error("cannot sign up the first root user: {0}")]
     SignUp(String),
+    /// `--sample` was given for a cluster that has other data.
+    #[error("{} already has other data: delete it, or choose another directory with --data-dir", .0.display())]
+    NotEmpty(PathBuf),
+    /// The sample company cannot be created.
+    #[error("cannot create the sample company: {0}")]
+    Sample(Failure),
     /// There is no randomness for a password.
     #[error("no randomness from the operating system")]
     Randomness,
@@ -138,17 +149,26 @@ const ROOT_EMAIL: &str = "root@dev.conclave.internal";
 ///
 /// # Errors
 /// When the cluster does not start, or every node has ended.
-pub async fn run(options: Options, mut stop: Stop) -> Result<(), DevError> {
+pub async fn run(options: Options, fill_sample: FillSample, mut stop: Stop) -> Result<(), DevError> {
     let folder = Folder::open(options.folder())?;
     let count = folder.count(options.nodes)?;
     let ports = folder.ports(options.port, count)?;
     check_free(&ports)?;
+    let needs_sample = options.sample && sample::is_missing(&folder)?;
     folder.prepare(&ports, &SystemClock)?;
+    let mut sample_password = None;
+    if needs_sample {
+        println!("conclave dev: creating the sample company");
+        tokio::select! {
+            password = sample::create(&folder, options.port, fill_sample) => sample_password = Some(password?),
+            () = stop.asked() => return Ok(()),
+        }
+    }
     println!("conclave dev: starting {count} nodes, all data in {}", folder.path().display());
     let mut nodes = Nodes::start(&folder, &ports)?;
     stop.on_hangup(nodes.hang_up());
     let outcome = tokio::select! {
-        outcome = live(&mut nodes, folder.path()) => outcome,
+        outcome = live(&mut nodes, folder.path(), sample_password) => outcome,
         () = stop.asked() => Ok(()),
     };
     // The terminal may be gone, and `println!` would panic.
@@ -173,9 +193,19 @@ pub fn prepare(options: &Options) -> Result<(), DevError> {
 }
 
 /// Runs from the first start to the end of the last node.
-async fn live(nodes: &mut Nodes, folder: &Path) -> Result<(), DevError> {
+async fn live(
+    nodes: &mut Nodes,
+    folder: &Path,
+    sample_password: Option<Secret<String>>,
+) -> Result<(), DevError> {
     nodes.ready(READY_WITHIN).await?;
-    let (mut greeting, application) = greeting(nodes.started(), folder).await?;
+    let first = nodes.started().first().ok_or(DevError::AllGone)?.http;
+    let (credentials, application) = if sample::exists(folder) {
+        sample::credentials(first, folder, sample_password).await?
+    } else {
+        sign_up(first, folder).await?
+    };
+    let mut greeting = table(nodes.started()) + &credentials;
     let demo = match application {
         Some(application) => show(nodes.started(), folder, application, &mut greeting).await,
         None => None,
@@ -203,8 +233,7 @@ async fn show(
         None => false,
     };
     let Some(config) = config.filter(|_| are_issuers_set) else {
-        greeting
-            .push_str("\n  The address for sign-in pages could not be set: there is no demo application.\n");
+        greeting.push_str("\n  The cluster's URL could not be set: there is no demo application.\n");
         return None;
     };
     greeting.push_str("\n  The console, for users, roles, applications and the rest:\n");
@@ -213,7 +242,7 @@ async fn show(
         Ok(link) => writeln!(greeting, "    {link}\n  It works once, within an hour; later: {issuers}"),
         Err(error) => writeln!(greeting, "    {issuers}\n  There is no link that signs you in: {error}"),
     };
-    greeting.push_str("\n  Sign-in for your application, by any OpenID Connect library:\n");
+    greeting.push_str("\n  SSO for your application, with any OIDC library:\n");
     for (setting, value) in application.settings(&issuers) {
         let _ = writeln!(greeting, "    {setting:<15}{value}");
     }
@@ -225,8 +254,8 @@ async fn show(
     let site = format!("http://localhost:{port}");
     let inbox = Inbox::open(folder, &config).await;
     let _ = match &inbox {
-        Ok(_) => writeln!(greeting, "  Mails to your users: {site}/mails"),
-        Err(error) => writeln!(greeting, "  Mails to your users are not shown: {error}"),
+        Ok(_) => writeln!(greeting, "  Emails to your users: {site}/mails"),
+        Err(error) => writeln!(greeting, "  Emails to your users are not shown: {error}"),
     };
     let _ = writeln!(greeting, "  See it work: {site}");
     let nodes = nodes.iter().map(|node| node.http).collect();
@@ -239,14 +268,14 @@ async fn sign_in_link(node: SocketAddr, key_file: &Path, account: &str) -> io::R
     let path = format!("/console/{account}/sign-in-link");
     let made = good(&ask_as(node, "POST", &path, Some(&token), None).await?)?;
     let link = made.get("link").and_then(Value::as_str);
-    link.map(str::to_owned).ok_or_else(|| io::Error::other("the node answered something else"))
+    link.map(str::to_owned).ok_or_else(|| io::Error::other("unexpected response"))
 }
 
 async fn watch(nodes: &mut Nodes) -> Result<(), DevError> {
     loop {
         let (ended, status) = nodes.next_end().await?;
         println!(
-            "conclave dev: node {} (pid {}) ended: {status}. The others go on. To bring it back:\n  {}",
+            "conclave dev: node {} (pid {}) ended: {status}. The others continue. To restart it:\n  {}",
             ended.node,
             ended.pid,
             nodes::start_command(&ended.settings)
@@ -257,12 +286,8 @@ async fn watch(nodes: &mut Nodes) -> Result<(), DevError> {
     }
 }
 
-/// Returns the information for a new user: the addresses of the nodes, and the credentials.
-async fn greeting(nodes: &[Started], folder: &Path) -> Result<(String, Option<Application>), DevError> {
-    let (credentials, application) = match nodes.first() {
-        Some(first) => sign_up(first.http, folder).await?,
-        None => return Err(DevError::AllGone),
-    };
+/// The URL, process ID and log of each node.
+fn table(nodes: &[Started]) -> String {
     let mut text = format!("\n  {:<6}{:<24}{:<7}{:<9}{}\n", "node", "url", "port", "pid", "log");
     for node in nodes {
         let url = format!("http://{}", node.http);
@@ -276,8 +301,7 @@ async fn greeting(nodes: &[Started], folder: &Path) -> Result<(String, Option<Ap
             node.log.display()
         );
     }
-    text.push_str(&credentials);
-    Ok((text, application))
+    text
 }
 
 /// Creates the first account with a client for the demo application, unless an earlier run did.
@@ -290,7 +314,7 @@ async fn sign_up(node: SocketAddr, folder: &Path) -> Result<(String, Option<Appl
     match answer.status {
         201 => {
             let user: Value = serde_json::from_str(&answer.body).unwrap_or_default();
-            let account = user.get("accountId").and_then(Value::as_str).unwrap_or("(see the reply)");
+            let account = user.get("accountId").and_then(Value::as_str).unwrap_or("(unknown)");
             let application = Application::create(node, folder, account, ROOT_EMAIL, &password).await;
             let application = application.map_err(|error| DevError::SignUp(error.to_string()))?;
             let text = format!(
@@ -302,8 +326,8 @@ async fn sign_up(node: SocketAddr, folder: &Path) -> Result<(String, Option<Appl
         }
         409 => {
             let text = format!(
-                "\n  The root user {ROOT_EMAIL} was made at an earlier start, which showed the password.\n  \
-                 To begin anew, stop all nodes and delete {}:\n  all accounts and users in it are lost.\n",
+                "\n  The root user {ROOT_EMAIL} was created at an earlier start, which showed the password.\n  \
+                 To start over, stop all nodes and delete {}:\n  all accounts and users in it are lost.\n",
                 folder.display()
             );
             Ok((text, Application::load(folder)))

@@ -1,0 +1,91 @@
+//! What the company's first administrator sets up, through the API.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
+
+use super::company::{MAYA, ROLES, WEB_APPLICATIONS, redirect_uri};
+use crate::cli::Failure;
+use crate::cli::ask::{ask, ask_as};
+use crate::secret::Secret;
+
+/// The signed-in administrator.
+pub(super) struct Administrator {
+    node: SocketAddr,
+    token: Secret<String>,
+}
+
+const ACCOUNT: &str = "/v1/accounts/default";
+/// How long a new node may take to create its first administrator.
+const READY_WITHIN: Duration = Duration::from_mins(1);
+const DAY_S: u64 = 86_400;
+
+impl Administrator {
+    pub(super) async fn sign_in(node: SocketAddr, password: &Secret<String>) -> Result<Self, Failure> {
+        let body = json!({"login": MAYA.username(), "password": password.expose()}).to_string();
+        let deadline = Instant::now() + READY_WITHIN;
+        loop {
+            let response = ask(node, "POST", &format!("{ACCOUNT}/sign-in"), Some(&body)).await?;
+            let body: Value = serde_json::from_str(&response.body)?;
+            match body.get("access_token").and_then(Value::as_str) {
+                Some(token) => return Ok(Self { node, token: Secret::new(token.to_owned()) }),
+                None if Instant::now() < deadline => sleep(Duration::from_millis(250)).await,
+                None => return Err(format!("the administrator cannot sign in: {}", response.body).into()),
+            }
+        }
+    }
+
+    /// Creates the roles, applications and service accounts.
+    pub(super) async fn configure(&self) -> Result<(), Failure> {
+        self.send(
+            "PATCH",
+            "users/me",
+            json!({"first_name": MAYA.first_name(), "last_name": MAYA.last_name()}),
+        )
+        .await?;
+        let [help, privacy, terms] =
+            ["help", "privacy", "terms"].map(|page| format!("https://example.com/{page}"));
+        let brand = json!({"name": "Fernway", "help": help, "privacy": privacy, "terms": terms});
+        self.send("PATCH", "openid", json!({"brand": brand})).await?;
+        for (name, description, permissions) in ROLES {
+            let role = json!({"name": name, "description": description, "permissions": permissions});
+            self.send("POST", "roles", role).await?;
+        }
+        for (id, name, _) in WEB_APPLICATIONS {
+            let (home, uris) = (format!("https://{id}.example.com"), [redirect_uri(id)]);
+            let client = json!({"id": id, "name": name, "home_page": home, "redirect_uris": uris, "groups_claim": "groups"});
+            self.send("POST", "clients", client).await?;
+        }
+        self.send("POST", "service-accounts", json!({"name": "ci-pipeline", "roles": ["deployer"]})).await?;
+        let export = json!({"name": "billing-export", "roles": ["billing-viewer"]});
+        let export = self.send("POST", "service-accounts", export).await?;
+        for client in [
+            json!({"id": "mobile", "name": "Fernway Mobile", "type": "public", "redirect_uris": ["com.example.fernway:/callback"]}),
+            json!({"id": "cli", "name": "Fernway CLI", "type": "public", "grant_types": ["device_code", "refresh_token"]}),
+            json!({"id": "orders", "name": "Orders API", "grant_types": [], "resources": ["https://api.example.com/orders"]}),
+            json!({"id": "billing-export", "name": "Billing export", "grant_types": ["client_credentials"], "service_account": export.get("id")}),
+        ] {
+            self.send("POST", "clients", client).await?;
+        }
+        Ok(())
+    }
+
+    /// Creates what needs attention soon: invitations, and a secret that expires.
+    pub(super) async fn leave_open_tasks(&self) -> Result<(), Failure> {
+        self.send("POST", "clients/grafana/secrets", json!({"label": "Staging", "expires_in": 6 * DAY_S}))
+            .await?;
+        let emails = ["noor.hassan", "oscar.lund", "paula.vidal"].map(|name| format!("{name}@example.com"));
+        self.send("POST", "invitations", json!({"emails": emails, "roles": ["engineer"]})).await.map(drop)
+    }
+
+    async fn send(&self, method: &str, path: &str, body: Value) -> Result<Value, Failure> {
+        let (path, body) = (format!("{ACCOUNT}/{path}"), body.to_string());
+        let response = ask_as(self.node, method, &path, Some(&self.token), Some(&body)).await?;
+        match response.status {
+            200..=299 => Ok(serde_json::from_str(&response.body)?),
+            status => Err(format!("{method} {path}: {status}: {}", response.body).into()),
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! The sample data: people, teams, roles, applications, and what has happened lately. All of it is fictional.
+
+use sha2::{Digest, Sha256};
+
+use super::{DAY_MINUTES, DAYS};
+
+pub(super) const EMPLOYEES: usize = 240;
+
+/// An employee, by number. Number 0 is the first administrator.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Employee(pub(super) usize);
+
+pub(super) const MAYA: Employee = Employee(0);
+/// The second administrator, who makes the [`CHANGES`].
+pub(super) const BEN: Employee = Employee(1);
+
+/// An employee's MFA.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mfa {
+    Passkey,
+    AuthenticatorApp,
+}
+
+pub(super) struct Team {
+    pub(super) name: &'static str,
+    pub(super) description: &'static str,
+    pub(super) role: &'static str,
+    /// Client IDs; the first is used most.
+    pub(super) applications: &'static [&'static str],
+}
+
+pub(super) enum Change {
+    AddToGroup(Employee, &'static str),
+    AssignRole(Employee, &'static str),
+    Disable(Employee),
+    /// Someone tries passwords for these employees, until they are locked out.
+    GuessPasswords(std::ops::Range<usize>),
+}
+
+const FIRST_NAMES: &str = "Maya Ben Amara Carla Daniel Elif Farid Grace Hannah Ivan Júlia Kenji Lena Mateo Nadia Omar Priya \
+    Quentin Rosa Samuel Tomás Uma Viktor Wei Ximena Yusuf Zoë Anders Bianca Chidi Dara Emma Felix Gita Hugo Ines Jonas Keira \
+    Luca Mei";
+const LAST_NAMES: &str = "Lindqvist Novak Okafor Rossi Kim Yılmaz Haddad Liu Schmidt Petrov Santos Tanaka Fischer García \
+    Rahman Aziz Nair Moreau Almeida Mensah Silva Patel Horvat Zhang Torres Demir Bakker Berg Conti Eze Murphy Walsh Weber Rao \
+    Martin Costa Nielsen Byrne Bruno Chen";
+const NAMES: usize = 40;
+
+const ENGINEERING: &[&str] = &["gitlab", "grafana", "gitlab", "wiki", "argo-cd"];
+
+pub(super) const TEAMS: [Team; 9] = [
+    team("Security", "Access reviews and incident response", "auditor", &["grafana", "vault", "wiki"]),
+    team(
+        "Platform",
+        "Infrastructure and developer tools",
+        "deployer",
+        &["grafana", "argo-cd", "gitlab", "vault"],
+    ),
+    team("Engineering", "Product development", "engineer", ENGINEERING),
+    team("Finance", "Accounting and billing", "billing-viewer", &["expenses", "wiki"]),
+    team("Sales", "Account executives and partners", "sales", &["crm", "crm", "wiki", "expenses"]),
+    team("Design", "Product design and research", "editor", &["wiki", "gitlab"]),
+    team("Support", "Customer support", "support", &["crm", "wiki", "grafana"]),
+    team("Data", "Analytics and machine learning", "engineer", ENGINEERING),
+    team("People", "Recruiting and workplace", "editor", &["wiki", "expenses"]),
+];
+
+/// Groups beside the teams: name, description, and `n`: every nth employee is a member.
+pub(super) const CIRCLES: [(&str, &str, usize); 3] = [
+    ("On-call", "Responds to alerts", 17),
+    ("Lisbon office", "Everyone based in Lisbon", 5),
+    ("Managers", "Team leads and above", 13),
+];
+
+/// Name, description and permissions.
+pub(super) const ROLES: [(&str, &str, &[&str]); 8] = [
+    (
+        "engineer",
+        "Writes code and deploys to staging",
+        &["repos:write", "wiki:write", "deploy:staging", "logs:read"],
+    ),
+    ("deployer", "Deploys to all environments", &["deploy:staging", "deploy:production"]),
+    ("incident-responder", "Handles alerts while on call", &["alerts:manage", "logs:read"]),
+    ("billing-viewer", "Reads invoices", &["invoices:read"]),
+    ("sales", "Works with customers and deals", &["crm:read", "crm:write"]),
+    ("support", "Answers tickets", &["crm:read", "tickets:write"]),
+    ("editor", "Edits the wiki", &["wiki:write"]),
+    ("auditor", "Reads the audit log", &["iam:audit:read", "iam:users:read", "iam:roles:read"]),
+];
+
+/// Web applications: client ID, name and callback path.
+pub(super) const WEB_APPLICATIONS: [(&str, &str, &str); 7] = [
+    ("grafana", "Grafana", "/login/generic_oauth"),
+    ("gitlab", "GitLab", "/users/auth/openid_connect/callback"),
+    ("argo-cd", "Argo CD", "/auth/callback"),
+    ("vault", "Vault", "/ui/vault/auth/oidc/oidc/callback"),
+    ("wiki", "Wiki", "/auth/oidc.callback"),
+    ("crm", "CRM", "/oauth/callback"),
+    ("expenses", "Expenses", "/oidc/callback"),
+];
+
+/// By the minutes before the present, the oldest first.
+pub(super) const CHANGES: [(u64, Change); 9] = [
+    (41 * DAY_MINUTES, Change::Disable(Employee(57))),
+    (23 * DAY_MINUTES, Change::AssignRole(Employee(2), "billing-viewer")),
+    (9 * DAY_MINUTES, Change::GuessPasswords(20..34)),
+    (2 * DAY_MINUTES, Change::AssignRole(Employee(7), "deployer")),
+    (190, Change::AddToGroup(Employee(3), "Managers")),
+    (75, Change::Disable(Employee(8))),
+    (25, Change::AssignRole(Employee(2), "incident-responder")),
+    (8, Change::AddToGroup(Employee(2), "On-call")),
+    (1, Change::GuessPasswords(9..10)),
+];
+
+impl Employee {
+    pub(super) fn first_name(self) -> &'static str {
+        FIRST_NAMES.split(' ').nth(self.0 % NAMES).unwrap_or_default()
+    }
+
+    pub(super) fn last_name(self) -> &'static str {
+        LAST_NAMES.split(' ').nth((self.0 + self.0 / NAMES * 7) % NAMES).unwrap_or_default()
+    }
+
+    pub(super) fn username(self) -> String {
+        let name = format!("{}.{}", self.first_name(), self.last_name()).to_lowercase();
+        [("á", "a"), ("ë", "e"), ("í", "i"), ("ı", "i"), ("ú", "u")]
+            .into_iter()
+            .fold(name, |name, (accented, plain)| name.replace(accented, plain))
+    }
+
+    pub(super) fn email(self) -> String {
+        format!("{}@example.com", self.username())
+    }
+
+    pub(super) fn team(self) -> &'static Team {
+        let [security, platform, engineering, _, sales, ..] = &TEAMS;
+        match self.0 {
+            0 | 1 => security,
+            2 => platform,
+            // These two teams are the largest.
+            number => {
+                TEAMS.get(number % 14).unwrap_or(if number.is_multiple_of(3) { sales } else { engineering })
+            }
+        }
+    }
+
+    /// The day on which the employee was hired, counted back from today. One in six joins during the history.
+    pub(super) fn hired_days_ago(self) -> u64 {
+        if self.0 < EMPLOYEES * 5 / 6 { DAYS } else { 1 + self.roll("hired", 0, DAYS - 1) }
+    }
+
+    /// The employee's MFA, and how many days ago they adopted it. The first administrator has none, so that visitors are
+    /// not asked for a factor that nobody holds.
+    pub(super) fn mfa(self) -> Option<(Mfa, u64)> {
+        let kind = if self.roll("kind", 0, 5) < 3 { Mfa::Passkey } else { Mfa::AuthenticatorApp };
+        match self.roll("adopts", 0, 100) {
+            _ if self == MAYA => None,
+            _ if self == BEN => Some((Mfa::Passkey, DAYS)),
+            0..65 => Some((kind, DAYS)),
+            65..93 => Some((kind, self.roll("adopted", 0, DAYS))),
+            _ => None,
+        }
+    }
+
+    /// A number below `limit` that depends only on the arguments, so that the company is the same in every run.
+    pub(super) fn roll(self, purpose: &str, time: u64, limit: u64) -> u64 {
+        let hash = Sha256::digest(format!("{} {purpose} {time}", self.0));
+        hash.iter().take(8).fold(0, |number, byte| number << 8 | u64::from(*byte)) % limit
+    }
+}
+
+/// The redirect URI of one of the [`WEB_APPLICATIONS`].
+pub(super) fn redirect_uri(client: &str) -> String {
+    let path = WEB_APPLICATIONS.iter().find(|(id, ..)| *id == client).map_or("", |(.., path)| path);
+    format!("https://{client}.example.com{path}")
+}
+
+const fn team(
+    name: &'static str,
+    description: &'static str,
+    role: &'static str,
+    applications: &'static [&'static str],
+) -> Team {
+    Team { name, description, role, applications }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::domain::UserName;
+
+    #[test]
+    fn employees_have_valid_and_distinct_usernames() {
+        let names: BTreeSet<String> = (0..EMPLOYEES).map(|number| Employee(number).username()).collect();
+        assert_eq!(names.len(), EMPLOYEES);
+        assert!(names.iter().all(|name| name.is_ascii() && UserName::parse(name).is_ok()), "{names:?}");
+        assert_eq!(MAYA.username(), crate::dev::SAMPLE_ADMINISTRATOR);
+    }
+}

@@ -1,0 +1,305 @@
+//! What the employees do: they are hired, sign in, mistype passwords, adopt MFA and open applications.
+//!
+//! These are commands and not requests, because thousands of password hashes and signatures would take minutes.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use conclave_cluster::state::View;
+use futures_util::future::try_join_all;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use super::company::{BEN, CIRCLES, Change, EMPLOYEES, Employee, MAYA, Mfa, TEAMS, redirect_uri};
+use super::{DAY_MINUTES, DAYS, MINUTE_MS, Slot};
+use crate::app::{App, Request};
+use crate::auth::mint::Mint;
+use crate::auth::token;
+use crate::cli::Failure;
+use crate::domain::factor::{self, FactorCommand, FactorKind, Passkey, TOTP_STEP};
+use crate::domain::group::{GroupCommand, NewGroup};
+use crate::domain::lockout::{Lockout, RefusedSignIn, Why};
+use crate::domain::openid::OpenIdCommand;
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::redirect::RedirectUri;
+use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
+use crate::domain::session::{
+    Factors, First, Grant, NewRefresh, NewSession, Proof, Second, TokenProfile, UsedPasskey,
+};
+use crate::domain::user::{self, NewUser, User, UserStatus};
+use crate::domain::{
+    AccountId, Action, Actor, Command, Email, FactorId, GroupId, Label, Lifetime, Origin, Principal, Reply,
+    RoleName, SessionId, UserId, UserName,
+};
+
+const ACCOUNT: AccountId = AccountId::DEFAULT;
+const SESSION: Lifetime = Lifetime::from_secs(12 * 3_600);
+const ACCESS_TOKEN: Lifetime = Lifetime::from_secs(900);
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The device, and the `User-Agent` of its browser.
+const DEVICES: [(&str, &str); 3] = [
+    ("MacBook", "Mozilla/5.0 (Macintosh; Intel Mac OS X 10_15_7) Version/18.1 Safari/605.1.15"),
+    ("Work laptop", "Mozilla/5.0 (Windows NT 10.0; Win64; x64) Chrome/141.0.0.0 Safari/537.36"),
+    ("ThinkPad", "Mozilla/5.0 (X11; Linux x86_64; rv:144.0) Gecko/20100101 Firefox/144.0"),
+];
+
+/// The employees and their groups.
+pub(super) struct Staff<'a> {
+    app: &'a App,
+    groups: BTreeMap<&'static str, GroupId>,
+}
+
+/// A signed-in employee.
+#[derive(Clone, Copy)]
+struct Browser {
+    employee: Employee,
+    user: UserId,
+    session: SessionId,
+}
+
+impl<'a> Staff<'a> {
+    /// Creates the groups, and the employees who were there before the history begins.
+    pub(super) async fn hire(app: &'a App) -> Result<Self, Failure> {
+        let mut staff = Self { app, groups: BTreeMap::new() };
+        let maya = staff.sign_in(MAYA).await?.ok_or("the administrator is locked out")?;
+        let teams = TEAMS.iter().map(|team| (team.name, team.description));
+        for (name, description) in teams.chain(CIRCLES.map(|(name, description, _)| (name, description))) {
+            let id = GroupId::new(random_id()?);
+            let group =
+                NewGroup { id, name: Label::parse(name)?, description: Some(Label::parse(description)?) };
+            staff.act(maya, Action::Group(GroupCommand::Create(group))).await?;
+            staff.groups.insert(name, id);
+        }
+        let first = (1..EMPLOYEES).map(Employee).filter(|employee| employee.hired_days_ago() == DAYS);
+        try_join_all(first.map(|employee| staff.create(maya, employee))).await?;
+        Ok(staff)
+    }
+
+    /// What an employee does in a slot, which is mostly nothing.
+    pub(super) async fn work(&self, employee: Employee, slot: Slot) -> Result<(), Failure> {
+        let Some(chance) = chance_per_million(slot) else { return Ok(()) };
+        let days_ago = slot.ago / DAY_MINUTES;
+        if employee.roll("works", slot.ago, 1_000_000) >= chance || days_ago > employee.hired_days_ago() {
+            return Ok(());
+        }
+        if self.user(employee)?.is_none() {
+            let ben = self.sign_in(BEN).await?.ok_or("the administrator is locked out")?;
+            self.create(ben, employee).await?;
+        }
+        if employee != BEN && employee.roll("mistypes", slot.ago, 30) == 0 {
+            self.fail_sign_in(employee, &origin(employee)).await?;
+        }
+        let Some(browser) = self.sign_in(employee).await? else { return Ok(()) };
+        if let Some((mfa, _)) = employee.mfa().filter(|(_, adopted)| *adopted >= days_ago) {
+            self.adopt(browser, mfa).await?;
+        }
+        let applications = employee.team().applications;
+        let choice = usize::try_from(employee.roll("opens", slot.ago, 60))? % applications.len();
+        self.open(browser, applications.get(choice).copied().unwrap_or_default()).await
+    }
+
+    pub(super) async fn change(&self, change: &Change) -> Result<(), Failure> {
+        let action = match change {
+            Change::AddToGroup(employee, group) => self.add_to_group(self.id(*employee)?, group)?,
+            Change::AssignRole(employee, role) => Action::AssignRole {
+                principal: Principal::User(self.id(*employee)?),
+                role: RoleName::parse(role)?,
+            },
+            Change::Disable(employee) => {
+                Action::SetUserStatus { user: self.id(*employee)?, status: UserStatus::Disabled }
+            }
+            Change::GuessPasswords(employees) => {
+                let stranger =
+                    Origin { address: Some("203.0.113.66".to_owned()), agent: Some("curl/8.9.1".to_owned()) };
+                let guesses = employees
+                    .clone()
+                    .flat_map(|number| (0..Lockout::default().failures).map(move |_| Employee(number)));
+                return try_join_all(guesses.map(|employee| self.fail_sign_in(employee, &stranger)))
+                    .await
+                    .map(drop);
+            }
+        };
+        self.act(self.sign_in(BEN).await?.ok_or("the administrator is locked out")?, action).await
+    }
+
+    /// Creates a user with the administrator's password.
+    async fn create(&self, by: Browser, employee: Employee) -> Result<(), Failure> {
+        let password = user::find_password(&self.rows(), ACCOUNT, by.user)?.ok_or("no password")?.value.hash;
+        let id = UserId::new(random_id()?);
+        let role = if employee == BEN { "admin" } else { employee.team().role };
+        let new = NewUser {
+            id,
+            name: Some(UserName::parse(&employee.username())?),
+            email: Some(Email::parse(&employee.email())?),
+            first_name: Some(Label::parse(employee.first_name())?),
+            last_name: Some(Label::parse(employee.last_name())?),
+            password,
+            roles: vec![RoleName::parse(role)?],
+        };
+        let circles =
+            CIRCLES.iter().filter(|(.., every)| employee.0.is_multiple_of(*every)).map(|(name, ..)| *name);
+        let mut actions = vec![Action::CreateUser(new)];
+        for group in [employee.team().name].into_iter().chain(circles) {
+            actions.push(self.add_to_group(id, group)?);
+        }
+        self.act(by, Action::Transaction(actions)).await
+    }
+
+    /// Signs in with the employee's strongest method. `None` if they are disabled or locked out.
+    async fn sign_in(&self, employee: Employee) -> Result<Option<Browser>, Failure> {
+        let Some(user) = self.user(employee)?.filter(User::is_active) else { return Ok(None) };
+        let (rows, session) = (self.rows(), SessionId::new(random_id()?));
+        let now = self.app.now(&rows);
+        let proof = match factor::list(&rows, ACCOUNT, user.id)?.first() {
+            Some(factor) if matches!(factor.kind, FactorKind::Passkey(_)) => {
+                let used =
+                    UsedPasskey { factor: factor.id, counter: 0, is_backed_up: true, is_verified: true };
+                Proof::Passkey { user: user.id, used }
+            }
+            Some(factor) => {
+                let second = Second::Totp { factor: factor.id, step: now.0 / TOTP_STEP.0 };
+                Proof::Factors(Factors {
+                    user: user.id,
+                    epoch: user.epoch,
+                    proven_at: now,
+                    second,
+                    first: First::Password,
+                })
+            }
+            None => {
+                let password = user::find_password(&rows, ACCOUNT, user.id)?.ok_or("no password")?;
+                Proof::Password { user: user.id, revision: password.revision }
+            }
+        };
+        let grant = Grant {
+            profile: TokenProfile::Browser,
+            access: ACCESS_TOKEN,
+            scope: Vec::new(),
+            client: None,
+            audience: Vec::new(),
+        };
+        let refresh = NewRefresh::Fixed(token::hash(Mint::random().refresh_token()?.expose()));
+        let action =
+            Action::OpenSession(NewSession { id: session, proof, refresh, lifetime: SESSION, grant });
+        let reply = self.execute(Actor::Anonymous, &origin(employee), action).await?;
+        Ok(matches!(reply, Reply::SessionOpened { .. }).then_some(Browser {
+            employee,
+            user: user.id,
+            session,
+        }))
+    }
+
+    async fn fail_sign_in(&self, employee: Employee, origin: &Origin) -> Result<(), Failure> {
+        let attempt = RefusedSignIn::new(Some(self.id(employee)?), &employee.email(), Why::WrongPassword);
+        self.execute(Actor::Anonymous, origin, Action::RefuseSignIn(attempt)).await.map(drop)
+    }
+
+    /// Adds a first factor, unless the employee has one. Nobody holds its key.
+    async fn adopt(&self, browser: Browser, mfa: Mfa) -> Result<(), Failure> {
+        let (user, factor, rows) = (browser.user, FactorId::new(random_id()?), self.rows());
+        if !factor::list(&rows, ACCOUNT, user)?.is_empty() {
+            return Ok(());
+        }
+        if mfa == Mfa::AuthenticatorApp {
+            let (label, secret) = (Label::parse("Phone")?, Mint::random().totp_secret()?);
+            self.act(browser, Action::Factor(FactorCommand::AddTotp { user, factor, label, secret })).await?;
+            let step = self.app.now(&rows).0 / TOTP_STEP.0;
+            return self
+                .act(browser, Action::Factor(FactorCommand::ConfirmTotp { user, factor, step }))
+                .await;
+        }
+        let passkey = Passkey {
+            credential: random_id()?.into(),
+            public_key: Vec::new(),
+            host: Label::parse("localhost")?,
+            counter: 0,
+            is_syncable: true,
+            is_backed_up: true,
+            transports: Vec::new(),
+            aaguid: [0; 16],
+            is_security_key: false,
+        };
+        let label = Label::parse(device(browser.employee).0)?;
+        self.act(browser, Action::Factor(FactorCommand::AddPasskey { user, factor, label, passkey })).await
+    }
+
+    /// Signs in to an application.
+    async fn open(&self, browser: Browser, client: &str) -> Result<(), Failure> {
+        let code = Redemption {
+            session: SessionId::new(random_id()?),
+            client: ClientId::parse(client)?,
+            browser: browser.session,
+            redirect_uri: Some(RedirectUri::parse(&redirect_uri(client))?),
+            scopes: ["openid", "profile", "email"].into_iter().map(Label::parse).collect::<Result<_, _>>()?,
+            resources: Vec::new(),
+            expires_at: self.app.now(&self.rows()).plus(CODE_LIFETIME),
+            key: None,
+            refresh: NewRefresh::None,
+            lifetime: SESSION,
+            access: ACCESS_TOKEN,
+        };
+        let action = Action::OpenId(OpenIdCommand::RedeemCode(code));
+        self.execute(Actor::System, &origin(browser.employee), action).await.map(drop)
+    }
+
+    fn add_to_group(&self, user: UserId, group: &str) -> Result<Action, Failure> {
+        let group = *self.groups.get(group).ok_or("no such group")?;
+        Ok(Action::Group(GroupCommand::AddMember { group, member: Principal::User(user) }))
+    }
+
+    async fn act(&self, browser: Browser, action: Action) -> Result<(), Failure> {
+        let by = Actor::SignedIn { principal: Principal::User(browser.user), session: browser.session };
+        self.execute(by, &origin(browser.employee), action).await.map(drop)
+    }
+
+    async fn execute(&self, by: Actor, origin: &Origin, action: Action) -> Result<Reply, Failure> {
+        let request = Request::once(Instant::now() + TIMEOUT, origin.clone());
+        let command = Command { account: ACCOUNT, by, origin: origin.clone(), expect: Vec::new(), action };
+        Ok(self.app.execute(&command, &request).await?.reply)
+    }
+
+    fn user(&self, employee: Employee) -> Result<Option<User>, Failure> {
+        let rows = self.rows();
+        let Some(id) = user::find_by_login(&rows, ACCOUNT, &employee.username())? else { return Ok(None) };
+        Ok(user::find(&rows, ACCOUNT, id)?.map(|row| row.value))
+    }
+
+    fn id(&self, employee: Employee) -> Result<UserId, Failure> {
+        Ok(self.user(employee)?.ok_or("no such employee")?.id)
+    }
+
+    fn rows(&self) -> View {
+        self.app.cluster.view()
+    }
+}
+
+/// How likely an employee signs in during a slot: most in the morning of a workday. `None` at night.
+fn chance_per_million(slot: Slot) -> Option<u64> {
+    let minute = slot.at.0 / MINUTE_MS;
+    // 1970-01-01 was a Thursday.
+    let is_weekend = matches!((minute / DAY_MINUTES) % 7, 2 | 3);
+    let per_minute = match minute % DAY_MINUTES / 60 {
+        7..11 => 1_100,
+        11..18 => 450,
+        18..23 => 120,
+        _ => return None,
+    };
+    Some(slot.minutes * if is_weekend { per_minute / 5 } else { per_minute })
+}
+
+/// An IP address of a range that is reserved for documentation, and a browser.
+fn origin(employee: Employee) -> Origin {
+    Origin {
+        address: Some(format!("198.51.100.{}", 10 + employee.0)),
+        agent: Some(device(employee).1.to_owned()),
+    }
+}
+
+fn device(employee: Employee) -> (&'static str, &'static str) {
+    DEVICES.get(employee.0 % DEVICES.len()).copied().unwrap_or_default()
+}
+
+fn random_id() -> Result<Uuid, Failure> {
+    Ok(Mint::random().uuid()?)
+}
