@@ -257,7 +257,7 @@ if [ -z "${SAME_LEVEL:-}" ]; then
   until_ok 30 has_files || die "old audit records do not go into files"
   halt 3
   said=$(cd "$work" && timeout 30 "$OLD" start --config "$work/dev/node-3.toml" 2>&1 < /dev/null) && die "the old program starts on new data"
-  grep -qE 'newer release|newer than this program' <<< "$said" || die "not refused in so many words: $said"
+  grep -qE 'newer release|newer than this (program|binary)' <<< "$said" || die "not refused in so many words: $said"
   say "the old program does not start any more: $(tail -n 1 <<< "$said")"
   run 3 "$NEW"
   until_ok 30 ready 3 || die "node 3 does not come back after the old program was tried"

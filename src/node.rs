@@ -64,8 +64,8 @@ pub enum NodeError {
     #[error(transparent)]
     LostData(LostData),
     #[error(
-        "{} holds no data, but {} beside the configuration file does. A relative `data_dir` starts in the working \
-         directory: start the node there, or set `data_dir` to the full path",
+        "{} holds no data, but {} beside the configuration file does. A relative `data_dir` is resolved against \
+         the working directory: start the node there, or set `data_dir` to the full path",
         data.display(),
         beside.display()
     )]
@@ -94,7 +94,7 @@ pub enum NodeError {
     Listen { address: std::net::SocketAddr, source: std::io::Error },
     #[error("the first administrator: {0}")]
     FirstAdmin(String),
-    #[error("two routes contradict each other: {0}")]
+    #[error("two routes conflict: {0}")]
     Routes(#[from] matchit::InsertError),
     #[error("cannot start the actors: {0}")]
     Actors(String),
@@ -232,7 +232,7 @@ impl Node {
         if cluster.is_leader() {
             self.sources.app.hand_over_webhooks(until(HAND_OVER)).await;
             if let Err(error) = cluster.transfer_leader(None, until(HAND_OVER)).await {
-                tracing::info!(%error, "stopping without a hand-over so far");
+                tracing::info!(%error, "stopping before the leadership transfer has finished");
             }
         }
         self.senders.webhooks.abort();
@@ -244,7 +244,7 @@ impl Node {
         );
         if mailed.is_err() {
             self.senders.emails.abort();
-            tracing::warn!("the node stops while a mail is sent: it may be sent again");
+            tracing::warn!("the node is stopping while it sends an email, which may be sent again");
         }
         if recorded.is_err() {
             self.senders.audit.abort();
@@ -253,7 +253,7 @@ impl Node {
         }
         self.sources.tenants.drain(settled).await;
         if tokio::time::timeout_at(stopped, self.sources.cluster.shutdown()).await.is_err() {
-            tracing::warn!("the cluster's part did not stop in time; the log has what was acknowledged");
+            tracing::warn!("Raft did not stop in time; all acknowledged writes are in the Raft log");
         }
     }
 }
@@ -279,7 +279,7 @@ async fn watch_over(
                     return std::future::pending().await;
                 }
                 Err(NotOpened::NotYet(failure)) => {
-                    tracing::debug!(%failure, "the cluster's secrets are not open yet");
+                    tracing::debug!(%failure, "the cluster's secrets are not decrypted yet");
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
                 Err(error @ NotOpened::WrongKey(_)) => return error.to_string(),
@@ -306,7 +306,7 @@ async fn watch_over(
         reason = fault => reason,
         reason = removed => reason,
     };
-    tracing::error!(%reason, "this node cannot go on");
+    tracing::error!(%reason, "this node cannot continue");
     // Fails if the node is already stopping, because the receiver is gone.
     let _ = told.send(Some(reason));
 }

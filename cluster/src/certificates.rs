@@ -36,7 +36,7 @@ pub struct CertificateStatus {
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// Peers would not accept it.
-    #[error("this certificate is of no use to this node: {0}")]
+    #[error("this node cannot use this certificate: {0}")]
     Unusable(String),
     /// It could not be written.
     #[error(transparent)]

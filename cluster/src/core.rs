@@ -141,7 +141,7 @@ impl Core {
             Err(TransportError::NotSent { reason, .. } | TransportError::NoAnswer { reason, .. }) => {
                 Err(reason)
             }
-            Err(TransportError::TimedOut { within, .. }) => Err(format!("no answer within {within:?}")),
+            Err(TransportError::TimedOut { within, .. }) => Err(format!("no response within {within:?}")),
         }
     }
 
@@ -191,7 +191,7 @@ impl Core {
             Ok(bytes) => match convert::decode(&bytes) {
                 Ok(response) => Asked::Answered(response),
                 Err(error) => {
-                    tracing::warn!(%error, "an answer that cannot be read");
+                    tracing::warn!(%error, "malformed response");
                     Asked::Unknown
                 }
             },

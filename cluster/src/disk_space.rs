@@ -19,10 +19,10 @@ impl DiskSpace {
         if is_short {
             tracing::error!(
                 free_bytes,
-                "the disk is nearly full: this node takes no commands while it leads"
+                "the disk is nearly full: this node rejects writes while it is the leader"
             );
         } else {
-            tracing::info!(free_bytes, "there is room on the disk again");
+            tracing::info!(free_bytes, "disk space is available again");
         }
     }
 }

@@ -13,13 +13,13 @@ pub enum Unavailable {
     #[error("no leader at the moment")]
     NoLeader,
     /// This node does not lead. Nothing was done.
-    #[error("this node does not lead")]
+    #[error("this node is not the leader")]
     NotLeader {
         /// The leader, as far as this node knows.
         leader: Option<NodeId>,
     },
     /// The deadline passed.
-    #[error("{}", if *outcome_unknown { "timed out; whether it was done is unknown" } else { "timed out" })]
+    #[error("{}", if *outcome_unknown { "timed out; the outcome is unknown" } else { "timed out" })]
     Timeout {
         /// Whether the request may have been carried out, or may still be. A retry with the same request id is safe.
         outcome_unknown: bool,

@@ -85,8 +85,8 @@ impl Refused {
     #[must_use]
     pub fn removal(node: NodeId) -> String {
         format!(
-            "node {node} was removed from this cluster; its id is never used again: join with an empty data folder, \
-             under a new id"
+            "node {node} was removed from this cluster, and node IDs are never reused: join as a new node, with \
+             an empty data directory"
         )
     }
 
@@ -199,7 +199,7 @@ impl Fence {
             is_first
         });
         if is_first {
-            tracing::error!(reason, "the cluster refuses this node");
+            tracing::error!(reason, "the cluster rejects this node");
         }
     }
 
@@ -236,7 +236,7 @@ mod tests {
     fn nodes_and_certificates_are_refused_and_nobody_else() {
         let refused = refused();
         let removed = refused.reason(Some(NodeId(3)), Some("cd")).unwrap();
-        assert!(removed.contains("node 3 was removed from this cluster; its id is never used again"));
+        assert!(removed.contains("node 3 was removed from this cluster, and node IDs are never reused"));
         assert!(refused.reason(Some(NodeId(2)), Some("ab")).unwrap().contains("was revoked"));
         assert!(refused.reason(None, Some("ab")).unwrap().contains("was revoked"));
         assert_eq!(refused.reason(Some(NodeId(2)), Some("cd")), None);

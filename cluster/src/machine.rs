@@ -65,8 +65,8 @@ pub(crate) const FIRST_LEVEL: u32 = 1;
 /// The data is of a level that this program does not know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "this data was written by a newer release (feature level {found}; this program knows {known}): start \
-     the newer program again"
+    "this data was written by a newer release (feature level {found}; this binary supports {known}): start the \
+     newer release again"
 )]
 pub struct NewerLevel {
     /// The level of the data.

@@ -213,18 +213,18 @@ impl Node {
         if self.core.leads() && !self.core.is_stopping() {
             let until = Instant::now() + HAND_OVER;
             match time::timeout_at(until, handover::before_stop(&self.core, until)).await {
-                Ok(Ok(leader)) => tracing::info!(%leader, "handed over"),
-                Ok(Err(error)) => tracing::info!(%error, "stopping without a hand-over"),
-                Err(_) => tracing::warn!("stopping without a hand-over: raft does not answer"),
+                Ok(Ok(leader)) => tracing::info!(%leader, "transferred leadership"),
+                Ok(Err(error)) => tracing::info!(%error, "stopping without a leadership transfer"),
+                Err(_) => tracing::warn!("stopping without a leadership transfer: Raft does not respond"),
             }
         }
         self.core.is_stopping.store(true, Ordering::Release);
         let stopping = async {
             if let Err(error) = self.core.raft.shutdown().await {
-                tracing::warn!(%error, "raft did not stop cleanly");
+                tracing::warn!(%error, "Raft did not stop cleanly");
             }
             if let Err(fault) = self.core.store.flush().await {
-                tracing::warn!(%fault, "the state was not flushed; the log has it");
+                tracing::warn!(%fault, "the state was not flushed; it will be replayed from the Raft log");
             }
             let (store, blobs) = (self.core.store.clone(), self.blobs.clone());
             let closing = move || {
@@ -239,7 +239,7 @@ impl Node {
             }
         };
         if time::timeout_at(deadline, stopping).await.is_err() {
-            tracing::warn!("stopping took too long; the log has what was acknowledged");
+            tracing::warn!("shutdown timed out; all acknowledged writes are in the Raft log");
         }
         self.core.transport.close();
         self.set_handler(None);
@@ -323,7 +323,7 @@ impl Service for NodeService {
                 (Some(node), Ok(request)) => node.respond(from, request).await,
                 (None, _) => Response::Failed("this node is stopping".to_owned()),
                 (_, Err(error)) => {
-                    tracing::warn!(%from, %error, "a request that cannot be read");
+                    tracing::warn!(%from, %error, "malformed request");
                     Response::Failed(error.to_string())
                 }
             };
@@ -345,7 +345,7 @@ async fn watch_raft(core: Arc<Core>, addresses: AddressBook) {
     }
     let running = core.raft.metrics().borrow_watched().running_state.clone();
     core.fail(
-        running.map_or_else(|error| format!("raft has stopped: {error}"), |()| "raft has stopped".to_owned()),
+        running.map_or_else(|error| format!("Raft has stopped: {error}"), |()| "Raft has stopped".to_owned()),
     );
 }
 

@@ -21,7 +21,7 @@ pub enum StartError {
     #[error(transparent)]
     Log(#[from] LogError),
     /// The state database cannot be used.
-    #[error("the state in the data folder: {0}")]
+    #[error("the state in the data directory: {0}")]
     State(String),
     /// The data is of a level that this program does not know. Nothing was changed.
     #[error(transparent)]
@@ -45,8 +45,8 @@ pub enum StartError {
     Raft(String),
     /// The folder has lost its log or state, which may have held votes and acknowledged entries of this node.
     #[error(
-        "node {node} has lost its log or state. It must not come back as if it were new: remove it from the \
-         cluster, and join with an empty folder under a new id"
+        "node {node} has lost its Raft log or state, and must not rejoin with the same ID: remove it from the \
+         cluster and join as a new node, with an empty data directory"
     )]
     Lost {
         /// The node.
@@ -54,9 +54,9 @@ pub enum StartError {
     },
     /// Another process runs as this node. Nothing was changed.
     #[error(
-        "another process runs as node {node}, at {peer_addr}{}: this data folder is a copy of its own, or it was moved \
-         and still runs there. Two of them would lose acknowledged writes. Stop that process to go on here; or empty this \
-         folder, and let this machine join as a new node",
+        "another process runs as node {node}, at {peer_addr}{}: this data directory is a copy, or it was moved \
+         while the node still runs there. Running both would lose acknowledged writes. Stop that process to \
+         continue here, or empty this directory and join as a new node",
         since.map_or_else(String::new, |since| format!(" since {}", date(since)))
     )]
     Twice {
@@ -68,7 +68,7 @@ pub enum StartError {
         since: Option<LogTime>,
     },
     /// The cluster refused to add the node.
-    #[error("the cluster refused this node: {0}")]
+    #[error("the cluster rejected this node: {0}")]
     Refused(String),
     /// No peer has added the node to the cluster in time.
     #[error("could not join: {0}")]

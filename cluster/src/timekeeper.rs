@@ -96,7 +96,7 @@ impl Core {
             let deadline = Instant::now() + OLDEST_STAMP;
             self.learn_time(deadline).await;
             if let Err(error) = self.write(Vec::new(), deadline).await {
-                tracing::debug!(%error, "the time is not in the log");
+                tracing::debug!(%error, "cannot commit the current time to the Raft log");
             }
         }
     }
@@ -154,20 +154,20 @@ fn name_wrong(core: &Core, wrong: &mut BTreeSet<Wrong>) {
         match (what, is_wrong) {
             (Wrong::Clocks, true) => tracing::warn!(
                 apart_ms = ahead_ms.unsigned_abs(),
-                "the clocks of members differ, and no majority agrees: let all take the time from a server (NTP)"
+                "clock skew between members, and no majority agrees: synchronize all clocks with NTP"
             ),
             (Wrong::Clock(node), true) => tracing::warn!(
                 %node,
                 ahead_ms,
-                "the clock of a member differs from those of the majority: let it take the time from a server (NTP)"
+                "clock skew: a member's clock differs from the majority; synchronize it with NTP"
             ),
             (Wrong::Time, true) => tracing::warn!(
                 ahead_ms,
                 "the cluster's time differs from the clocks of its members: see `conclave doctor`"
             ),
             (Wrong::Clocks, false) => tracing::info!("the clocks of a majority agree again"),
-            (Wrong::Clock(node), false) => tracing::info!(%node, "the clock of a member is right again"),
-            (Wrong::Time, false) => tracing::info!("the cluster's time is right again"),
+            (Wrong::Clock(node), false) => tracing::info!(%node, "a member's clock is correct again"),
+            (Wrong::Time, false) => tracing::info!("the cluster's time is correct again"),
         }
         if is_wrong {
             wrong.insert(what);

@@ -133,7 +133,7 @@ impl RunId {
     pub(crate) fn random() -> Result<Self, String> {
         let mut bytes = [0; 16];
         aws_lc_rs::rand::fill(&mut bytes)
-            .map_err(|_| "no randomness to name this process with".to_owned())?;
+            .map_err(|_| "cannot generate a process ID: the random number generator failed".to_owned())?;
         Ok(Self(bytes))
     }
 }

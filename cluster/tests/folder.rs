@@ -161,7 +161,7 @@ fn a_certificate_beside_another_ones_key_is_refused() {
     fs::write(folder.path().join(NodeCertificate::CERTIFICATE_FILE), other.certificate).unwrap();
     let opened = DataFolder::open(folder.path());
     assert!(matches!(opened, Err(FolderError::ForeignCertificate { .. })), "{opened:?}");
-    assert!(opened.unwrap_err().to_string().contains("key beside it"));
+    assert!(opened.unwrap_err().to_string().contains("private key belongs to another"));
 }
 
 #[test]

@@ -61,7 +61,7 @@ impl Authorized for Operator {
         }
         Err(Problem::unauthenticated(
             "not_operator",
-            "Only operators may do this, with the command `conclave` on the machine of a node.",
+            "Only operators may do this, with the `conclave` CLI on the machine of a node.",
         ))
     }
 }

@@ -206,8 +206,8 @@ impl Call {
             ("as-of", Some(Some(revision))) => Ok(Consistency::AsOf(revision)),
             _ => Err(Problem::bad_request(
                 "invalid_consistency",
-                "Conclave-Consistency is linearizable, bounded, bounded=<ms up to 1000>, at-least=<revision> or \
-                 as-of=<revision>.",
+                "Conclave-Consistency must be linearizable, bounded, bounded=<ms up to 1000>, at-least=<revision> \
+                 or as-of=<revision>.",
             )),
         }
     }
@@ -223,7 +223,7 @@ impl Call {
         let strong = tag.strip_prefix("W/").unwrap_or(tag);
         let number =
             strong.strip_prefix('"').and_then(|tag| tag.strip_suffix('"')).and_then(|tag| tag.parse().ok());
-        let wrong = "If-Match takes one entity tag, as the ETag header gave it.";
+        let wrong = "If-Match must be one entity tag, exactly as in the ETag header.";
         number.map(Some).ok_or_else(|| Problem::bad_request("invalid_if_match", wrong))
     }
 
@@ -235,7 +235,7 @@ impl Call {
         let request = self.request_once();
         let Some(key) = self.one(&IDEMPOTENCY_KEY)? else { return Ok(request) };
         if !(1..=255).contains(&key.len()) || !key.bytes().all(|b| b.is_ascii_graphic()) {
-            let rule = "An idempotency key has 1 to 255 visible ASCII characters.";
+            let rule = "An idempotency key must have 1 to 255 visible ASCII characters.";
             return Err(Problem::bad_request("invalid_idempotency_key", rule));
         }
         Ok(request.keyed(account, principal, key, self.route, &self.said()))
@@ -281,7 +281,7 @@ impl Call {
         if values.next().is_some() {
             return Err(Problem::bad_request(
                 "duplicate_header",
-                format!("The header {name} is given twice."),
+                format!("The header {name} appears twice."),
             ));
         }
         let text = first.map(|value| value.to_str()).transpose();
@@ -305,5 +305,5 @@ pub(super) fn no_token() -> Problem {
 
 /// The error for an id that does not exist or that the caller may not see. The two must look the same.
 pub fn bad_id() -> Problem {
-    Problem::new(StatusCode::NOT_FOUND, "not_found", "There is no such thing in this account.")
+    Problem::new(StatusCode::NOT_FOUND, "not_found", "There is no such resource in this account.")
 }

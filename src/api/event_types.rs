@@ -32,7 +32,7 @@ pub(super) fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Proble
     let known = events().filter_map(|action| if is_group { group(action) } else { Some(action.to_owned()) });
     let typed = unknown.to_lowercase();
     let nearest = known.min_by_key(|known| strsim::levenshtein(known, &typed)).unwrap_or_default();
-    Err(problem(format!("`{unknown}` is no action of the audit log. Did you mean `{nearest}`?"))
+    Err(problem(format!("`{unknown}` is not an event type of the audit log. Did you mean `{nearest}`?"))
         .with("nearest", nearest))
 }
 

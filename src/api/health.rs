@@ -23,24 +23,30 @@ pub fn routes() -> Vec<Route> {
 
 pub(super) fn operations() -> Section {
     let operations = vec![
-        route!(GET "/ping", open => ping).local("getPing", "The process answers").gives::<Pong>(),
-        route!(GET "/health", open => is_healthy).local("getHealth", "The process runs").gives::<Health>(),
+        route!(GET "/ping", open => ping).local("getPing", "Liveness probe").gives::<Pong>(),
+        route!(GET "/health", open => is_healthy)
+            .local("getHealth", "Liveness probe: the process is running")
+            .gives::<Health>(),
         route!(GET "/ready", open => is_ready)
-            .local("getReady", "This node can answer a linearizable read now")
+            .local("getReady", "Readiness probe: this node can serve a linearizable read now")
             .stamped()
             .gives::<Ready>()
             .refuses(&[503]),
         route!(GET "/readyz", open => is_ready_with_pool)
-            .local("getReadyz", "The same, with what waits")
-            .about("`pool` is that of the threads that hash passwords, where requests queue first.")
+            .local("getReadyz", "Readiness probe, with queue statistics")
+            .about("`pool` describes the password hashing threads, where requests queue first.")
             .stamped()
             .gives::<ReadyWithPool>()
             .refuses(&[503]),
         route!(GET "/metrics", open => metrics)
-            .local("getMetrics", "Figures for Prometheus")
+            .local("getMetrics", "Prometheus metrics")
             .gives_text(Metrics::CONTENT_TYPE),
     ];
-    Section { tag: "Probes", about: "For orchestrators and monitoring; they take no token.", operations }
+    Section {
+        tag: "Probes",
+        about: "Probes and metrics for orchestrators and monitoring. They need no token.",
+        operations,
+    }
 }
 
 #[derive(Serialize, ToSchema)]
@@ -114,7 +120,7 @@ async fn is_ready_with_pool(api: &Api, call: &Call) -> Answer {
 
 async fn answers(api: &Api, call: &Call) -> Result<u64, Problem> {
     if api.app.is_stopping.load(Ordering::Relaxed) {
-        return Err(Problem::unavailable("stopping", "This node is stopping: ask another.", 1));
+        return Err(Problem::unavailable("stopping", "This node is stopping: use another node.", 1));
     }
     if !api.app.is_open() {
         return Err(Problem::unavailable("not_ready", "This node is still starting.", 1));
@@ -122,7 +128,11 @@ async fn answers(api: &Api, call: &Call) -> Result<u64, Problem> {
     let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
     // A rolling replacement of nodes waits for this before it replaces the next node.
     if !api.app.has_place(&view)? {
-        return Err(Problem::unavailable("no_vote_yet", "This node has no vote yet, and shall have one.", 1));
+        return Err(Problem::unavailable(
+            "no_vote_yet",
+            "This node has not been promoted to a voter yet.",
+            1,
+        ));
     }
     Ok(view.revision())
 }

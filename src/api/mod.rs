@@ -79,6 +79,7 @@ impl Api {
             .with(Surface::new("/ping", probes.clone()).probe())
             .with(Surface::new("/metrics", probes).probe())
             .with(Surface::new("/openapi.json", docs.clone()))
+            .with(Surface::new("/redoc", docs.clone()))
             .with(Surface::new("/docs", docs).pages())
             .with(
                 Surface::new("/oidc", self.filter(openid::routes())?)

@@ -24,7 +24,7 @@ pub fn given<T>(
 pub fn domain(name: &str) -> Result<Label, Problem> {
     let address = Email::parse(&format!("x@{name}")).map(|address| address.as_str().to_lowercase());
     let domain = address.as_ref().ok().and_then(|address| Label::parse(address.strip_prefix("x@")?).ok());
-    let rule = "registration_domains: each is the part of an e-mail address behind the @.";
+    let rule = "registration_domains: each must be the domain of an email address, the part after the @.";
     domain.ok_or_else(|| Problem::bad_request("invalid_value", rule))
 }
 

@@ -19,9 +19,9 @@ pub(super) fn must_be_new(rows: &dyn Read, account: AccountId, emails: &[Email])
     if taken.is_empty() {
         return Ok(());
     }
-    let mut detail = format!("These belong to users already: {}.", taken.join(", "));
+    let mut detail = format!("These already belong to users: {}.", taken.join(", "));
     if !leaving.is_empty() {
-        let why = "were deleted less than 7 days ago: restore them, or delete them for good first";
+        let why = "were deleted less than 7 days ago: restore them, or delete them permanently first";
         detail = format!("{detail} The users with {} {why}.", leaving.join(", "));
     }
     Err(Problem::conflict(Rejection::EmailTaken.code(), detail).with("field", "emails"))

@@ -11,7 +11,7 @@ pub(super) fn must_exist<'p>(
 ) -> Result<(), Problem> {
     let Some((unknown, nearest)) = misspelt(given) else { return Ok(()) };
     let rule = format!(
-        "`{unknown}` is no permission of Conclave, whose names begin with `iam:`. Is `{nearest}` meant?"
+        "`{unknown}` is not a built-in permission, although it begins with `iam:`. Did you mean `{nearest}`?"
     );
     Err(Problem::bad_request("unknown_permission", rule).with("field", field).with("nearest", nearest))
 }

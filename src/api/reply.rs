@@ -120,7 +120,7 @@ pub struct PageQuery {
 pub fn limit(text: Option<&str>, most: usize) -> Result<usize, Problem> {
     let Some(text) = text else { return Ok(50) };
     text.parse::<usize>().ok().filter(|limit| (1..=most).contains(limit)).ok_or_else(|| {
-        let detail = format!("`limit` is a whole number between 1 and {most}.");
+        let detail = format!("`limit` must be an integer between 1 and {most}.");
         Problem::bad_request("invalid_limit", detail).with("field", "limit")
     })
 }
@@ -150,7 +150,7 @@ impl PageQuery {
         let text = URL_SAFE_NO_PAD.decode(cursor).ok().and_then(|bytes| String::from_utf8(bytes).ok());
         let key = text.and_then(|text| text.parse().ok());
         key.map(Some)
-            .ok_or_else(|| Problem::bad_request("invalid_cursor", "The cursor is not one of this list."))
+            .ok_or_else(|| Problem::bad_request("invalid_cursor", "The cursor does not belong to this list."))
     }
 }
 

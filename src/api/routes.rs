@@ -205,7 +205,7 @@ impl Routes {
             let problem = Problem::new(
                 StatusCode::METHOD_NOT_ALLOWED,
                 "method_not_allowed",
-                "This path does not take that method.",
+                "This path does not support that method.",
             );
             return Err(match HeaderValue::from_str(&allowed) {
                 Ok(allowed) => problem.with_header(ALLOW, allowed),

@@ -295,8 +295,9 @@ pub fn expected(call: &Call, about: Option<Resource>) -> Result<Vec<Expectation>
     match (call.if_match()?, about) {
         (None, _) => Ok(Vec::new()),
         (Some(revision), Some(resource)) => Ok(vec![Expectation { resource, revision }]),
-        (Some(_), None) => {
-            Err(Problem::bad_request("invalid_if_match", "If-Match has no meaning here: this has no tag."))
-        }
+        (Some(_), None) => Err(Problem::bad_request(
+            "invalid_if_match",
+            "If-Match is not supported here: this resource has no ETag.",
+        )),
     }
 }

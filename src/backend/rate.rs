@@ -117,7 +117,7 @@ pub struct Allowance {
 
 /// A limit is used up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-#[error("the limit of {} is used up", allowance.limit)]
+#[error("the limit of {} is exceeded", allowance.limit)]
 pub struct Exceeded {
     /// The state of the limit; nothing remains.
     pub allowance: Allowance,

@@ -27,7 +27,7 @@ use lines::Named;
 
 /// The running telemetry. Call [`Telemetry::end`] before the process ends.
 #[derive(Debug)]
-#[must_use = "what was not exported yet is lost"]
+#[must_use = "telemetry that was not exported yet is lost"]
 pub struct Telemetry {
     exporting: Option<export::Exporting>,
     level: LogLevel,

@@ -33,7 +33,7 @@ pub(super) async fn run(config: &Config, command: &AdminCommand) -> Result<(), F
     let made: Made = operator::read(&answer)?;
     let mut said = format!("administrator {} ({})\n", made.username, made.id);
     if !password_stdin {
-        said = format!("{said}password: {}\nIt is shown this once.\n", password.expose());
+        said = format!("{said}password: {}\nIt is shown only once.\n", password.expose());
     }
     // Not `print!`, which panics if standard output is closed.
     Ok(io::stdout().write_all(Secret::new(said).expose().as_bytes())?)

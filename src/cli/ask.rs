@@ -116,16 +116,17 @@ pub(super) fn no_answer(config: &Config, error: &io::Error) -> Failure {
     let node = config.http_listen;
     match &config.tls {
         Some(files) if pinned::is_another(error) => format!(
-            "what answers at {node} shows another certificate than {}; are these the settings of the node that runs there?",
+            "the server at {node} presents another certificate than {}; is this the configuration of the node \
+             that runs there?",
             files.certificate.display()
         )
         .into(),
         Some(_) | None if error.kind() == io::ErrorKind::InvalidData => {
             let wanted = if config.tls.is_some() { "HTTPS" } else { "HTTP" };
-            format!("what answers at {node} does not speak {wanted}: {error}").into()
+            format!("the server at {node} does not speak {wanted}: {error}").into()
         }
         Some(_) | None => {
-            format!("no node answers at {node}: {error}; is it running, are these its settings?").into()
+            format!("no node responds at {node}: {error}; is it running, and is this its configuration?").into()
         }
     }
 }
@@ -184,8 +185,9 @@ fn request(
     }
     if let Some(token) = token {
         let text = Zeroizing::new(format!("Bearer {}", token.expose()));
-        let mut bearer = HeaderValue::from_str(&text)
-            .map_err(|_| io::Error::new(io::ErrorKind::InvalidInput, "the token has signs that none has"))?;
+        let mut bearer = HeaderValue::from_str(&text).map_err(|_| {
+            io::Error::new(io::ErrorKind::InvalidInput, "the token contains invalid characters")
+        })?;
         bearer.set_sensitive(true);
         request.headers_mut().insert(AUTHORIZATION, bearer);
     }
@@ -210,7 +212,7 @@ async fn read(response: Response<hyper::body::Incoming>) -> io::Result<Answer> {
     let body = Limited::new(response.into_body(), MAX_ANSWER_BYTES).collect().await;
     let body = body.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?.to_bytes();
     let body = String::from_utf8(body.into())
-        .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "the answer is not text"))?;
+        .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "the response is not text"))?;
     Ok(Answer { status, retry_after_s, body })
 }
 

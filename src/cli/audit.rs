@@ -26,8 +26,8 @@ use crate::config::Config;
 pub(super) enum AuditCommand {
     /// Export an audit log from the node on this machine, with one JSON object per line.
     Export(ExportArgs),
-    /// Verify that an exported audit log is complete and unchanged. This needs no node. If only records are missing that the
-    /// cluster has lost, the exit code is 3.
+    /// Verify that an exported audit log is complete and unchanged. This needs no node. If the only missing records
+    /// are ones that the cluster has lost, the exit code is 3.
     Verify(VerifyArgs),
 }
 
@@ -35,7 +35,7 @@ pub(super) enum AuditCommand {
 pub(super) struct ExportArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Number of the account [default: the cluster's own audit log, for events that belong to no account].
+    /// Account ID [default: the cluster's own audit log, for events that belong to no account].
     #[arg(long, value_name = "ID")]
     account: Option<String>,
     /// Which records to export: changes and sign-ins (acts), or permission checks (checks).
@@ -44,8 +44,8 @@ pub(super) struct ExportArgs {
     /// File to create [default: standard output].
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// File with an access token. Environment variable for the token: `CONCLAVE_TOKEN` [default: an operator
-    /// token, made from the key file].
+    /// File with an access token. Environment variable for the token: `CONCLAVE_TOKEN` [default: an operator token,
+    /// derived from the key file].
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
 }
@@ -54,14 +54,14 @@ pub(super) struct ExportArgs {
 pub(super) struct VerifyArgs {
     /// Exported audit log.
     file: PathBuf,
-    /// Hash that one of the records must have. Take it from a copy that you keep elsewhere.
+    /// Hash that one of the records must have. Use one from a copy that you keep elsewhere.
     #[arg(long, value_name = "HASH")]
     head: Option<String>,
 }
 
 /// The audit log is unbroken, but the cluster has lost some of its records.
 #[derive(Debug, thiserror::Error)]
-#[error("the audit log is not whole: the cluster has lost records of it")]
+#[error("the audit log is incomplete: the cluster has lost some of its records")]
 pub(super) struct NotWhole;
 
 /// Returns the settings that the command needs: verifying needs none.

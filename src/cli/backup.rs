@@ -55,8 +55,8 @@ pub(super) enum BackupCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Restore a backup as a new cluster with one node, in an empty data folder. This deletes all sessions, API keys
-    /// and client secrets. With --account, restore one account in the running cluster.
+    /// Restore a backup as a new cluster with one node, in an empty data directory. This deletes all sessions, API
+    /// keys and client secrets. With --account, restore one account in the running cluster.
     Restore {
         #[command(flatten)]
         place: PlaceArgs,
@@ -72,11 +72,11 @@ pub(super) enum BackupCommand {
         #[arg(long)]
         json: bool,
     },
-    /// List the backups in a folder. They are not verified.
+    /// List the backups in a directory. They are not verified.
     List {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Folder with the backups [default: the setting `backup_folder`].
+        /// Directory with the backups [default: the setting `backup_folder`].
         folder: Option<PathBuf>,
         /// Print JSON.
         #[arg(long)]
@@ -104,7 +104,7 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
         BackupCommand::Verify { file, json, .. } => {
             let report =
                 off_runtime(move || Report::of(&file, &KeyRing::given(KeySource::of(&config))?)).await?;
-            print(&report, json, "is whole")
+            print(&report, json, "is valid")
         }
         BackupCommand::Restore { file, account: Some(account), json, .. } => {
             let path = format!("/v1/cluster/accounts/{}/restore", in_path(&account)?);
@@ -117,7 +117,7 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
                 println!("{}", answer.trim_end());
             } else {
                 let done: PutBack = serde_json::from_str(&answer)?;
-                println!("account {} is put back to {}", done.account, file.display());
+                println!("account {} is restored to {}", done.account, file.display());
                 println!("backup    revision {} of {}", done.backup_revision, done.backup_created_at);
                 println!("rows      {}", done.rows);
                 println!("revision  {}", done.revision);
@@ -225,7 +225,8 @@ fn records_in(file: &ArchivedFile) -> Result<(Chain, Block), ArchiveError> {
         let block = Block::decode(chain, &file.bytes)?;
         (number_of(block.first().sequence) == number).then_some((chain, block))
     };
-    let damaged = || ArchiveError::Damaged(format!("the file {} in it is not what its name says", file.name));
+    let damaged =
+        || ArchiveError::Damaged(format!("the file {} in it does not match its checksum", file.name));
     block_of(&file.name).and_then(read).ok_or_else(damaged)
 }
 
@@ -239,7 +240,7 @@ fn print(report: &Report, json: bool, what: &str) -> Result<(), Failure> {
     println!("revision  {revision} of {at}");
     println!("holds     {rows} rows of {accounts} accounts, {bytes} bytes");
     if *files > 0 {
-        println!("files     {files} with old audit records");
+        println!("files     {files} with archived audit records");
     }
     println!("made      {created_at} by node {node} of cluster {cluster}");
     if let Some(account) = &report.account {
@@ -277,9 +278,9 @@ fn writing(file: &Path, error: &io::Error) -> String {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded | io::ErrorKind::FileTooLarge
     ) {
         format!(
-            "{file}: there is no room for it ({error}). Nothing is left of it; an earlier one is as it was"
+            "{file}: not enough disk space ({error}). The partial file was deleted; an existing backup is unchanged"
         )
     } else {
-        format!("{file} cannot be written: {error}. An earlier one is as it was")
+        format!("{file} cannot be written: {error}. An existing backup is unchanged")
     }
 }

@@ -101,10 +101,21 @@ fn text(findings: &Findings) -> String {
             Health::Warn => "WARN",
             Health::Fail => "FAIL",
         };
-        lines.push(format!("{health:<5} {:<20} {}", check.name, check.figure));
+        lines.push(format!("{health:<5} {:<20} {}", title(check.name), check.figure));
         lines.extend(check.remedy.iter().map(|remedy| format!("{:<26} -> {remedy}", "")));
     }
     lines.join("\n")
+}
+
+/// The name of a check as people read it. `--json` has the name itself, which scripts look for.
+fn title(name: &str) -> &str {
+    match name {
+        "data folder" => "data directory",
+        "rights on it" => "permissions",
+        "disk room" => "disk space",
+        "mails" => "email",
+        other => other,
+    }
 }
 
 #[cfg(test)]
@@ -115,14 +126,14 @@ mod tests {
     fn what_is_not_well_comes_with_a_remedy() {
         let checks = vec![
             Check::ok("settings", "loaded"),
-            Check::is("disk room", Health::Warn, "1.2 GB free", "make room"),
+            Check::is("disk room", Health::Warn, "1.2 GB free", "free up space"),
             Check::is("clock", Health::Ok, "3 ms apart", "never said"),
         ];
         let findings = Findings { health: Health::Warn, node_answers: false, checks };
         let expected = "\
 ok    settings             loaded
-WARN  disk room            1.2 GB free
-                           -> make room
+WARN  disk space           1.2 GB free
+                           -> free up space
 ok    clock                3 ms apart";
         assert_eq!(text(&findings), expected);
         assert_eq!(Health::Fail.max(Health::Unknown), Health::Fail);

@@ -19,7 +19,7 @@ pub(super) const TOKEN_VARIABLE: &str = "CONCLAVE_JOIN_TOKEN";
 /// An error of the given token.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum BadToken {
-    #[error("no join token: give it as the argument, as - on standard input, or in {TOKEN_VARIABLE}")]
+    #[error("no join token: pass it as the argument, as - on standard input, or in {TOKEN_VARIABLE}")]
     Missing,
     #[error("the join token cannot be read: {0}")]
     Unreadable(#[from] io::Error),
@@ -60,17 +60,17 @@ fn find_token(text: &str) -> Result<JoinToken, BadJoinToken> {
 pub(super) async fn enrol_here(config: &Config, token: &JoinToken, stop: &mut Stop) -> Result<(), Failure> {
     if config.advertise_address.starts_with("0.0.0.0:") || config.advertise_address.starts_with("[::]:") {
         return Err(
-            "this node would give its peers an address that leads nowhere: say --advertise-address HOST:PORT"
+            "the other nodes could not reach this node at its advertised address: pass --advertise-address HOST:PORT"
                 .into(),
         );
     }
     let keys = KeySource::of(config);
     let own = tokio::select! {
         own = enrol(&config.data_dir, &keys, Ticket::Token(token), &SystemClock, JOIN_TIMEOUT) => own?,
-        () = stop.asked() => return Err("told to stop before this machine had a place in the cluster".into()),
+        () = stop.asked() => return Err("stopped before this machine had joined the cluster".into()),
     };
     say(&format!(
-        "node {} of cluster {}: the data folder is {}",
+        "node {} of cluster {}: the data directory is {}",
         own.node,
         own.cluster,
         config.data_dir.display()
@@ -87,14 +87,17 @@ pub(super) async fn tell(config: Config) {
         let Ok(all) = serde_json::from_str::<members::Members>(&answer) else { continue };
         let own = all.all.iter().find(|member| member.node == all.node);
         let now = match own {
-            None => "asking to be a member".to_owned(),
+            None => "requesting membership".to_owned(),
             Some(own) if own.is_voter || own.wanted.as_deref() == Some("learner") => {
-                let role = if own.is_voter { "a voter" } else { "a learner for good" };
+                let role = if own.is_voter { "a voter" } else { "a permanent learner" };
                 return say(&format!("node {} is {role}: {}", own.node, all.summary()));
             }
             Some(own) => match own.lag {
                 Some(lag) if lag > 0 => format!("catching up: {lag} entries behind"),
-                Some(_) | None => "caught up; a vote comes when it has kept up for a while".to_owned(),
+                Some(_) | None => {
+                    "caught up; it is promoted to a voter once it has stayed up to date for a while"
+                        .to_owned()
+                }
             },
         };
         if now != last {

@@ -20,7 +20,7 @@ use crate::config::Config;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum KeysCommand {
-    /// Show how much each key encrypts on this node. Only the names of the keys are printed.
+    /// Show what each key encrypts on this node. Only the key IDs are printed.
     Status {
         #[command(flatten)]
         place: PlaceArgs,
@@ -38,12 +38,12 @@ pub(super) enum KeysCommand {
         #[command(flatten)]
         place: PlaceArgs,
     },
-    /// Move the last key of the key file to the front. It encrypts from the next `keys reload` on.
+    /// Move the last key of the key file to the front. It encrypts after the next `keys reload`.
     Promote {
         #[command(flatten)]
         place: PlaceArgs,
     },
-    /// Remove all keys except the first from the key file. A node that still needs them refuses the reload.
+    /// Remove all keys except the first from the key file. A node that still needs them rejects the reload.
     Drop {
         #[command(flatten)]
         place: PlaceArgs,
@@ -128,7 +128,7 @@ async fn reload(config: &Config) -> Result<(), Failure> {
         secrets += done.secrets;
         // One request has a time limit, so the node may need several of them.
         if done.now.outdated == 0 || done.data_keys + done.secrets == 0 {
-            println!("{data_keys} data keys and {secrets} secrets are encrypted again\n");
+            println!("re-encrypted {data_keys} data keys and {secrets} secrets\n");
             print!("{}", table(&done.now));
             return Ok(());
         }

@@ -55,7 +55,7 @@ use backup::BackupCommand;
 pub use openid::set_issuers;
 pub use stop::{Stop, end_in_time};
 
-/// Conclave, an identity and access management server that runs as a cluster.
+/// Conclave, a self-hosted identity provider: single sign-on (OIDC), MFA and role-based access control.
 #[derive(Debug, Parser)]
 #[command(name = "conclave", version, arg_required_else_help = true)]
 struct Cli {
@@ -65,12 +65,12 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a whole cluster on this machine, for development. Each node is a process of its own.
+    /// Run a whole cluster on this machine, for development. Each node is a separate process.
     Dev(dev::Options),
     /// The earlier name of `dev --init-only`.
     #[command(hide = true)]
     Prepare(dev::Options),
-    /// Run a node. The first start creates a new cluster, unless the settings name other nodes.
+    /// Run a node. The first start creates a new cluster, unless the configuration lists other nodes.
     Start(StartArgs),
     /// Join a cluster with a join token, and run the node.
     Join(JoinArgs),
@@ -79,17 +79,17 @@ enum Command {
     Token(tokens::TokenCommand),
     /// List the members of the cluster and their state.
     Members(MembersArgs),
-    /// Turn a learner into a voter.
+    /// Promote a learner to a Raft voter.
     Promote(nodes::NodeArgs),
-    /// Turn a voter into a learner, which has all data but never votes.
+    /// Demote a voter to a learner, which replicates all data but never votes.
     Demote(nodes::NodeArgs),
-    /// Remove a node from the cluster for good.
+    /// Remove a node from the cluster permanently.
     Remove(nodes::NodeArgs),
     /// Replace a node, dead or alive, with another one.
     Replace(nodes::ReplaceArgs),
     /// Transfer leadership to another voter.
     StepDown(nodes::StepDownArgs),
-    /// List, renew and revoke the certificates of the nodes.
+    /// List, rotate and revoke the certificates of the nodes.
     #[command(subcommand)]
     Certs(nodes::CertsCommand),
     /// Create a link to set up the first administrator. It works once and expires after 30 minutes.
@@ -97,7 +97,7 @@ enum Command {
     /// Create the files that the nodes of a new cluster share: a certificate authority and a key file.
     #[command(alias = "secrets")]
     InitSecrets {
-        /// Folder for the files.
+        /// Directory for the files.
         #[arg(value_name = "DIR")]
         folder: PathBuf,
     },
@@ -105,27 +105,27 @@ enum Command {
     Health(PlaceArgs),
     /// Diagnose common problems of the node and its cluster. If a check fails, the exit code is 1.
     Doctor(MembersArgs),
-    /// Print all settings with their defaults and descriptions, as a settings file.
+    /// Print all settings with their defaults and descriptions, as a configuration file.
     Settings,
-    /// Show or replace the keys that encrypt the data, while the nodes run.
+    /// Show or rotate the keys that encrypt data at rest, while the nodes run.
     #[command(subcommand)]
     Keys(keys::KeysCommand),
-    /// Make the file of breached passwords, which users cannot choose.
+    /// Build the file of breached passwords, which users cannot choose.
     #[command(subcommand)]
     Passwords(passwords::PasswordsCommand),
     /// Create administrators of the account `default`, which `/api/v1` uses.
     #[command(subcommand)]
     Admin(AdminCommand),
-    /// Let users of the account `default` see and change the cluster in the console.
+    /// Manage operators: users of the account `default` who can view and manage the cluster in the console.
     #[command(subcommand)]
     Operator(operators::OperatorCliCommand),
     /// Reopen an account that its root user has closed.
     #[command(subcommand)]
     Account(account::AccountCommand),
-    /// Set where applications and browsers reach the cluster for OpenID Connect.
+    /// Set the cluster's URL for OpenID Connect (OIDC).
     #[command(subcommand, name = "openid")]
     OpenId(openid::OpenIdCliCommand),
-    /// Set the mail server, and show the delivery status of mails.
+    /// Configure the SMTP server, and show the delivery status of emails.
     #[command(subcommand)]
     Mail(mail::MailCliCommand),
     /// Export an audit log, or verify an exported one.
@@ -143,10 +143,10 @@ enum AdminCommand {
     Create {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Name to sign in with.
+        /// Username to sign in with.
         #[arg(long, value_name = "NAME", default_value = "admin")]
         username: String,
-        /// E-mail address.
+        /// Email address.
         #[arg(long, value_name = "ADDRESS")]
         email: Option<String>,
         /// Read the password from standard input, one line. Without this flag, a password is generated and
@@ -160,13 +160,13 @@ enum AdminCommand {
 struct StartArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Address and port of the HTTP API.
+    /// IP address and port of the HTTP API.
     #[arg(long, value_name = "ADDR:PORT")]
     http_listen: Option<String>,
-    /// Address and port for connections from the other nodes.
+    /// IP address and port for Raft connections from the other nodes.
     #[arg(long, value_name = "ADDR:PORT")]
     peer_listen: Option<String>,
-    /// Address at which the other nodes reach this node.
+    /// Host and port at which the other nodes reach this node.
     #[arg(long, value_name = "HOST:PORT")]
     advertise_address: Option<String>,
     /// The earlier name of `advertise_address`.
@@ -175,13 +175,13 @@ struct StartArgs {
     /// URL at which clients reach this node.
     #[arg(long, value_name = "URL")]
     public_url: Option<String>,
-    /// Address of a node of the cluster to join. Can be repeated.
+    /// Peer address of a node of the cluster to join. Can be repeated.
     #[arg(long, value_name = "HOST:PORT")]
     join: Vec<String>,
-    /// What is logged: error, warn, info, debug, trace, or module=level, ...
+    /// Log level: error, warn, info, debug, trace, or module=level, ...
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
-    /// Format of the log: text or json.
+    /// Log format: text or json.
     #[arg(long, value_name = "FORMAT")]
     log_format: Option<String>,
     /// Stop when standard input is closed. `dev` starts its nodes with this flag, so that they stop with it.
@@ -214,10 +214,10 @@ struct MembersArgs {
 
 #[derive(Clone, Debug, Args)]
 struct PlaceArgs {
-    /// Settings file (TOML). Environment variable: `CONCLAVE_CONFIG`.
+    /// Configuration file (TOML). Environment variable: `CONCLAVE_CONFIG`.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
-    /// Data folder.
+    /// Data directory.
     #[arg(long, value_name = "DIR")]
     data_dir: Option<String>,
     /// The earlier name of `data_dir`.
@@ -437,10 +437,12 @@ impl StartArgs {
                 level.set(&config.log_level);
                 tracing::info!(
                     log_level = config.log_level,
-                    "SIGHUP: the log level is read again; other settings take a restart"
+                    "SIGHUP: reloaded the log level; other settings require a restart"
                 );
             }
-            Err(error) => tracing::error!(%error, "SIGHUP: the settings cannot be read; the log level stays"),
+            Err(error) => {
+                tracing::error!(%error, "SIGHUP: cannot read the configuration; the log level is unchanged")
+            }
         });
         Ok(stop)
     }

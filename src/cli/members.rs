@@ -60,15 +60,15 @@ impl Members {
         let healthy = of_voters.filter(|member| member.is_healthy == Some(true)).count();
         match (self.leader, self.tolerance) {
             (Some(_), Some(_)) if healthy <= voters / 2 => format!(
-                "{voters} {noun}, and only {healthy} of them healthy: nothing is written or read until {} are",
+                "{voters} {noun}, and only {healthy} of them healthy: no quorum, so no reads or writes until {} are",
                 voters / 2 + 1
             ),
             (None, _) => format!(
-                "{voters} {noun}, no leader now: nothing is written or read until {} of them are back",
+                "{voters} {noun}, no leader now: no reads or writes until {} of them are back",
                 voters / 2 + 1
             ),
             (Some(_), Some(lose)) => format!("{voters} {noun}, can lose {lose}"),
-            (Some(_), None) => format!("{voters} {noun}; the leader does not answer this node"),
+            (Some(_), None) => format!("{voters} {noun}; this node cannot reach the leader"),
         }
     }
 
@@ -92,7 +92,7 @@ fn table(members: &Members) -> String {
         let healthy = member.is_healthy.map_or_else(unknown, |is| if is { "yes" } else { "NO" }.to_owned());
         let lag = member.lag.map_or_else(unknown, |lag| lag.to_string());
         let contact = member.last_contact_ms.map_or_else(unknown, |ms| format!("{ms} ms"));
-        let version = member.version.clone().unwrap_or_else(|| "no answer".to_owned());
+        let version = member.version.clone().unwrap_or_else(|| "unknown".to_owned());
         let node = member.node.to_string();
         let cells = [node.as_str(), role, &healthy, &lag, &contact, &version, &member.peer_addr];
         lines.push(row(cells, &member.api_url));
@@ -100,21 +100,21 @@ fn table(members: &Members) -> String {
     lines.push(format!("\n{}", members.summary()));
     for member in &members.all {
         if let Some(files @ 1..) = member.missing_files {
-            lines.push(format!("node {} still copies {}", member.node, old_files(files)));
+            lines.push(format!("node {} is still copying {}", member.node, old_files(files)));
         }
     }
     if let files @ 1.. = members.lost_files() {
         lines.push(format!("the cluster has lost {}: see `conclave doctor`", old_files(files)));
     }
     if let Some(refused) = &members.refused {
-        lines.push(format!("the others refuse this node: {refused}"));
+        lines.push(format!("the others reject this node: {refused}"));
     }
     lines.join("\n") + "\n"
 }
 
 /// Names a number of files with old audit records.
 pub(super) fn old_files(count: u64) -> String {
-    format!("{count} {} of old audit records", if count == 1 { "file" } else { "files" })
+    format!("{count} {} of archived audit records", if count == 1 { "file" } else { "files" })
 }
 
 fn row([node, role, healthy, lag, contact, version, peers]: [&str; 7], http: &str) -> String {
@@ -150,13 +150,13 @@ mod tests {
             Members { node: 1, leader: Some(2), voters: 2, tolerance: Some(0), refused: None, all: members };
         let expected = "\
 NODE  ROLE      HEALTHY  LAG     CONTACT   VERSION    PEERS                   HTTP
-1     voter     NO       7       12 ms     no answer  127.0.0.1:9081          http://127.0.0.1:8081
+1     voter     NO       7       12 ms     unknown    127.0.0.1:9081          http://127.0.0.1:8081
 2     leader    yes      7       12 ms     0.1.0      127.0.0.1:9082          http://127.0.0.1:8082
 3     joining   yes      7       12 ms     0.1.0      127.0.0.1:9083          http://127.0.0.1:8083
 
-2 voters, and only 1 of them healthy: nothing is written or read until 2 are
-node 3 still copies 2 files of old audit records
-the cluster has lost 3 files of old audit records: see `conclave doctor`
+2 voters, and only 1 of them healthy: no quorum, so no reads or writes until 2 are
+node 3 is still copying 2 files of archived audit records
+the cluster has lost 3 files of archived audit records: see `conclave doctor`
 ";
         assert_eq!(table(&all), expected);
         let members = vec![member(1, true), member(2, true)];

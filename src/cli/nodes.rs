@@ -20,7 +20,7 @@ use crate::config::Config;
 pub(super) struct NodeArgs {
     #[command(flatten)]
     pub(super) place: PlaceArgs,
-    /// Id of the node, from `conclave members`.
+    /// ID of the node, from `conclave members`.
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     node: u64,
     /// Print JSON.
@@ -32,13 +32,13 @@ pub(super) struct NodeArgs {
 pub(super) struct ReplaceArgs {
     #[command(flatten)]
     pub(super) place: PlaceArgs,
-    /// Id of the node to replace, dead or alive.
+    /// ID of the node to replace, dead or alive.
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     node: u64,
-    /// Existing member that takes its place. Without this option, a join token for a new node is created.
+    /// Existing member that replaces it. Without this option, a join token for a new node is created.
     #[arg(long, value_name = "NODE")]
     with: Option<u64>,
-    /// Print the join token, and do not wait until the new node has taken its place.
+    /// Print the join token, and do not wait for the new node.
     #[arg(long)]
     no_wait: bool,
     /// Print JSON.
@@ -50,7 +50,7 @@ pub(super) struct ReplaceArgs {
 pub(super) struct StepDownArgs {
     #[command(flatten)]
     pub(super) place: PlaceArgs,
-    /// Id of the new leader [default: the voter with the most complete log].
+    /// ID of the new leader [default: the voter with the most complete log].
     #[arg(long, value_name = "NODE")]
     to: Option<u64>,
     /// Print JSON.
@@ -68,18 +68,17 @@ pub(super) enum CertsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Renew the private key and certificate of one node or of all nodes, while they run.
+    /// Rotate the private key and certificate of one node or of all nodes, while they run.
     Rotate {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Id of the node [default: all nodes].
+        /// ID of the node [default: all nodes].
         node: Option<u64>,
         /// Print JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Reject all existing certificates of a node, whose private key may have leaked. The node gets a new
-    /// one.
+    /// Revoke all existing certificates of a node whose private key may have leaked. The node gets a new one.
     Revoke(NodeArgs),
 }
 
@@ -121,7 +120,7 @@ pub(super) async fn remove(config: &Config, args: &NodeArgs) -> Result<(), Failu
 pub(super) async fn promote(config: &Config, args: &NodeArgs) -> Result<(), Failure> {
     let path = format!("/v1/cluster/members/{}/promote", args.node);
     let node = args.node;
-    let (done, was) = (format!("node {node} votes now"), format!("node {node} votes already"));
+    let (done, was) = (format!("node {node} is a voter now"), format!("node {node} is a voter already"));
     request_change(config, "POST", &path, None, args.json, (&done, &was)).await
 }
 
@@ -202,7 +201,7 @@ async fn watch_replacement(config: &Config, old: u64, json: bool) -> Result<(), 
                 let lag = member.lag.map_or(String::new(), |lag| format!(", {lag} entries behind"));
                 format!("node {} is a learner{lag}", member.node)
             }
-            Some(member) => format!("node {} votes; taking node {old} out", member.node),
+            Some(member) => format!("node {} is a voter; removing node {old}", member.node),
         };
         if now != last && !json {
             eprintln!("{now}");
@@ -220,15 +219,16 @@ async fn watch_replacement(config: &Config, old: u64, json: bool) -> Result<(), 
 fn unfinished(old: u64, new: Option<&Member>) -> String {
     match new {
         None => format!(
-            "the join token has expired and no new node is a member; node {old} still is. Repeat this for another token"
+            "the join token expired before a new node joined; node {old} is still a member. Run this again for a \
+             new token"
         ),
         Some(Member { node, is_voter: false, .. }) => format!(
-            "node {node} has joined and does not vote yet, and node {old} is still a member. It goes once node {node} \
-             has caught up: see to it that node {node} runs, and follow it with `conclave members`"
+            "node {node} has joined but is not a voter yet, and node {old} is still a member. It is removed once \
+             node {node} has caught up: make sure that node {node} is running, and watch `conclave members`"
         ),
         Some(Member { node, is_voter: true, .. }) => format!(
-            "node {node} votes, and node {old} is still a member: `conclave remove {old}` takes it out, or says what is \
-             in the way"
+            "node {node} is a voter, and node {old} is still a member: `conclave remove {old}` removes it, or \
+             says why it cannot"
         ),
     }
 }
@@ -274,12 +274,13 @@ pub(super) async fn certs(config: &Config, command: &CertsCommand) -> Result<(),
             say(&match kept {
                 Some(serial) => {
                     format!(
-                        "all certificates of node {node} are refused but the new one, {serial}; it goes on"
+                        "all certificates of node {node} are revoked except the new one, {serial}; the node keeps \
+                         running"
                     )
                 }
                 None => format!(
-                    "all certificates of node {node} are refused; it did not answer, so it has no new one and is shut \
-                     out. To bring that machine back, remove the node and let it join anew"
+                    "all certificates of node {node} are revoked; it did not respond, so it has no new one and \
+                     cannot connect. To bring that machine back, remove the node and join it as a new node"
                 ),
             });
             Ok(())
@@ -317,7 +318,7 @@ async fn rotate(config: &Config, node: Option<u64>, json: bool) -> Result<(), Fa
             Ok(answer) if json => say(answer.trim_end()),
             Ok(answer) => {
                 let Rotated { node, serial, expires_at } = read(&answer)?;
-                say(&format!("node {node} shows certificate {serial}, good until {expires_at}"));
+                say(&format!("node {node} uses certificate {serial}, valid until {expires_at}"));
             }
             Err(error) => failed.push(format!("node {node}: {error}")),
         }
@@ -337,8 +338,8 @@ mod tests {
             });
             serde_json::from_value::<Member>(new).unwrap()
         };
-        assert!(unfinished(2, None).contains("no new node is a member"));
-        assert!(unfinished(2, Some(&member(false))).contains("node 4 has joined and does not vote yet"));
-        assert!(unfinished(2, Some(&member(true))).contains("`conclave remove 2` takes it out"));
+        assert!(unfinished(2, None).contains("before a new node joined"));
+        assert!(unfinished(2, Some(&member(false))).contains("node 4 has joined but is not a voter yet"));
+        assert!(unfinished(2, Some(&member(true))).contains("`conclave remove 2` removes it"));
     }
 }

@@ -10,19 +10,20 @@ use crate::config::Config;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum OpenIdCliCommand {
-    /// Set the address that all issuers begin with, and switch OpenID Connect on.
+    /// Set the URL that all issuers begin with, and enable OpenID Connect.
     Base {
         #[command(flatten)]
         place: PlaceArgs,
-        /// For example `https://id.example.com`. `none` switches OpenID Connect off.
+        /// For example `https://id.example.com`. `none` disables OpenID Connect.
         address: String,
-        /// The one account whose issuer is the address itself, for clients that cannot have a path in an issuer.
+        /// The one account whose issuer is the URL itself, for clients that do not support a path in an issuer.
         #[arg(long, value_name = "ACCOUNT")]
         root: Option<String>,
-        /// A domain that the host of the address is in, like `example.com`. Passkeys then stay valid when the host changes.
+        /// WebAuthn relying party ID: a parent domain of the URL's host, like `example.com`. Passkeys then stay
+        /// valid when the host changes.
         #[arg(long, value_name = "DOMAIN")]
         passkey_domain: Option<String>,
-        /// Replace another address. Every application has to be told of its new issuer.
+        /// Replace an existing URL. Every application must be reconfigured with its new issuer.
         #[arg(long)]
         confirm: bool,
     },

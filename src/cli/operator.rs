@@ -15,7 +15,7 @@ pub(super) fn keys(config: &Config) -> Result<Sealer, Failure> {
         let way_out = if config.data_dir.try_exists().unwrap_or(true) {
             ""
         } else {
-            "; no node has its data here: name its settings with --config"
+            "; no node has its data here: specify its configuration file with --config"
         };
         format!("{error}{way_out}").into()
     })
@@ -33,7 +33,6 @@ pub(super) async fn send(
     path: &str,
     json: Option<&str>,
 ) -> Result<String, Failure> {
-    let node = config.http_listen;
     let mut refused = None;
     // During a key rotation, the node may not know the first key yet.
     for token in keys(config)?.operator_tokens() {
@@ -41,10 +40,10 @@ pub(super) async fn send(
         match status {
             200..=299 => return Ok(body),
             401 => refused = Some(body),
-            _ => return Err(refusal(config, status, &body)),
+            _ => return Err(rejection(config, status, &body)),
         }
     }
-    Err(format!("the node at {node} answered 401: {}", refused.unwrap_or_default()).into())
+    Err(rejection(config, 401, &refused.unwrap_or_default()))
 }
 
 /// Reads the answer of a node.
@@ -52,11 +51,11 @@ pub(super) async fn send(
 /// # Errors
 /// When the answer is not in the expected format.
 pub(super) fn read<T: serde::de::DeserializeOwned>(answer: &str) -> Result<T, Failure> {
-    serde_json::from_str(answer).map_err(|error| format!("the node answered something else: {error}").into())
+    serde_json::from_str(answer).map_err(|error| format!("unexpected response from the node: {error}").into())
 }
 
 /// Returns the message for the operator: that of the node, if there is one.
-fn refusal(config: &Config, status: u16, body: &str) -> Failure {
+pub(super) fn rejection(config: &Config, status: u16, body: &str) -> Failure {
     #[derive(serde::Deserialize)]
     struct Problem {
         detail: String,
@@ -65,6 +64,6 @@ fn refusal(config: &Config, status: u16, body: &str) -> Failure {
     match serde_json::from_str::<Problem>(body) {
         // Scripts look for the code.
         Ok(Problem { detail, code }) => format!("{detail} ({code})").into(),
-        Err(_) => format!("the node at {} answered {status}: {body}", config.http_listen).into(),
+        Err(_) => format!("the node at {} responded with {status}: {body}", config.http_listen).into(),
     }
 }

@@ -10,16 +10,16 @@ use crate::http::query::encode;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum OperatorCliCommand {
-    /// Let a user of the account `default` see and change the cluster in the console.
+    /// Let a user of the account `default` view and manage the cluster in the console.
     ///
-    /// Use it to restore these rights as well: an operator loses them when an administrator who is not an operator changes the
-    /// operator's password, e-mail address or second factors, or enables the user again.
+    /// This also restores the rights: an operator loses them when an administrator who is not an operator changes
+    /// the operator's password, email address or MFA factors, or enables the user again.
     Add {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Name or e-mail address of the user.
+        /// Username or email address of the user.
         name: String,
-        /// The user may only look.
+        /// Grant read-only access.
         #[arg(long)]
         read_only: bool,
     },
@@ -31,11 +31,11 @@ pub(super) enum OperatorCliCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Remove the rights of an operator. The user itself stays.
+    /// Revoke a user's operator rights. The user is not deleted.
     Remove {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Name or e-mail address of the user.
+        /// Username or email address of the user.
         name: String,
     },
 }
@@ -65,7 +65,7 @@ const PATH: &str = "/v1/cluster/operators";
 pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result<(), Failure> {
     match command {
         OperatorCliCommand::Add { name, read_only, .. } => {
-            let (rights, does) = if *read_only { ("read", "see") } else { ("operate", "see and change") };
+            let (rights, does) = if *read_only { ("read", "see") } else { ("operate", "view and manage") };
             let body = json!({ "rights": rights }).to_string();
             operator::send(config, "PUT", &path_of(name), Some(&body)).await?;
             say(&format!("{name} can {does} the cluster in the console"));
@@ -83,7 +83,7 @@ pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result
         }
         OperatorCliCommand::Remove { name, .. } => {
             operator::send(config, "DELETE", &path_of(name), None).await?;
-            say(&format!("{name} is no operator any more"));
+            say(&format!("{name} is no longer an operator"));
         }
     }
     Ok(())

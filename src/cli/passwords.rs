@@ -18,14 +18,14 @@ use crate::auth::password::Password;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum PasswordsCommand {
-    /// Make the file for the setting `breached_passwords` from a list. An existing file is replaced only once the
+    /// Build the file for the setting `breached_passwords` from a list. An existing file is replaced only once the
     /// new one is complete.
     Index {
         /// List of breached passwords, one `SHA1:count` on each line, or - to read it from standard input.
         input: PathBuf,
         /// File to write.
         output: PathBuf,
-        /// Leave out passwords that were found less often than this.
+        /// Omit passwords with a lower count than this.
         #[arg(long, value_name = "N", default_value_t = 1, conflicts_with = "plain")]
         min_count: u64,
         /// The list has the passwords themselves, one on each line.
@@ -55,7 +55,7 @@ fn index(mut lines: Lines<'_>, output: &Path, min_count: u64, is_plain: bool) ->
     let writing = |error: io::Error| at(output, &error);
     // Check this before a long list is read in vain.
     if output.is_dir() {
-        return Err(format!("{} is a folder: name a file in it", output.display()).into());
+        return Err(format!("{} is a directory: specify a file in it", output.display()).into());
     }
     let mut aside = Aside::create(output).map_err(writing)?;
     let mut parts = Parts::create(&aside.path().with_extension("sort")).map_err(writing)?;
@@ -77,7 +77,7 @@ fn index(mut lines: Lines<'_>, output: &Path, min_count: u64, is_plain: bool) ->
     }
     let summary = write_index(&mut aside, parts.sorted()).map_err(writing)?;
     if summary.count == 0 {
-        return Err("the list has no passwords, or none that were found so often".into());
+        return Err("the list has no passwords, or none that reach --min-count".into());
     }
     // Nodes may run as another user, and this file is not secret.
     fs::set_permissions(aside.path(), Permissions::from_mode(0o644)).map_err(writing)?;
@@ -113,7 +113,7 @@ fn fault(line: &[u8], is_plain: bool) -> &'static str {
     if line.contains(&0) {
         "has NUL bytes: the list must be a text file in UTF-8"
     } else if is_plain {
-        "has a hash and no password: leave out --plain"
+        "has a hash, not a password: omit --plain"
     } else if is_counted_hash(line) {
         "has another hash than SHA-1, which has 40 digits: use a list with SHA-1"
     } else {
@@ -281,7 +281,7 @@ mod tests {
         let listed = |hash: &str| format!("\n{hash}:3\n").into_bytes();
         let ntlm = "8846F7EAEE8FB117AD06BDD830B7586C";
         for (list, is_plain, says) in [
-            (LIST.as_bytes().to_vec(), true, "line 1 of the list has a hash and no password"),
+            (LIST.as_bytes().to_vec(), true, "line 1 of the list has a hash, not a password"),
             (listed(ntlm), true, "line 2 of the list has a hash"),
             (listed(ntlm), false, "line 2 of the list has another hash than SHA-1"),
             (b"p\0a\0s\0s\0\n\0".to_vec(), true, "line 1 of the list has NUL bytes"),

@@ -19,7 +19,7 @@ use crate::domain::restore::{self, Renewal};
 use crate::domain::{Rejection, Timestamp};
 use crate::replica::Rules;
 
-/// Create a new cluster from this node's data, if the majority is lost for good. Stop the node first.
+/// Create a new cluster from this node's data, after a permanent quorum loss. Stop the node first.
 #[derive(Debug, Args)]
 pub(super) struct RecoverArgs {
     #[command(flatten)]
@@ -46,16 +46,16 @@ fn recover(config: &Config, args: &RecoverArgs) -> Result<(), Failure> {
         if args.json {
             println!("{}", json!({"finished": true, "old_parts": aside}));
         } else {
-            println!("A recovery or restore that had been interrupted is finished.");
+            println!("An interrupted recovery or restore is now complete.");
             if let Some(aside) = aside {
-                println!("The old parts are in {aside}.");
+                println!("The old data is in {aside}.");
             }
         }
         return Ok(());
     }
     if DataFolder::owner(&config.data_dir)?.is_none() {
         let folder = config.data_dir.display();
-        return Err(format!("{folder} is no node's data folder: name it with --data-dir").into());
+        return Err(format!("{folder} is not a node's data directory: specify one with --data-dir").into());
     }
     let node = Stopped::open::<Rejection>(&config.data_dir, keys, Arc::new(Rules), Limits::default())?;
     let known = node.last_known().clone();
@@ -88,9 +88,10 @@ fn recover(config: &Config, args: &RecoverArgs) -> Result<(), Failure> {
     if let Some(lost) = &lost {
         println!("lost      {}", in_words(lost));
     }
-    println!("old parts {aside}: delete them once all is well");
+    println!("old data  {aside}: delete it once the cluster is healthy");
     println!(
-        "Start it without peers to join; new nodes join it with empty folders. Nodes of the old cluster cannot join."
+        "Start it without peers to join; new nodes join it with empty directories. Nodes of the old cluster \
+         cannot join."
     );
     Ok(())
 }
@@ -103,7 +104,7 @@ fn confirm(config: &Config, known: &LastKnown, lost: Option<&Lacking>) -> Result
     let voters = known.members.iter().filter(|(.., is_voter)| *is_voter).count();
     let LastKnown { identity, revision, at, unconfirmed, .. } = known;
     eprintln!(
-        "This makes a new cluster of node {} alone, from {}.",
+        "This creates a new single-node cluster from node {}, in {}.",
         identity.node,
         config.data_dir.display()
     );
@@ -116,18 +117,21 @@ fn confirm(config: &Config, known: &LastKnown, lost: Option<&Lacking>) -> Result
     eprintln!("old cluster         {}, {voters} voters", identity.cluster);
     eprintln!("removed nodes       {}", others.join(", "));
     eprintln!();
-    eprintln!("What others had acknowledged and this node had not received is lost. Users sign in again.");
     eprintln!(
-        "Do it only when the majority is lost for ever: if those nodes come back, there are two clusters."
+        "Writes that other nodes acknowledged and this node did not receive are lost. Users must sign in \
+        again."
+    );
+    eprintln!(
+        "Continue only if the quorum is permanently lost: if those nodes come back, there are two clusters."
     );
     if !io::stdin().is_terminal() {
         return Err("there is no terminal to ask for confirmation: run the command again with --yes".into());
     }
-    eprint!("Type `recover` to go on: ");
+    eprint!("Type `recover` to continue: ");
     io::stderr().flush()?;
     let mut answer = String::new();
     io::stdin().lock().read_line(&mut answer)?;
-    if answer.trim() == "recover" { Ok(()) } else { Err("nothing was done".into()) }
+    if answer.trim() == "recover" { Ok(()) } else { Err("nothing was changed".into()) }
 }
 
 /// The origin of the new cluster, for its audit log.

@@ -22,18 +22,18 @@ pub(super) fn make(folder: &Path) -> Result<(), Failure> {
         let text = text::read_pem(&authority)?;
         let cluster = Authority::cluster_of(&text)?;
         Authority::from_pem(cluster, &text, &text)?;
-        say(&format!("{} is there, of cluster {cluster}", authority.display()));
+        say(&format!("{} exists, for cluster {cluster}", authority.display()));
     } else {
         let made = Authority::create(SystemClock.now())?;
         let text = Zeroizing::new(format!("{}{}", made.certificate_pem(), *made.key_pem()));
         let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&authority)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
-        say(&format!("{} was made, of the new cluster {}", authority.display(), made.cluster()));
+        say(&format!("{} was created, for the new cluster {}", authority.display(), made.cluster()));
     }
     let is_there = keys.exists();
     Kek::read_or_create_file(&keys)?;
-    say(&format!("{} {}", keys.display(), if is_there { "is there" } else { "was made" }));
-    say("Keep both: a node needs them to start, and a backup needs the second one to be read.");
+    say(&format!("{} {}", keys.display(), if is_there { "exists" } else { "was created" }));
+    say("Keep both: a node needs them to start, and the second one decrypts backups.");
     Ok(())
 }

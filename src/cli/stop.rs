@@ -88,7 +88,7 @@ impl Stop {
 }
 
 fn say_ignored(signal: &str) {
-    let line = format!("{signal} does nothing here; SIGHUP has files read again, SIGTERM stops the node");
+    let line = format!("{signal} is ignored; SIGHUP reloads files, SIGTERM stops the node");
     // `conclave dev` prints for a user and has no log.
     if tracing::dispatcher::has_been_set() { tracing::info!("{line}") } else { super::say(&line) }
 }
@@ -100,7 +100,7 @@ pub fn end_in_time() {
         let (never, told) = mpsc::channel::<()>();
         let _ = told.recv_timeout(LIMIT);
         drop(never);
-        tracing::error!(limit = ?LIMIT, "stopping took too long: ending without waiting any more");
+        tracing::error!(limit = ?LIMIT, "shutdown timed out: exiting now");
         std::process::exit(1);
     };
     // If the thread cannot start, the stop has no time limit.

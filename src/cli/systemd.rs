@@ -30,7 +30,7 @@ pub(super) async fn tell(config: Config) {
         }
     };
     if timeout(READY_TIMEOUT, until_ready(&config)).await.is_err() {
-        say("READY=1\nSTATUS=Not ready yet: no answer from a majority of the members");
+        say("READY=1\nSTATUS=Not ready yet: no response from a quorum of the members");
         until_ready(&config).await;
     }
     say("READY=1\nSTATUS=Serving");

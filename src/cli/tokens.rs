@@ -22,7 +22,7 @@ pub(super) enum TokenCommand {
         /// The new node stays a learner, which never votes.
         #[arg(long)]
         learner: bool,
-        /// Node to remove once the new node has taken its place.
+        /// Node to remove once the new node has replaced it.
         #[arg(long, value_name = "NODE")]
         replaces: Option<u64>,
         /// Print JSON.
@@ -41,7 +41,7 @@ pub(super) enum TokenCommand {
     Revoke {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Id of the token, from `conclave token list`.
+        /// ID of the token, from `conclave token list`.
         id: uuid::Uuid,
     },
 }
@@ -91,7 +91,7 @@ pub(super) async fn run(config: &Config, command: &TokenCommand) -> Result<(), F
             }
             let made: Made = read(&answer)?;
             // Only the token goes to standard output, so that another command can use it.
-            eprintln!("good for one node until {}; on its machine: conclave join TOKEN", made.expires_at);
+            eprintln!("valid for one node until {}; on its machine: conclave join TOKEN", made.expires_at);
             say(&made.token);
             Ok(())
         }

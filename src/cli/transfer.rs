@@ -103,13 +103,10 @@ where
         match response.status().as_u16() {
             200 => return Ok(response),
             401 => refused = Some(text(response).await?),
-            status => {
-                let said = text(response).await?;
-                return Err(format!("the node at {} answered {status}: {said}", config.http_listen).into());
-            }
+            status => return Err(operator::rejection(config, status, &text(response).await?)),
         }
     }
-    Err(format!("the node at {} answered 401: {}", config.http_listen, refused.unwrap_or_default()).into())
+    Err(operator::rejection(config, 401, &refused.unwrap_or_default()))
 }
 
 async fn exchange(config: &Config, request: Request<Body>) -> Result<Response<Incoming>, Failure> {

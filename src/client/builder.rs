@@ -89,7 +89,7 @@ impl Builder {
     pub fn build(self) -> Result<Client, Error> {
         let bases = self.nodes.iter().map(|node| base(node)).collect::<Result<Vec<_>, _>>()?;
         if bases.is_empty() {
-            return Err(Error::Invalid("a client needs the address of at least one node".to_owned()));
+            return Err(Error::Invalid("a client needs the URL of at least one node".to_owned()));
         }
         let mut http = reqwest::Client::builder()
             // A redirect would send the token to another address; no node sends one.
@@ -101,7 +101,7 @@ impl Builder {
             .tcp_nodelay(true)
             .user_agent(self.agent);
         if let Some(pem) = &self.authorities {
-            let bad = |_| Error::Invalid("these are no certificates in PEM".to_owned());
+            let bad = |_| Error::Invalid("no valid PEM certificates found".to_owned());
             http = http.tls_certs_only(Certificate::from_pem_bundle(pem).map_err(bad)?);
         } else if bases.iter().all(|base| base.starts_with("http:")) {
             // Otherwise the authorities of the operating system would be read now, which fails in a container without any.
@@ -116,14 +116,14 @@ impl Builder {
 /// Returns the address that paths are appended to: without a final slash, query or credentials.
 fn base(node: &str) -> Result<String, Error> {
     let invalid =
-        || Error::Invalid(format!("no address of a node: {}", node.chars().take(80).collect::<String>()));
+        || Error::Invalid(format!("invalid node URL: {}", node.chars().take(80).collect::<String>()));
     let url = Url::parse(node).map_err(|_| invalid())?;
     let is_http = ["http", "https"].contains(&url.scheme()) && url.has_host();
     let is_plain = url.username().is_empty() && url.password().is_none();
     if !is_http || !is_plain || url.query().is_some() || url.fragment().is_some() {
         // Not quoted, because it may contain a password.
         return Err(Error::Invalid(
-            "a node is http://host:port or https://host:port, and no more".to_owned(),
+            "a node URL must be http://host:port or https://host:port, without a path".to_owned(),
         ));
     }
     Ok(url.as_str().trim_end_matches('/').to_owned())

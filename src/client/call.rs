@@ -190,7 +190,11 @@ impl<T> Call<T, Write> {
     /// Sets the idempotency key instead of the random one: for a caller that may repeat the call after a restart. 1 to
     /// 255 visible ASCII characters. The cluster stores a key for a while, per caller and route.
     pub fn idempotency_key(self, key: impl AsRef<str>) -> Self {
-        self.header(IDEMPOTENCY_KEY, key.as_ref(), "an idempotency key has 1 to 255 visible ASCII characters")
+        self.header(
+            IDEMPOTENCY_KEY,
+            key.as_ref(),
+            "an idempotency key must have 1 to 255 visible ASCII characters",
+        )
     }
 
     /// Makes the change only if the last change of the resource was at this revision: the [`Answer::tag`] of an earlier

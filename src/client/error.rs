@@ -17,7 +17,7 @@ pub enum Error {
     Refused(Box<Refusal>),
     /// A temporary failure that lasted until the deadline: no leader, an overloaded cluster or too many requests (429,
     /// 502, 503, 504).
-    #[error("not now: {reason}")]
+    #[error("unavailable: {reason}")]
     NotNow {
         /// The answer of the last node.
         reason: Box<Refusal>,
@@ -25,7 +25,7 @@ pub enum Error {
         outcome_unknown: bool,
     },
     /// No node answered before the deadline.
-    #[error("no answer: {reason}")]
+    #[error("no response: {reason}")]
     Transport {
         /// The error of the last attempt.
         reason: String,
@@ -37,7 +37,7 @@ pub enum Error {
     #[error("the node failed: {0}")]
     Fault(Box<Refusal>),
     /// The answer is not one of this API: the address belongs to another program.
-    #[error("an answer with status {status} that is none of this API: {reason}")]
+    #[error("unexpected response with status {status}: {reason}")]
     BadAnswer {
         /// Its HTTP status.
         status: u16,

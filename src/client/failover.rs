@@ -90,7 +90,7 @@ where
         let earliest = now + pauses.next().unwrap_or(LONGEST_PAUSE);
         let next_at = tour.next(now).1.max(earliest);
         let must_stop = outcome_unknown && repeat == Repeat::OnlyIfNotDone;
-        tracing::debug!(node, %failure, "a try failed");
+        tracing::debug!(node, %failure, "an attempt failed");
         let error = failure.into_error(outcome_unknown);
         // If the next attempt is too late, return the error now instead of waiting.
         if must_stop || next_at >= limits.deadline {

@@ -31,7 +31,7 @@ impl Target {
         if text.is_empty() {
             self.wrong = Some("a name is empty");
         } else if text == "." || text == ".." {
-            self.wrong = Some("a name is only dots");
+            self.wrong = Some("a name consists only of dots");
         }
         self.segment(&utf8_percent_encode(&text, &RESERVED))
     }

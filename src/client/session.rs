@@ -68,7 +68,7 @@ enum With {
 impl With {
     async fn ask(self, account: Account, key: String) -> Result<Tokens, Error> {
         let call = match self {
-            Self::Nothing => return Err(Error::Invalid("the session cannot be renewed".to_owned())),
+            Self::Nothing => return Err(Error::Invalid("the session cannot be refreshed".to_owned())),
             Self::RefreshToken(token) => account.tokens().refresh(token),
             Self::ApiKey(api_key) => account.sign_in_with_key(None, api_key),
         };
@@ -153,7 +153,7 @@ impl Session {
             return Ok(held.access.clone());
         }
         let late = |_| Error::Transport {
-            reason: "the access token was not renewed in time".to_owned(),
+            reason: "the access token was not refreshed in time".to_owned(),
             outcome_unknown: false,
         };
         Ok(timeout_at(until, renewal).await.map_err(late)??.access.clone())
@@ -237,7 +237,7 @@ impl Inner {
                 Ok(Arc::clone(&state.held))
             }
             Err(error) => {
-                tracing::warn!(account = self.account, %error, "an access token was not renewed");
+                tracing::warn!(account = self.account, %error, "an access token was not refreshed");
                 state.not_before = Some(Instant::now() + PUT_OFF);
                 // A refused request would be refused again with the same idempotency key.
                 if !error.is_retryable() {

@@ -60,7 +60,7 @@ impl Outgoing {
     /// Adds a token or key as `Authorization`, marked as sensitive so that it is not printed.
     pub(super) fn bearing(mut self, token: &Secret<String>) -> Result<Self, &'static str> {
         let text = zeroize::Zeroizing::new(format!("Bearer {}", token.expose()));
-        let mut value = HeaderValue::from_str(&text).map_err(|_| "the token is not one")?;
+        let mut value = HeaderValue::from_str(&text).map_err(|_| "the token is malformed")?;
         value.set_sensitive(true);
         self.headers.insert(AUTHORIZATION, value);
         Ok(self)
@@ -95,9 +95,9 @@ impl Outgoing {
         };
         match timeout(limit, exchange).await {
             Ok(Ok((status, headers, Some(body)))) => Ok(Raw { status, headers, body }),
-            Ok(Ok((_, _, None))) => Err(lost("the answer is too long")),
+            Ok(Ok((_, _, None))) => Err(lost("the response is too long")),
             Ok(Err(error)) => Err(of_reqwest(error)),
-            Err(_) => Err(lost("the node did not answer in time")),
+            Err(_) => Err(lost("the node did not respond in time")),
         }
     }
 
@@ -119,7 +119,7 @@ impl Outgoing {
         };
         match timeout(limit, exchange).await {
             Ok(answer) => answer.map_err(of_reqwest),
-            Err(_) => Err(lost("the node did not answer in time")),
+            Err(_) => Err(lost("the node did not respond in time")),
         }
     }
 

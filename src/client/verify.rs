@@ -141,7 +141,7 @@ pub enum TokenError {
     #[error("token expired")]
     Expired,
     /// The token could not be verified, because there are no keys, or only keys that are too old.
-    #[error("no keys to check the token with: {0}")]
+    #[error("no keys to verify the token with: {0}")]
     NoKeys(Error),
 }
 

@@ -58,6 +58,7 @@ pub(super) fn maybe_time<'de, D: Deserializer<'de>>(deserializer: D) -> Result<O
 /// For `#[serde(deserialize_with)]`: reads an RFC 3339 time.
 pub(super) fn time<'de, D: Deserializer<'de>>(deserializer: D) -> Result<SystemTime, D::Error> {
     let text = String::deserialize(deserializer)?;
-    let at = crate::clock::parse_rfc3339(&text).ok_or_else(|| D::Error::custom("no RFC 3339 time"))?;
+    let at =
+        crate::clock::parse_rfc3339(&text).ok_or_else(|| D::Error::custom("not an RFC 3339 timestamp"))?;
     Ok(UNIX_EPOCH + Duration::from_millis(at.0))
 }

@@ -86,7 +86,7 @@ impl Watch {
     pub fn cron(expression: &str) -> Result<Self, Error> {
         let invalid = || {
             let rule =
-                "this is no cron expression, or its time never comes; weekdays are 0 (Monday) to 6 (Sunday)";
+                "the cron expression is invalid or never matches; weekdays are 0 (Monday) to 6 (Sunday)";
             Error::Invalid(rule.to_owned())
         };
         let expression = from_sunday(expression).ok_or_else(invalid)?;
@@ -105,7 +105,7 @@ impl Watch {
     /// # Errors
     /// [`Error::Invalid`] if the expression is invalid or never matches.
     pub fn cron_utc(expression: &str) -> Result<Self, Error> {
-        let invalid = || Error::Invalid("this is no cron expression, or its time never comes".to_owned());
+        let invalid = || Error::Invalid("the cron expression is invalid or never matches".to_owned());
         let cron: Cron = expression.parse().map_err(|_| invalid())?;
         following(&cron, &Utc, SystemClock.now().0).ok_or_else(invalid)?;
         Ok(Self { when: When::Cron { cron: Box::new(cron), is_utc: true }, clock: Arc::new(SystemClock) })

@@ -114,7 +114,7 @@ fn weekdays(expression: &str) -> Vec<u64> {
 fn weekdays_of(watch: Watch) -> Vec<u64> {
     const DAY_MS: u64 = 86_400_000;
     let monday = START_MS / DAY_MS * DAY_MS - DAY_MS;
-    let When::Cron { cron, .. } = watch.when else { panic!("no cron expression") };
+    let When::Cron { cron, .. } = watch.when else { panic!("cron expression is invalid") };
     let comes = |after: &u64| following(&cron, &Utc, *after);
     let all = std::iter::successors(comes(&(monday - 1)), comes).take_while(|due| *due < monday + 7 * DAY_MS);
     all.map(|due| (due - monday) / DAY_MS).collect()
@@ -164,7 +164,7 @@ fn cron_utc_has_the_weekdays_of_unix_cron() {
 #[test]
 fn an_expression_is_read_in_its_time_zone() {
     let When::Cron { cron, .. } = Watch::cron("0 9 * * *").unwrap().when else {
-        panic!("no cron expression")
+        panic!("cron expression is invalid")
     };
     let hours_later = |east: i32| {
         let zone = chrono::FixedOffset::east_opt(east * 3_600).unwrap();

@@ -1,4 +1,6 @@
-//! All reasons to refuse a command. A rejection is a reply like any other; the command changes no rows.
+//! All reasons to reject a command. A rejection is a reply like any other; the command changes no rows.
+
+mod wording;
 
 use serde::{Deserialize, Serialize};
 
@@ -12,25 +14,25 @@ pub enum Rejection {
     #[error("{field}: {rule}")]
     Invalid { field: String, rule: String },
     /// The session has ended or expired, or its principal was deleted.
-    #[error("not signed in, or no longer")]
+    #[error("not signed in, or the session has ended")]
     Unauthenticated,
     /// The credentials do not open a session. Deliberately does not say which part was wrong.
     #[error("the credentials are wrong")]
     BadCredentials,
     /// The refresh token is unknown, expired or used.
-    #[error("the refresh token is not good")]
+    #[error("the refresh token is invalid")]
     BadRefreshToken,
     /// The caller is authenticated but lacks a permission.
-    #[error("{0} is needed")]
+    #[error("{0} is required")]
     Forbidden(String),
     /// The resource does not exist in this account.
     #[error("no such {0}")]
     NotFound(Noun),
     /// The random account id is in use: generate another one.
-    #[error("the account id is taken")]
+    #[error("the account ID is taken")]
     AccountIdTaken,
     /// Another user of the account, or another root user, has the e-mail address.
-    #[error("the e-mail address is taken")]
+    #[error("the email address is taken")]
     EmailTaken,
     /// Another user, service account or group of the account has the name.
     #[error("the name is taken")]
@@ -39,7 +41,7 @@ pub enum Rejection {
     #[error("the role exists")]
     RoleExists,
     /// The generated id is in use. Random ids do not collide by chance.
-    #[error("the id is taken")]
+    #[error("the ID is taken")]
     IdTaken,
     /// A row named by `If-Match` or by a precondition has another revision now.
     #[error("{resource} is at revision {actual}, not {expected}")]
@@ -60,7 +62,7 @@ pub enum Rejection {
     #[error("the key is in use")]
     KeyTaken,
     /// The recovery secret of the account was already issued.
-    #[error("the recovery secret was given out already")]
+    #[error("the recovery secret was already issued")]
     RecoveryIssued,
     /// In a strict account, only subjects with a valid key can get roles.
     #[error("the user has no key of its own")]
@@ -72,23 +74,23 @@ pub enum Rejection {
     #[error("the join token {0}")]
     JoinToken(TokenFault),
     /// The node was removed from the cluster, which is final.
-    #[error("the node was removed from the cluster, and its id is never used again")]
+    #[error("the node was removed from the cluster, and node IDs are never reused")]
     NodeRemoved,
     /// The action needs a second factor that was verified recently, and the last verification is too old.
-    #[error("a sign-in with a second factor, a few minutes ago at most, is needed")]
+    #[error("recent MFA is required")]
     ProofTooOld,
     /// The link was already used, has expired, or was replaced.
-    #[error("the link is no longer good")]
+    #[error("the link has expired")]
     LinkExpired,
     /// The operators have not configured a mail server, or the public address of this cluster.
-    #[error("this cluster sends no mail")]
+    #[error("this cluster has no SMTP server")]
     NoMail,
     /// The user has no second factor yet, and has not confirmed in this session that they receive the mails to their
     /// address.
-    #[error("a code from a mail to the user's address, typed a few minutes ago at most, is needed")]
+    #[error("a recently entered code from an email to the user is required")]
     AddressUnproven,
     /// The user has no second factor yet, and an attacker may have changed the address that receives the codes.
-    #[error("the user's e-mail address was changed, and its former owner may take it back for a while")]
+    #[error("the user's email address was changed, and its previous owner can still revert that")]
     AddressChanged { until: Timestamp },
     /// The account is being restored in steps. The same request may succeed later.
     #[error("the account is being restored from a backup")]
@@ -132,8 +134,8 @@ impl std::fmt::Display for Noun {
             Self::Group => "group",
             Self::Client => "client",
             Self::DeviceRequest => "device with that code",
-            Self::Factor => "second factor",
-            Self::Mail => "mail",
+            Self::Factor => "MFA factor",
+            Self::Mail => "email",
             Self::Invitation => "invitation",
             Self::Device => "remembered device",
             Self::Webhook => "webhook",
@@ -150,8 +152,14 @@ impl Rejection {
     /// The rejection as responses word it. Texts that `apply` returns are part of the state's digest, so they are corrected here.
     #[must_use]
     pub fn reworded(self) -> Self {
-        let Self::Invalid { field, rule } = self else { return self };
-        Self::Invalid { field, rule: rule.replace(" of: letters, digits", " of: ASCII letters, digits") }
+        let mut reworded = self;
+        if let Self::Invalid { rule: text, .. }
+        | Self::LimitReached { what: text, .. }
+        | Self::Misplaced(text) = &mut reworded
+        {
+            *text = wording::reworded(text);
+        }
+        reworded
     }
 
     /// The stable code for clients.

@@ -24,7 +24,7 @@ impl From<Failure> for Problem {
             Failure::Password(_) => Self::bad_request(
                 "invalid_password",
                 format!(
-                    "A password has 1 to {} characters, at most {} bytes.",
+                    "A password must have 1 to {} characters and at most {} bytes.",
                     Password::MAX_CHARS,
                     Password::MAX_BYTES
                 ),
@@ -33,15 +33,14 @@ impl From<Failure> for Problem {
             Failure::PasswordExpired { account } => Self::forbidden(
                 "password_expired",
                 format!(
-                    "The password is right, and too old to sign in with. Change it by POST \
-                     /v1/accounts/{account}/password."
+                    "The password is correct but has expired. Change it with POST /v1/accounts/{account}/password."
                 ),
             )
             .with("account", account.as_str()),
             Failure::FactorNeeded(challenge) => second_factor_required(&challenge),
             Failure::WrongCode => Self::bad_request(
                 "wrong_code",
-                "The code is wrong. Send the one that the app shows now; if that is wrong too, check the clock of the device.",
+                "The code is wrong. Send the app's current code; if that fails too, check the device's clock.",
             )
             .with("field", "code"),
             Failure::SignInAgain => sign_in_again(
@@ -52,22 +51,22 @@ impl From<Failure> for Problem {
             Failure::Unavailable(unavailable) => of_unavailable(unavailable),
             Failure::Busy { retry_after } => {
                 let seconds = retry_after.as_secs().max(1);
-                Self::unavailable("busy", "Too much is waiting already. Nothing was done.", seconds)
+                Self::unavailable("busy", "The cluster is overloaded. Nothing was changed.", seconds)
             }
             Failure::Limited(exceeded) => limit::exceeded(exceeded),
             Failure::Endangers(reason) => Self::conflict("would_endanger_cluster", reason),
             Failure::SwitchedOff { setting } => Self::forbidden(
                 "switched_off",
-                format!("An operator has switched this off ({setting}). Nothing was done."),
+                format!("An operator has disabled this ({setting}). Nothing was changed."),
             ),
             // Clients of these surfaces get the same error for every failed sign-in.
             Failure::Locked { .. } | Failure::Disabled => Rejection::BadCredentials.into(),
             Failure::NothingGranted => {
-                Self::bad_request("invalid_scope", "Nothing of what is asked for can be given.")
+                Self::bad_request("invalid_scope", "None of the requested scopes can be granted.")
             }
             Failure::Upgrading(waits_for) => Self::unavailable(
                 "upgrading",
-                format!("The cluster is being upgraded: {waits_for}. Nothing was done."),
+                format!("The cluster is being upgraded: {waits_for}. Nothing was changed."),
                 5,
             ),
             Failure::KeyReused => Self::new(
@@ -76,7 +75,7 @@ impl From<Failure> for Problem {
                 "The idempotency key was used for another request.",
             ),
             Failure::Revision(AsOfError::TooOld { oldest }) => {
-                Self::new(StatusCode::GONE, "revision_gone", "The rows of that revision are no longer kept.")
+                Self::new(StatusCode::GONE, "revision_gone", "That revision is no longer retained.")
                     .with("oldest_revision", oldest)
             }
             Failure::Revision(AsOfError::NotYet { newest }) => {
@@ -87,7 +86,7 @@ impl From<Failure> for Problem {
                 StatusCode::GONE,
                 "records_lost",
                 format!(
-                    "Records {first} to {last} of this audit log are on no node any more. Read on with \
+                    "Records {first} to {last} of this audit log are lost on all nodes. Continue with \
                      after={last}, or with order=desc and after={first}."
                 ),
             )
@@ -114,15 +113,14 @@ fn second_factor_required(challenge: &Challenge) -> Problem {
     let has_app = factors.iter().any(|offer| offer.kind == "totp");
     let needed = match page {
         Some(page) if !has_app => format!(
-            "a passkey or a security key. Browsers use these only at the address of this cluster: \
-             sign in on {page}"
+            "a passkey or a security key. Browsers use these only at the cluster's URL: sign in at {page}"
         ),
         Some(_) | None => format!(
-            "a second factor. Send `flow` and a code to POST /v1/accounts/{account}/sign-in/factor, or `flow` to POST \
-             /v1/accounts/{account}/sign-in/passkey/options."
+            "an MFA factor. Send `flow` and a code to POST /v1/accounts/{account}/sign-in/factor, or `flow` to \
+             POST /v1/accounts/{account}/sign-in/passkey/options."
         ),
     };
-    let detail = format!("This user also needs {needed}");
+    let detail = format!("This user must also verify {needed}");
     let offer = |offer: &Offer| json!({"id": offer.id.to_string(), "kind": offer.kind, "label": offer.label});
     Problem::unauthenticated("second_factor_required", detail)
         .with("account", account.as_str())
@@ -140,12 +138,12 @@ fn page_of(challenge: &Challenge, name: &str) -> Option<String> {
 /// page shows the user what happens.
 fn no_factor(page: Option<&str>) -> String {
     let way = match page {
-        Some(page) => format!("Sign in on this page to add one: {page}"),
-        None => "Users add one on the sign-in page, which this cluster does not show yet: an operator sets the address of \
-                 the cluster with `conclave openid base`."
+        Some(page) => format!("Sign in on this page to enroll: {page}"),
+        None => "Users enroll on the hosted sign-in page, which is not available until an operator sets the \
+            cluster's URL with `conclave openid base`."
             .to_owned(),
     };
-    format!("This account demands a second factor, and this user has none. {way}")
+    format!("This account requires MFA, and this user has no factor. {way}")
 }
 
 /// A failure of a request that cannot ask for a second factor. If the user needs one, the problem has the `code` that the
@@ -158,7 +156,7 @@ pub fn without_factors(failure: Failure, code: &'static str, page: &str) -> Prob
     }
     let place = page.unwrap_or_else(|| format!("POST /v1/accounts/{}/sign-in", challenge.account));
     let detail =
-        format!("This user needs a second factor, which this request cannot ask for. Use instead: {place}");
+        format!("This user must complete MFA, which this endpoint does not support. Use instead: {place}");
     Problem::unauthenticated(code, detail)
 }
 
@@ -170,7 +168,7 @@ fn sign_in_again(challenge: &'static str, detail: &str) -> Problem {
 
 /// Says where the rules for new passwords are set.
 pub const PASSWORD_RULES: &str =
-    "An administrator can change these rules: `passwords` in PATCH /v1/accounts/{account}/settings.";
+    "An administrator can change the password policy: `passwords` in PATCH /v1/accounts/{account}/settings.";
 
 /// Lists all breaches, also in the detail, because some surfaces show nothing else.
 fn weak_password(breaches: &[Breach]) -> Problem {
@@ -182,23 +180,25 @@ fn weak_password(breaches: &[Breach]) -> Problem {
 
 fn of_unavailable(unavailable: Unavailable) -> Problem {
     let problem = match unavailable {
-        Unavailable::NoLeader | Unavailable::NotLeader { .. } => {
-            Problem::unavailable("no_leader", "The cluster has no leader at the moment. Nothing was done.", 1)
-        }
+        Unavailable::NoLeader | Unavailable::NotLeader { .. } => Problem::unavailable(
+            "no_leader",
+            "The cluster has no leader at the moment. Nothing was changed.",
+            1,
+        ),
         Unavailable::TooLong => Problem::too_large(conclave_cluster::Proposal::MAX_COMMAND_BYTES),
         Unavailable::Overloaded => {
-            Problem::unavailable("busy", "Too much is waiting already. Nothing was done.", 1)
+            Problem::unavailable("busy", "The cluster is overloaded. Nothing was changed.", 1)
         }
         Unavailable::Stopping => {
-            Problem::unavailable("stopping", "This node is stopping. Nothing was done.", 1)
+            Problem::unavailable("stopping", "This node is stopping. Nothing was changed.", 1)
         }
         Unavailable::Timeout { outcome_unknown: false } => {
-            Problem::unavailable("timeout", "The cluster did not answer in time. Nothing was done.", 1)
+            Problem::unavailable("timeout", "The cluster did not respond in time. Nothing was changed.", 1)
         }
         Unavailable::Timeout { outcome_unknown: true } | Unavailable::Unreachable => Problem::unavailable(
             "outcome_unknown",
-            "The cluster did not answer in time. Whether it was done is not known: ask, or retry with the same \
-             Idempotency-Key.",
+            "The cluster did not respond in time, and the outcome is unknown: check the result, or retry with the \
+             same Idempotency-Key.",
             1,
         ),
     };
@@ -224,7 +224,7 @@ impl From<Rejection> for Problem {
             }
             // Some rules describe the requirement in words instead of a permission.
             Rejection::Forbidden(needed) if needed.contains(' ') => {
-                Self::forbidden(code, format!("This needs {}.", needed.trim_end_matches(',')))
+                Self::forbidden(code, format!("This requires {}.", needed.trim_end_matches(',')))
             }
             Rejection::Forbidden(permission) => {
                 Self::forbidden(code, format!("Missing permission: {permission}."))
@@ -232,28 +232,30 @@ impl From<Rejection> for Problem {
             }
             Rejection::ProofTooOld => sign_in_again(
                 "Bearer error=\"insufficient_user_authentication\", acr_values=\"aal2\", max_age=\"600\"",
-                "This needs a sign-in with a second factor, 10 minutes ago at most. Sign in again with it, and use the new token. \
-                 If the password alone signs the user in, use a passkey, or send \"acr\":\"aal2\" with the password.",
+                "This requires MFA within the last 10 minutes. Sign in again with MFA, and use the new token. If \
+                 the password alone signs the user in, use a passkey, or send \"acr\":\"aal2\" with the password.",
             ),
             Rejection::NotFound(_) => Self::not_found(said),
             Rejection::LinkExpired => {
-                Self::new(StatusCode::GONE, code, "The link was used, or is too old. Ask for a new one.")
+                Self::new(StatusCode::GONE, code, "The link has expired or was already used. Request a new one.")
             }
             Rejection::NoMail => Self::conflict(
                 code,
-                "This cluster sends no links yet. An operator sets the address of the cluster with `conclave openid base`, \
-                 and the mail server with `conclave mail set`.",
+                "This cluster cannot send email yet. An operator sets the cluster's URL with `conclave openid \
+                 base`, and the SMTP server with `conclave mail set`.",
             ),
             Rejection::AddressUnproven => Self::forbidden(
                 code,
-                "To change second factors, the user has to enter a code from a mail first. Send the user's e-mail address to PUT \
-                 /v1/accounts/{account}/users/me/email, and the code from the mail to POST /v1/accounts/{account}/email/confirm, \
-                 both with the same access token. Then try again within 5 minutes.",
+                "To change MFA factors, the user must first enter a code from an email. Send the user's email \
+                 address to PUT /v1/accounts/{account}/users/me/email, and the code from the email to POST \
+                 /v1/accounts/{account}/email/confirm, both with the same access token. Then try again within 5 \
+                 minutes.",
             ),
             Rejection::AddressChanged { until } => Self::forbidden(
                 code,
-                "The user's e-mail address was changed recently, and somebody else may have done that. Until `until`, a first \
-                 second factor takes a sign-in with a passkey. The link in the mail to the former address gives it back.",
+                "The user's email address was changed recently, possibly by someone else. Until `until`, \
+                 enrolling a first MFA factor requires a sign-in with a passkey. The link in the email to the \
+                 previous address reverts the change.",
             )
             .with("until", rfc3339(LogTime(until.0))),
             Rejection::AccountIdTaken
@@ -274,7 +276,7 @@ impl From<Rejection> for Problem {
             }
             Rejection::Restoring => Self::unavailable(code, "An account is being restored from a backup. Try again later.", 10),
             Rejection::UnknownCommand => {
-                Self::new(StatusCode::NOT_IMPLEMENTED, code, "Not every node of the cluster knows this yet.")
+                Self::new(StatusCode::NOT_IMPLEMENTED, code, "Not every node of the cluster supports this yet.")
             }
             Rejection::Damaged => {
                 tracing::error!("a stored row does not decode");
@@ -329,7 +331,7 @@ mod tests {
     fn only_a_permission_is_called_one() {
         for (needed, said, permission) in [
             ("iam:users:write", "Missing permission: iam:users:write.", Some(&json!("iam:users:write"))),
-            ("a user who is not the root user", "This needs a user who is not the root user.", None),
+            ("a user who is not the root user", "This requires a user who is not the root user.", None),
         ] {
             let problem = Problem::from(Rejection::Forbidden(needed.to_owned()));
             assert_eq!((problem.detail(), problem.extra().get("permission")), (said, permission));

@@ -30,10 +30,10 @@ fn read(body: &[u8]) -> Result<Tree, Problem> {
     if body.len() > MAX_BODY_BYTES {
         return Err(Problem::too_large(MAX_BODY_BYTES));
     }
-    let broken = || Problem::bad_request("invalid_form", "The form has a broken percent escape.");
+    let broken = || Problem::bad_request("invalid_form", "The form contains invalid percent-encoding.");
     let text = std::str::from_utf8(body).map_err(|_| broken())?;
     let twice = |name: &str| {
-        Problem::bad_request("duplicate_parameter", format!("The field `{name}` of the form is given twice."))
+        Problem::bad_request("duplicate_parameter", format!("The form field `{name}` appears twice."))
     };
     pairs(text, broken, twice)
 }

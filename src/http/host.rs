@@ -119,7 +119,7 @@ impl AllowedHosts {
         if !self.has_warned.swap(true, Ordering::Relaxed) {
             tracing::warn!(
                 host = named,
-                "a request by this host name is refused: if it is a name of yours, set it as public_url, or list it in \
+                "rejected a request for this host name: if it is yours, set it as public_url, or list it in \
                  allowed_hosts"
             );
         }
@@ -155,7 +155,7 @@ fn is_unregistrable(host: &str) -> bool {
 }
 
 fn bad_host() -> Problem {
-    Problem::bad_request("invalid_host", "A request must name exactly one host.")
+    Problem::bad_request("invalid_host", "A request must have exactly one Host header.")
 }
 
 fn is_loopback(host: &str) -> bool {

@@ -33,7 +33,7 @@ fn checked(body: &[u8]) -> Result<Tree, Problem> {
     }
     read(body).map_err(|error| {
         // Neither message contains a value: serde_json reports the syntax here, and `Depth` names keys.
-        Problem::bad_request("invalid_json", format!("The body is not acceptable JSON: {error}."))
+        Problem::bad_request("invalid_json", format!("The body is not valid JSON: {error}."))
     })
 }
 
@@ -120,7 +120,7 @@ pub fn check_encoding(headers: &HeaderMap) -> Result<(), Problem> {
     if headers.get_all(CONTENT_ENCODING).iter().all(is_plain) {
         return Ok(());
     }
-    let detail = "The body must come as it is, without Content-Encoding.";
+    let detail = "Content-Encoding is not supported: send the body uncompressed.";
     Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "unsupported_content_encoding", detail)
         .with_header(ACCEPT_ENCODING, HeaderValue::from_static("identity")))
 }
@@ -153,7 +153,7 @@ pub fn reply(status: StatusCode, body: &impl Serialize) -> Response {
 /// Not generic, so that it is compiled once.
 fn reply_of(status: StatusCode, body: serde_json::Result<Vec<u8>>) -> Response {
     let Ok(bytes) = body else {
-        tracing::error!("a reply that cannot be written as JSON");
+        tracing::error!("cannot serialize a response as JSON");
         return warp::Reply::into_response(Problem::internal());
     };
     super::response(status, "application/json", bytes.into())
@@ -238,11 +238,11 @@ mod tests {
         (r#"["a",null,null,null,[]]"#, "invalid_request", "The request is a list, expected an object"),
         (r#""hunter2""#, "invalid_request", "The request is a string"),
         ("{}", "invalid_request", "`name` is missing"),
-        (r#"{"name":"a","hunter3":1}"#, "invalid_request", "`hunter3` is not a field here"),
+        (r#"{"name":"a","hunter3":1}"#, "invalid_request", "`hunter3` is not a known field"),
         (r#"{"name":5}"#, "invalid_request", "`name` is an integer, expected a string"),
         (r#"{"name":null}"#, "invalid_request", "`name` is null"),
         (r#"{"name":"a","age":"hunter2"}"#, "invalid_request", "`age` is a string"),
-        (r#"{"name":"a","age":424242}"#, "invalid_request", "expected a whole number between 0 and 255"),
+        (r#"{"name":"a","age":424242}"#, "invalid_request", "expected an integer between 0 and 255"),
         (
             r#"{"name":"a","profile":{"mails":["x",["hunter2"]]}}"#,
             "invalid_request",

@@ -27,7 +27,7 @@ pub(super) fn tell(headers: &mut HeaderMap, left: Allowance, now: LogTime) {
 /// 429 (RFC 6585 section 4) with `Retry-After` and the same number as the member `retry_after`.
 pub fn exceeded(exceeded: Exceeded) -> Problem {
     let seconds = whole_seconds(exceeded.retry_after);
-    let detail = format!("Too many requests; the next may come in {seconds} s. Nothing was done.");
+    let detail = format!("Too many requests; retry in {seconds} s. Nothing was changed.");
     Problem::new(StatusCode::TOO_MANY_REQUESTS, "rate_limit_exceeded", detail)
         .retry_after(seconds)
         .with("retry_after", seconds)

@@ -44,16 +44,16 @@ impl HttpMetrics {
     /// Registers the metrics in `registry`.
     pub fn register(registry: &mut Registry) -> Self {
         let metrics = Self::default();
-        registry.register("http_requests", "Requests answered", metrics.requests.clone());
+        registry.register("http_requests", "HTTP requests handled", metrics.requests.clone());
         registry.register(
             "http_request_duration_seconds",
-            "Time from the last byte of a request's head to its reply",
+            "Time from the last byte of a request's headers to its response",
             metrics.duration.clone(),
         );
-        registry.register("http_connections", "Connections open now", metrics.connections.clone());
+        registry.register("http_connections", "Open HTTP connections", metrics.connections.clone());
         registry.register(
             "http_connections_refused",
-            "Connections closed at once because too many were open",
+            "Connections rejected because too many were open",
             metrics.connections_refused.clone(),
         );
         metrics

@@ -30,7 +30,7 @@ impl<T> Patch<T> {
             Self::Keep => Ok(None),
             Self::Set(value) => Ok(Some(value)),
             Self::Remove => {
-                let detail = format!("`{member}` cannot be removed. Leave it out to keep it as it is.");
+                let detail = format!("`{member}` cannot be removed. Omit it to leave it unchanged.");
                 Err(Problem::bad_request("invalid_value", detail).with("field", member))
             }
         }

@@ -113,7 +113,7 @@ impl Problem {
 
     /// 500 with only the request id. The cause belongs in the log.
     pub fn internal() -> Self {
-        let detail = "Something went wrong on this node. The log has the details under the request id.";
+        let detail = "Something went wrong on this node. The log has the details under the request ID.";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
     }
 

@@ -23,9 +23,9 @@ pub fn parse<T: DeserializeOwned>(query: Option<&str>) -> Result<T, Problem> {
 }
 
 fn read(query: Option<&str>) -> Result<Tree, Problem> {
-    let broken = || Problem::bad_request("invalid_query", "The query has a broken percent escape.");
+    let broken = || Problem::bad_request("invalid_query", "The query contains invalid percent-encoding.");
     let twice = |name: &str| {
-        Problem::bad_request("duplicate_parameter", format!("The query parameter `{name}` is given twice."))
+        Problem::bad_request("duplicate_parameter", format!("The query parameter `{name}` appears twice."))
     };
     pairs(query.unwrap_or_default(), broken, twice)
 }
@@ -196,7 +196,7 @@ mod tests {
         for (query, says) in [
             ("limit=1&limit=2", "`limit` is given twice"),
             ("limit=1&%6cimit=2", "`limit` is given twice"),
-            ("limt=1", "`limt` is not a field here"),
+            ("limt=1", "`limt` is not a known field"),
             ("limit=many", "`limit` is a string"),
             ("limit=-1", "`limit` is"),
             ("limit=70000", "`limit` is out of range"),

@@ -150,7 +150,7 @@ impl Surface {
     /// Refuses a slash at the end of a path, except for pages.
     pub(super) fn check_end(&self, path: &str) -> Result<(), Problem> {
         if let Some(without) = path.strip_suffix('/').filter(|without| !self.is_page && !without.is_empty()) {
-            let detail = format!("There is nothing at this path. Leave out the slash at its end: {without}");
+            let detail = format!("There is nothing at this path. Omit the trailing slash: {without}");
             return Err(Problem::new(StatusCode::NOT_FOUND, "route_not_found", detail));
         }
         Ok(())
@@ -219,12 +219,12 @@ fn problem_of(rejection: &Rejection) -> Problem {
     } else if let Some(header) = rejection.find::<reject::MissingHeader>() {
         Problem::bad_request("missing_header", format!("The header {} is missing.", header.name()))
     } else if let Some(header) = rejection.find::<reject::InvalidHeader>() {
-        Problem::bad_request("invalid_header", format!("The header {} is not acceptable.", header.name()))
+        Problem::bad_request("invalid_header", format!("The header {} is invalid.", header.name()))
     } else if rejection.find::<reject::InvalidQuery>().is_some() {
-        Problem::bad_request("invalid_query", "The query is not acceptable.")
+        Problem::bad_request("invalid_query", "The query is invalid.")
     } else if rejection.find::<reject::MethodNotAllowed>().is_some() {
         // Checked last: an error from a route with the right method says more than the wrong method of other routes.
-        let detail = "This path does not take that method.";
+        let detail = "This path does not support that method.";
         Problem::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", detail)
     } else {
         tracing::error!(?rejection, "a rejection that no rule expects");

@@ -102,7 +102,7 @@ impl Settings {
         if max_connections < config.max_connections {
             tracing::warn!(
                 max_connections,
-                "this process may open too few files for {} connections: allow more (`ulimit -n`, LimitNOFILE= of \
+                "the open file limit is too low for {} connections: raise it (`ulimit -n`, LimitNOFILE= of \
                  systemd), or set max_connections",
                 config.max_connections
             );
@@ -158,7 +158,8 @@ impl Server {
         let listener = TcpListener::bind(settings.listen).await?;
         let local = listener.local_addr()?;
         if settings.tls.is_none() && !local.ip().is_loopback() {
-            tracing::warn!(%local, "passwords and tokens pass this port in clear: set TLS or a proxy before it");
+            tracing::warn!(%local, "this port carries passwords and tokens in plain text: configure TLS, or put a \
+                reverse proxy in front of it");
         }
         let (stop, stopped) = oneshot::channel();
         let acceptor = Acceptor::new(settings, router, metrics);
@@ -176,7 +177,7 @@ impl Server {
     pub async fn stop(self) {
         let _ = self.stop.send(());
         if let Err(error) = self.accepting.await {
-            tracing::error!(%error, "the HTTP server ended badly");
+            tracing::error!(%error, "the HTTP server failed");
         }
     }
 }
@@ -239,7 +240,7 @@ impl Acceptor {
             while self.tasks.join_next().await.is_some() {}
         });
         if drained.await.is_err() {
-            tracing::warn!("requests were still in progress when the time to drain ran out");
+            tracing::warn!("requests were still in progress when the drain timeout expired");
         }
     }
 
@@ -317,8 +318,8 @@ impl Connection {
     async fn serve_tls(self, tls: TlsAcceptor, stream: TcpStream) {
         match timeout(self.timeouts.head, tls.accept(stream)).await {
             Ok(Ok(stream)) => self.serve(stream).await,
-            Ok(Err(error)) => tracing::debug!(peer = %self.ends.peer, %error, "no TLS handshake"),
-            Err(_) => tracing::debug!(peer = %self.ends.peer, "the TLS handshake took too long"),
+            Ok(Err(error)) => tracing::debug!(peer = %self.ends.peer, %error, "the TLS handshake failed"),
+            Err(_) => tracing::debug!(peer = %self.ends.peer, "the TLS handshake timed out"),
         }
     }
 

@@ -149,7 +149,7 @@ impl Edge {
         if ends.is_spare && !is_probe {
             // Read the body first: a client that is still sending when we close may never see the answer.
             self.read(body).await?;
-            let detail = "Too many connections are open. Nothing was done.";
+            let detail = "Too many connections are open. Nothing was changed.";
             return Err(Problem::unavailable("busy", detail, 1));
         }
         if !is_probe {
@@ -186,7 +186,7 @@ impl Edge {
         let mut request = Request::from_parts(parts, Full::new(body));
         request.extensions_mut().insert(context);
         timeout_at(deadline, surface.call(request)).await.map_err(|_| {
-            let detail = "The request took too long; whether it was carried out is unknown.";
+            let detail = "The request timed out; its outcome is unknown.";
             Problem::unavailable("timed_out", detail, 1).with("outcome_unknown", true)
         })
     }
@@ -197,7 +197,7 @@ impl Edge {
             return Ok(Bytes::new());
         }
         timeout(self.body_timeout, read_limited(body)).await.unwrap_or_else(|_| {
-            let detail = "The body took too long to arrive.";
+            let detail = "Timed out while reading the request body.";
             Err(Problem::new(StatusCode::REQUEST_TIMEOUT, "body_too_slow", detail))
         })
     }
@@ -255,7 +255,10 @@ async fn read_limited(mut body: Incoming) -> Result<Bytes, Problem> {
     }
     while let Some(frame) = body.frame().await {
         let Ok(frame) = frame else {
-            return Err(Problem::bad_request("incomplete_body", "The body ended before its announced end."));
+            return Err(Problem::bad_request(
+                "incomplete_body",
+                "The body is shorter than its declared length.",
+            ));
         };
         let Ok(data) = frame.into_data() else { continue };
         length = length.saturating_add(data.len());

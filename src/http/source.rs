@@ -66,8 +66,8 @@ impl Proxies {
         if !self.has_warned.swap(true, Ordering::Relaxed) {
             tracing::warn!(
                 %proxy,
-                "somebody sends X-Forwarded-For who is not in trusted_proxies, so it is not believed: if this is a \
-                 proxy of yours, add it, or all its users share the limits of one"
+                "ignoring X-Forwarded-For from a peer that is not in trusted_proxies: if this is your proxy, add \
+                 it; otherwise all its users share one rate limit"
             );
         }
     }

@@ -133,13 +133,13 @@ impl Tls {
                 *seen = Seen { digest, is_settled: true };
                 tracing::info!(
                     certificates = %self.certificates.display(),
-                    "the HTTP port shows another certificate from now on"
+                    "loaded a new TLS certificate for the HTTP port"
                 );
             }
             Err(_) if is_new => *seen = Seen { digest, is_settled: false },
             Err(error) => {
                 seen.is_settled = true;
-                tracing::error!(%error, "the new TLS certificate is not used; the one before goes on");
+                tracing::error!(%error, "the new TLS certificate is invalid; the previous one stays in use");
             }
         }
     }
@@ -179,8 +179,8 @@ impl Files {
             return Err(bad(certificates, missing("certificate", &self.certificates)));
         }
         if self.key.contains("ENCRYPTED") {
-            let problem = "the key is locked with a passphrase, which a server cannot type: `openssl pkey -in FILE -out \
-                           NEW` writes it without";
+            let problem = "the key is protected by a passphrase, which is not supported: remove it with `openssl \
+                pkey -in FILE -out NEW`";
             return Err(bad(key, problem.to_owned()));
         }
         let key = PrivateKeyDer::from_pem_slice(self.key.as_bytes()).map_err(|error| {
@@ -217,12 +217,12 @@ fn missing(wanted: &str, text: &str) -> String {
 fn unusable(error: &tokio_rustls::rustls::Error) -> String {
     let said = error.to_string();
     if said.contains("KeyMismatch") {
-        return "they do not belong together; the certificate of the key must be the first in its file"
+        return "the certificate does not match the key; the key's certificate must be the first in its file"
             .to_owned();
     }
     if said.contains("UnsupportedCertVersion") {
-        return "the certificate is of X.509 version 1, which browsers refuse: have one of version 3 issued, with the \
-                host as subjectAltName"
+        return "the certificate is X.509 version 1, which browsers reject: get a version 3 certificate, with the \
+            host as subjectAltName"
             .to_owned();
     }
     said

@@ -36,7 +36,7 @@ pub(super) struct Depth(pub(super) usize);
 
 impl Depth {
     fn deeper<E: de::Error>(self) -> Result<Self, E> {
-        self.0.checked_sub(1).map(Self).ok_or_else(|| E::custom("the document is nested too deep"))
+        self.0.checked_sub(1).map(Self).ok_or_else(|| E::custom("the document is nested too deeply"))
     }
 }
 
@@ -102,7 +102,7 @@ impl<'de> Visitor<'de> for Depth {
                 }
                 Entry::Occupied(occupied) => {
                     let key = shown(occupied.key());
-                    return Err(de::Error::custom(format_args!("`{key}` is given twice")));
+                    return Err(de::Error::custom(format_args!("`{key}` appears twice")));
                 }
             }
         }
@@ -164,7 +164,7 @@ impl de::Error for Fault {
     }
 
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
-        Self::at(field, format!("is not a field here (known: {})", expected.join(", ")))
+        Self::at(field, format!("is not a known field (known: {})", expected.join(", ")))
     }
 
     fn missing_field(field: &'static str) -> Self {
@@ -172,7 +172,7 @@ impl de::Error for Fault {
     }
 
     fn duplicate_field(field: &'static str) -> Self {
-        Self::at(field, "is given twice")
+        Self::at(field, "appears twice")
     }
 }
 
@@ -185,7 +185,7 @@ fn kind(found: Unexpected<'_>) -> &'static str {
     match found {
         Unexpected::Bool(_) => "a boolean",
         Unexpected::Unsigned(_) | Unexpected::Signed(_) => "an integer",
-        Unexpected::Float(_) => "a number that is not a whole one",
+        Unexpected::Float(_) => "a fractional number",
         Unexpected::Char(_) | Unexpected::Str(_) => "a string",
         Unexpected::Unit | Unexpected::Option => "null",
         Unexpected::Seq => "a list",
@@ -219,16 +219,16 @@ fn plain(expected: &dyn de::Expected) -> String {
 
 /// The range of an integer type, by its name. Limits beyond 32 bits are not mentioned.
 fn whole_number(kind: &str) -> Option<String> {
-    let range = |least: i64, most: i64| Some(format!("a whole number between {least} and {most}"));
+    let range = |least: i64, most: i64| Some(format!("an integer between {least} and {most}"));
     match kind {
         "u8" => range(0, u8::MAX.into()),
         "u16" => range(0, u16::MAX.into()),
         "u32" => range(0, u32::MAX.into()),
-        "u64" | "usize" => Some("a whole number, 0 or more".to_owned()),
+        "u64" | "usize" => Some("an integer, 0 or more".to_owned()),
         "i8" => range(i8::MIN.into(), i8::MAX.into()),
         "i16" => range(i16::MIN.into(), i16::MAX.into()),
         "i32" => range(i32::MIN.into(), i32::MAX.into()),
-        "i64" | "isize" => Some("a whole number".to_owned()),
+        "i64" | "isize" => Some("an integer".to_owned()),
         _ => None,
     }
 }

@@ -67,25 +67,27 @@ fn said(broken: &[Breach]) -> String {
 pub(super) async fn make(app: &App, person: &Person) {
     loop {
         match app.bootstrap_admin(person, ATTEMPT_TIMEOUT).await {
-            Ok(true) => return tracing::info!("the first administrator was made, as the settings say"),
+            Ok(true) => return tracing::info!("created the first administrator from the bootstrap settings"),
             Ok(false) => {
                 return tracing::info!(
-                    "bootstrap_admin_password has no effect any more: the first administrator was made before. POST \
-                     /api/v1/users/change-password changes its password, `conclave admin create` makes another one"
+                    "bootstrap_admin_password has no effect: the first administrator already exists. POST \
+                     /api/v1/users/change-password changes its password, `conclave admin create` creates another \
+                     one"
                 );
             }
             Err(Failure::WeakPassword(broken)) => {
                 let failure = said(&broken);
                 return tracing::error!(
                     %failure,
-                    "the first administrator was not made: set another bootstrap_admin_password, and restart this node"
+                    "cannot create the first administrator: set another bootstrap_admin_password, and restart \
+                     this node"
                 );
             }
             Err(failure @ Failure::Rejected(_)) => {
-                return tracing::error!(%failure, "the first administrator was not made");
+                return tracing::error!(%failure, "cannot create the first administrator");
             }
             Err(failure) => {
-                tracing::debug!(%failure, "the first administrator waits");
+                tracing::debug!(%failure, "cannot create the first administrator yet");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
@@ -111,6 +113,6 @@ pub(super) async fn offer(app: &App) {
             );
         }
         Ok(None) => {}
-        Err(failure) => tracing::warn!(%failure, "no setup link was made: `conclave setup` makes one"),
+        Err(failure) => tracing::warn!(%failure, "cannot create a setup link: run `conclave setup`"),
     }
 }

@@ -32,7 +32,7 @@ pub(super) async fn found_or_join(config: &Config, clock: &dyn Clock) -> Result<
         if founds {
             // Log the absolute path: a relative path depends on the working folder, and there may be no mark yet.
             let data = absolute(data).unwrap_or_else(|_| data.clone());
-            tracing::info!(data = %data.display(), "there is no data yet: founding a new cluster");
+            tracing::info!(data = %data.display(), "there is no data yet: bootstrapping a new cluster");
         }
         return Ok(founds);
     };
@@ -52,7 +52,7 @@ pub(super) async fn found_or_join(config: &Config, clock: &dyn Clock) -> Result<
         Found::Nobody => {
             tracing::info!(
                 nodes = discovery.expect,
-                "all nodes are there and none is a member: founding a cluster"
+                "discovered all nodes, and none is a member: bootstrapping a new cluster"
             );
             DataFolder::found_with(data, &authority, clock.now()).map_err(NodeError::Folder)?;
             true
@@ -63,7 +63,7 @@ pub(super) async fn found_or_join(config: &Config, clock: &dyn Clock) -> Result<
             let ticket =
                 Ticket::Authority { authority: &authority, peers: &peers, learner: discovery.learner };
             let own = nodes::enrol(data, &KeySource::of(config), ticket, clock, JOIN_TIMEOUT).await?;
-            tracing::info!(node = %own.node, cluster = %own.cluster, "the cluster let this node in");
+            tracing::info!(node = %own.node, cluster = %own.cluster, "the cluster admitted this node");
             false
         }
     };

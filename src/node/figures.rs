@@ -68,7 +68,7 @@ impl Collector for Figures {
         page.webhooks(&sources.app)?;
         page.gauge(
             "conclave_verifier_cached_tokens",
-            "Access tokens whose signature is remembered",
+            "Access tokens in the signature cache",
             count(sources.app.remembered_tokens()),
         )
     }
@@ -86,7 +86,7 @@ struct Page<'e>(DescriptorEncoder<'e>);
 impl Page<'_> {
     fn raft(&mut self, status: &Status) -> fmt::Result {
         let roles = ROLES.map(|(role, name)| (name, u64::from(status.role == role)));
-        self.labelled("conclave_raft_role", "1 for what this node is now", "role", &roles)?;
+        self.labelled("conclave_raft_role", "1 for this node's current Raft role", "role", &roles)?;
         let voters = status.members.iter().filter(|member| member.is_voter).count();
         let learners = status.members.len() - voters;
         let members = [("voter", count(voters)), ("learner", count(learners))];
@@ -104,17 +104,17 @@ impl Page<'_> {
                 "Whether this node has caught up and knows a leader",
                 u64::from(status.is_ready),
             ),
-            ("conclave_raft_term", "The term, which rises with every election", status.term),
+            ("conclave_raft_term", "Current Raft term", status.term),
             (
                 "conclave_raft_leader_known",
                 "Whether this node knows a leader",
                 u64::from(status.leader.is_some()),
             ),
-            ("conclave_raft_last", "Index of the last entry in the log", status.last_index.unwrap_or(0)),
+            ("conclave_raft_last", "Index of the last entry in the Raft log", status.last_index.unwrap_or(0)),
             ("conclave_raft_applied", "Index of the last entry applied", applied),
             (
                 "conclave_raft_durable",
-                "Up to here the state on the disk needs no log",
+                "Index of the last entry that the state on disk includes",
                 status.durable_index.unwrap_or(0),
             ),
             (
@@ -127,14 +127,14 @@ impl Page<'_> {
                 "On a leader: entries that the slowest member has yet to confirm",
                 behind.unwrap_or(0),
             ),
-            ("conclave_raft_revision", "Commands decided so far", status.revision),
+            ("conclave_raft_revision", "Commands committed so far", status.revision),
         ] {
             self.gauge(name, help, value)?;
         }
         match status.tolerance {
             Some(tolerance) => self.gauge(
                 "conclave_raft_tolerance",
-                "On a leader: how many voters may fail now, with those that are down counted as failed",
+                "On a leader: how many more voters can fail without quorum loss",
                 count(tolerance),
             ),
             None => Ok(()),
@@ -156,12 +156,12 @@ impl Page<'_> {
             ),
             (
                 "conclave_member_healthy",
-                "On a leader: whether a member answers and keeps up",
+                "On a leader: whether a member is reachable and caught up",
                 each(|member| member.is_healthy.map(u64::from)),
             ),
             (
                 "conclave_member_silence_seconds",
-                "On a leader: whole seconds since a member last answered",
+                "On a leader: seconds since a member last responded",
                 each(|member| member.last_contact.map(|silence| silence.as_secs())),
             ),
         ] {
@@ -175,11 +175,11 @@ impl Page<'_> {
 
     /// Differences of clocks in whole seconds, negative if a clock is behind.
     fn clocks(&mut self, clocks: &ClockStatus) -> fmt::Result {
-        let help = "Seconds that the cluster's time is ahead of what the clocks of a majority show";
+        let help = "Seconds that the cluster's time is ahead of the majority's clocks";
         let gauge = ConstGauge::new(clocks.time_ahead_ms / 1_000);
         let name = "conclave_cluster_time_ahead_seconds";
         gauge.encode(self.0.encode_descriptor(name, help, None, gauge.metric_type())?)?;
-        let help = "Seconds that the clock of a member is ahead of what the clocks of a majority show";
+        let help = "Seconds that a member's clock is ahead of the majority's clocks";
         let name = "conclave_member_clock_ahead_seconds";
         let mut family = self.0.encode_descriptor(name, help, None, MetricType::Gauge)?;
         for (node, ahead_ms) in &clocks.members {
@@ -195,12 +195,12 @@ impl Page<'_> {
         if let Some(own) = sources.cluster.certificate() {
             self.gauge(
                 "conclave_certificate_expiry_seconds",
-                "Seconds until the certificate ends that this node shows to others; it is replaced in time by itself",
+                "Seconds until this node's peer certificate expires; it is renewed automatically",
                 left(own.not_after.0),
             )?;
             self.gauge(
                 "conclave_authority_expiry_seconds",
-                "Seconds until the authority ends that issues the nodes' certificates",
+                "Seconds until the cluster's CA expires",
                 left(own.authority_not_after.0),
             )?;
         }
@@ -208,7 +208,7 @@ impl Page<'_> {
         match http {
             Some(http) => self.gauge(
                 "conclave_http_certificate_expiry_seconds",
-                "Seconds until the certificate of the HTTP port ends; whoever gave it replaces it",
+                "Seconds until the TLS certificate of the HTTP port expires; it is not renewed automatically",
                 left(http.not_after.0),
             ),
             None => Ok(()),
@@ -216,32 +216,28 @@ impl Page<'_> {
     }
 
     fn syncs(&mut self, syncs: LogSyncs) -> fmt::Result {
-        self.counter("conclave_log_syncs", "Times that the log was synced to the disk", syncs.count)?;
+        self.counter("conclave_log_syncs", "Syncs (fsync) of the Raft log", syncs.count)?;
         let total = ConstCounter::new(syncs.total.as_secs_f64());
-        let help = "Time that those syncs took: each write waits for one on a majority of the nodes";
+        let help = "Time spent syncing the Raft log: each write waits for a sync on a quorum of nodes";
         let name = "conclave_log_sync_seconds";
         total.encode(self.0.encode_descriptor(name, help, None, total.metric_type())?)
     }
 
     fn spans(&mut self, stats: ExportStats) -> fmt::Result {
-        self.counter("conclave_spans_exported", "Spans that the collector has taken", stats.exported)?;
-        self.counter("conclave_spans_dropped", "Spans dropped because too many waited", stats.dropped)?;
-        self.counter("conclave_spans_failed", "Spans that the collector did not take", stats.failed)
+        self.counter("conclave_spans_exported", "Spans that the collector accepted", stats.exported)?;
+        self.counter("conclave_spans_dropped", "Spans dropped because the queue was full", stats.dropped)?;
+        self.counter("conclave_spans_failed", "Spans that the collector did not accept", stats.failed)
     }
 
     fn disk(&mut self, usage: DiskUsage) -> fmt::Result {
         if let Some(free) = usage.free_bytes {
-            self.gauge(
-                "conclave_disk_free_bytes",
-                "Bytes that the disk of the data folder still takes",
-                free,
-            )?;
+            self.gauge("conclave_disk_free_bytes", "Free bytes on the disk of the data directory", free)?;
         }
         for (name, help, value) in [
-            ("conclave_log_bytes", "Bytes of the log's files", usage.log_bytes),
+            ("conclave_log_bytes", "Bytes of the Raft log files", usage.log_bytes),
             ("conclave_state_bytes", "Bytes of the files of the state database", usage.state_bytes),
             ("conclave_snapshot_bytes", "Bytes of the snapshots", usage.snapshot_bytes),
-            ("conclave_history_bytes", "Bytes of the files with old audit records", usage.history_bytes),
+            ("conclave_history_bytes", "Bytes of the audit archive files", usage.history_bytes),
         ] {
             self.gauge(name, help, value)?;
         }
@@ -249,27 +245,27 @@ impl Page<'_> {
     }
 
     fn hasher(&mut self, stats: HasherStats) -> fmt::Result {
-        self.gauge("conclave_hash_pool_waiting", "Passwords that wait to be hashed", count(stats.waiting))?;
+        self.gauge("conclave_hash_pool_waiting", "Passwords queued for hashing", count(stats.waiting))?;
         self.gauge("conclave_hash_pool_running", "Passwords being hashed", count(stats.running))?;
         self.counter("conclave_hash_pool_done", "Passwords hashed", stats.done)?;
-        self.counter("conclave_hash_pool_refused", "Passwords refused because too many waited", stats.refused)
+        self.counter(
+            "conclave_hash_pool_refused",
+            "Passwords rejected because the hash queue was full",
+            stats.refused,
+        )
     }
 
     fn tenants(&mut self, stats: TenantsStats) -> fmt::Result {
         for (name, help, value) in [
             ("conclave_tenants_actors", "Accounts with an actor on this node", stats.actors),
-            ("conclave_tenants_admitted", "Proposals under way", stats.admitted),
-            (
-                "conclave_tenants_waiting",
-                "Proposals that wait in the queues of their accounts",
-                stats.waiting,
-            ),
-            ("conclave_tenants_admitted_bytes", "Bytes of the proposals under way", stats.admitted_bytes),
-            ("conclave_tenants_in_flight", "Entries proposed and not answered", stats.in_flight),
+            ("conclave_tenants_admitted", "Proposals in flight", stats.admitted),
+            ("conclave_tenants_waiting", "Proposals queued in their accounts", stats.waiting),
+            ("conclave_tenants_admitted_bytes", "Bytes of the proposals in flight", stats.admitted_bytes),
+            ("conclave_tenants_in_flight", "Entries proposed and not yet committed", stats.in_flight),
         ] {
             self.gauge(name, help, count(value))?;
         }
-        self.counter("conclave_tenants_refused", "Proposals refused as busy", stats.refused)?;
+        self.counter("conclave_tenants_refused", "Proposals rejected as busy", stats.refused)?;
         self.counter("conclave_tenants_crashes", "Actors that crashed", stats.crashes)
     }
 
@@ -295,15 +291,19 @@ impl Page<'_> {
     fn backups(&mut self, stats: BackupStats, now: LogTime) -> fmt::Result {
         if let Some(last) = stats.last_success {
             let age = now.0.saturating_sub(last.0) / 1_000;
-            self.gauge("conclave_backup_age_seconds", "Since the newest backup that this node saved", age)?;
+            self.gauge(
+                "conclave_backup_age_seconds",
+                "Seconds since the newest backup that this node saved",
+                age,
+            )?;
             self.gauge(
                 "conclave_backup_last_success_timestamp_seconds",
-                "When it was made, in seconds since 1970",
+                "Unix time of the newest backup that this node saved",
                 last.0 / 1_000,
             )?;
         }
         self.counter("conclave_backup_saved", "Backups saved by the schedule", stats.saved)?;
-        self.counter("conclave_backup_failures", "Backups that the schedule could not save", stats.failed)
+        self.counter("conclave_backup_failures", "Scheduled backups that failed", stats.failed)
     }
 
     /// The state of the files is known only if audit records leave the memory, and after the node's first check of
@@ -311,18 +311,18 @@ impl Page<'_> {
     fn trails(&mut self, app: &App) -> fmt::Result {
         self.gauge(
             "conclave_history_waiting_trails",
-            "On a leader: audit logs whose old records stay in memory, because no majority has written them into files",
+            "On a leader: audit logs whose old records stay in memory, because no quorum has archived them",
             app.waiting_trails(),
         )?;
         let Some(status) = app.trail_status() else { return Ok(()) };
         self.gauge(
             "conclave_history_missing_files",
-            "Files with old audit records that this node has yet to copy from others",
+            "Audit archive files that this node has yet to copy from others",
             status.lacks,
         )?;
         self.gauge(
             "conclave_history_lost_files",
-            "Files with old audit records that no node has any more",
+            "Audit archive files that are lost on all nodes",
             status.lost,
         )
     }
@@ -332,21 +332,21 @@ impl Page<'_> {
         let rows = app.cluster.view();
         let status = app.mail_status(&rows).unwrap_or_default();
         let age_ms = status.oldest_queued_at.map_or(0, |since| app.now(&rows).0.saturating_sub(since.0));
-        self.gauge("conclave_mails_queued", "Mails that wait to be sent", count(status.queued))?;
+        self.gauge("conclave_mails_queued", "Emails in the queue", count(status.queued))?;
         self.gauge(
             "conclave_mail_oldest_seconds",
-            "Since the oldest mail that waits was written, 0 when none waits",
+            "Age in seconds of the oldest queued email, 0 if the queue is empty",
             age_ms / 1_000,
         )?;
         let (sent, failed) = app.mail_counts();
-        self.counter("conclave_mails_sent", "Mails that the mail server has taken from this node", sent)?;
-        self.counter("conclave_mails_failed", "Mails that this node has given up", failed)
+        self.counter("conclave_mails_sent", "Emails that the SMTP server accepted from this node", sent)?;
+        self.counter("conclave_mails_failed", "Emails that this node failed to deliver permanently", failed)
     }
 
     fn webhooks(&mut self, app: &App) -> fmt::Result {
         let (taken, not_taken) = app.webhook_counts();
-        self.counter("conclave_webhook_events", "Events that receivers have taken from this node", taken)?;
-        self.counter("conclave_webhook_failures", "Times that a receiver did not take an event", not_taken)
+        self.counter("conclave_webhook_events", "Webhook events that this node delivered", taken)?;
+        self.counter("conclave_webhook_failures", "Failed webhook delivery attempts", not_taken)
     }
 
     fn gauge(&mut self, name: &str, help: &str, value: u64) -> fmt::Result {

@@ -70,9 +70,9 @@ impl fmt::Display for LostData {
         write!(
             f,
             "{} holds no data, but this machine ran node {node} of cluster {cluster}, with its data in {}. No new \
-             cluster is founded in its place. Mount the volume or correct the setting `data_dir`, and start again. If \
-             the data is lost for good, `conclave join` with a token lets this machine in as a new node; to found a \
-             new cluster here, first run `rm {}`",
+             cluster is created in its place. Mount the volume or correct the setting `data_dir`, and start \
+             again. If the data is permanently lost, join as a new node with `conclave join` and a token; to \
+             create a new cluster here, first run `rm {}`",
             data.display(),
             expected.display(),
             marks.join(" "),
@@ -90,12 +90,12 @@ pub(super) fn leave(config: &Config, identity: Identity) {
     let (mark, places) = match left {
         Ok(left) => left,
         Err(error) => {
-            return tracing::debug!(%error, "no mark of this member is left outside its data folder");
+            return tracing::debug!(%error, "cannot write this member's marker file outside its data directory");
         }
     };
     for place in places {
         if let Err(error) = mark.write(&place) {
-            tracing::debug!(path = %place.display(), %error, "no mark of this member is left there");
+            tracing::debug!(path = %place.display(), %error, "cannot write this member's marker file there");
         }
     }
 }

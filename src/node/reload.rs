@@ -15,18 +15,19 @@ use crate::http::tls::Tls;
 pub(super) async fn files(sources: &Sources) {
     if let Some(tls) = sources.tls.clone() {
         match tokio::task::spawn_blocking(move || tls.reload()).await {
-            Ok(Ok(())) => tracing::info!("SIGHUP: the TLS certificate is read again"),
+            Ok(Ok(())) => tracing::info!("SIGHUP: reloaded the TLS certificate"),
             Ok(Err(error)) => {
-                tracing::error!(%error, "SIGHUP: the TLS certificate is not used; the one before goes on");
+                tracing::error!(%error, "SIGHUP: the new TLS certificate is invalid; the previous one stays in use");
             }
             Err(_) => tracing::error!("SIGHUP: reading the TLS certificate panicked"),
         }
     }
     if let Some(file) = sources.app.settings().breached_passwords.clone() {
         match tokio::task::spawn_blocking(move || file.reload()).await {
-            Ok(Ok(summary)) => tracing::info!(%summary, "SIGHUP: the breached passwords are read again"),
+            Ok(Ok(summary)) => tracing::info!(%summary, "SIGHUP: reloaded the breached passwords"),
             Ok(Err(error)) => {
-                tracing::error!(%error, "SIGHUP: new breached passwords are not used; those before go on");
+                tracing::error!(%error, "SIGHUP: the new breached password file is invalid; the previous one \
+                    stays in use");
             }
             Err(_) => tracing::error!("SIGHUP: reading the breached passwords panicked"),
         }
@@ -38,11 +39,13 @@ pub(super) async fn files(sources: &Sources) {
                 keys = keys.join(" "),
                 data_keys = done.data_keys,
                 secrets = done.secrets,
-                "SIGHUP: the key file is read again, and all that other keys had encrypted is encrypted \
-                 with its first key"
+                "SIGHUP: reloaded the key file, and re-encrypted everything with its first key"
             );
         }
-        Err(error) => tracing::error!(%error, "SIGHUP: the key file is not used; the keys before go on"),
+        Err(error) => {
+            tracing::error!(%error, "SIGHUP: the new key file cannot be used; the previous keys stay in \
+            use")
+        }
     }
 }
 
@@ -59,16 +62,13 @@ pub(super) async fn remind(tls: Option<Arc<Tls>>) {
             State::Good => {}
             State::Early => {
                 let from = rfc3339(facts.not_before);
-                tracing::error!(from, "clients refuse the certificate of the HTTP port: it is not valid yet");
+                tracing::error!(from, "clients reject the certificate of the HTTP port: it is not valid yet");
             }
             State::Ends => {
-                tracing::warn!(
-                    until,
-                    "the certificate of the HTTP port ends soon: put another into its files"
-                );
+                tracing::warn!(until, "the certificate of the HTTP port expires soon: replace its files");
             }
             State::Ended => {
-                tracing::error!(until, "clients refuse the certificate of the HTTP port: it has ended");
+                tracing::error!(until, "clients reject the certificate of the HTTP port: it has expired");
             }
         }
     }
@@ -122,7 +122,7 @@ mod tests {
         let _lines = tracing::subscriber::set_default(lines);
         assert!(timeout(Duration::from_secs(1), remind(Some(Arc::new(tls)))).await.is_err(), "it goes on");
         let said = fs::read_to_string(&log).unwrap();
-        assert!(said.contains("it has ended") && said.contains("2020-01-01"), "{said}");
+        assert!(said.contains("it has expired") && said.contains("2020-01-01"), "{said}");
     }
 
     #[test]

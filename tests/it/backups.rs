@@ -277,10 +277,13 @@ async fn one_account_is_put_back_while_others_go_on_and_bad_backups_change_nothi
         "not_in_backup",
     );
     refused(&["backup", "restore", &all, "--account", "x", "--config", &settings], "12 digits");
-    refused(&["backup", "save", &path("x"), "--account", "100000000009", "--config", &settings], "404");
+    refused(
+        &["backup", "save", &path("x"), "--account", "100000000009", "--config", &settings],
+        "No such account. (not_found)",
+    );
     refused(
         &["recover", "--from-this-node", "--data-dir", &path("nowhere"), "--config", &settings],
-        "no node's",
+        "not a node's",
     );
     refused(&["backup", "save", &path("no/x"), "--config", &settings], "cannot be written");
     let lonely = settings_beside(cluster.settings(0), folder.path(), "lonely");
@@ -300,7 +303,7 @@ async fn one_account_is_put_back_while_others_go_on_and_bad_backups_change_nothi
         .env_clear()
         .output()
         .unwrap();
-    assert!(stderr(&full).contains("no room"), "{full:?}");
+    assert!(stderr(&full).contains("not enough disk space"), "{full:?}");
     assert_eq!((fs::read(&one).unwrap(), fs::read_dir(folder.path()).unwrap().count()), before);
 
     let writer = Writer::start(cluster.client(), other.clone(), 2);

@@ -52,7 +52,7 @@ fn what_the_operator_must_change_is_exit_code_2() {
         (&["start", "--http-listen", "8080"], &[], "`http_listen` on the command line"),
         (&["start"], &[("CONCLAVE_HTP_LISTEN", "x")], "did you mean `http_listen`?"),
         (&["start"], &[("CONCLAVE_JWT_SECRET", secret)], "needs 32"),
-        (&["members", "--data-dir", "/"], &[], "root folder"),
+        (&["members", "--data-dir", "/"], &[], "root directory"),
         (&["dev", "--nodes", "0"], &[], "--nodes"),
     ] {
         let output = run(arguments, environment);
@@ -93,7 +93,7 @@ fn the_variable_that_names_the_settings_is_read_as_others_are() {
     for (value, says) in [
         ("", "conclave-data.kek"),
         ("\"none.toml\"\r", "configuration file none.toml: "),
-        ("no\rne.toml", "CONCLAVE_CONFIG: holds a control character (U+000D)"),
+        ("no\rne.toml", "CONCLAVE_CONFIG: contains a control character (U+000D)"),
     ] {
         let output = run(&["members"], &[("CONCLAVE_CONFIG", value)]);
         assert!(stderr(&output).contains(says), "{value:?}: {}", stderr(&output));
@@ -143,7 +143,7 @@ async fn commands_find_the_cluster_of_dev_and_all_its_nodes_end_with_it() {
     assert!(String::from_utf8_lossy(&members().stdout).contains("leader"), "{:?}", members());
     // Who names another node is not answered by this one.
     let other = free_address();
-    let nobody = format!("no node answers at {other}");
+    let nobody = format!("no node responds at {other}");
     for (variable, value, says) in [
         ("CONCLAVE_DATA_DIR", "other", "other.kek"),
         ("CONCLAVE_DATA", "other", "other.kek"),
@@ -179,7 +179,7 @@ fn members_says_what_is_missing() {
     Kek::read_or_create_file(&folder.path().join("conclave-data.kek")).unwrap();
     let output = ask();
     assert_eq!(output.status.code(), Some(1));
-    assert!(stderr(&output).contains(&format!("no node answers at {address}")), "{output:?}");
+    assert!(stderr(&output).contains(&format!("no node responds at {address}")), "{output:?}");
 }
 
 #[test]
@@ -187,7 +187,10 @@ fn where_there_is_no_node_its_settings_are_asked_for() {
     for arguments in [&["members"][..], &["backup", "save", "file"], &["audit", "export"]] {
         let output = run(arguments, &[]);
         assert_eq!(output.status.code(), Some(1), "{arguments:?} {output:?}");
-        assert!(stderr(&output).contains("name its settings with --config"), "{arguments:?} {output:?}");
+        assert!(
+            stderr(&output).contains("specify its configuration file with --config"),
+            "{arguments:?} {output:?}"
+        );
     }
 }
 
@@ -304,7 +307,7 @@ async fn a_machine_that_waits_to_be_let_in_heeds_signals() {
     // A signal that nobody heeds would leave no code.
     assert_eq!(joining.end().await.code(), Some(1));
     let said = std::fs::read_to_string(folder.path().join("log")).unwrap();
-    assert!(said.contains("told to stop before this machine had a place"), "{said}");
+    assert!(said.contains("stopped before this machine had joined"), "{said}");
 }
 
 /// `systemctl start` returns then, and the next command of an install finds a node that answers.
@@ -358,7 +361,7 @@ async fn a_new_cluster_says_where_its_data_is_and_shows_its_setup_link_on_a_term
     let read = async || Some(std::fs::read_to_string(&log).unwrap()).filter(|said| said.contains(hint));
     let said = eventually(hint, read).await;
     let data = folder.path().canonicalize().unwrap().join("conclave-data");
-    assert!(said.contains("founding a new cluster") && said.contains(data.to_str().unwrap()), "{said}");
+    assert!(said.contains("bootstrapping a new cluster") && said.contains(data.to_str().unwrap()), "{said}");
     assert!(!said.contains("/setup#"), "{said}");
     node.signal(Signal::TERM);
     node.end().await;
@@ -413,7 +416,7 @@ async fn probes_are_answered_when_clients_have_taken_all_files() {
     assert_eq!(ask(http, "GET", "/openapi.json", None).await.unwrap().status, 503);
     drop(idle);
     let said = std::fs::read_to_string(folder.path().join("log")).unwrap();
-    assert!(said.contains("this process may open too few files for 4096 connections"), "{said}");
+    assert!(said.contains("the open file limit is too low for 4096 connections"), "{said}");
 }
 
 /// The limit that a process starts with is one for old programs.
@@ -433,7 +436,8 @@ async fn the_settings_make_an_administrator_once_and_it_is_said_when_they_do_not
     let folder = tempfile::tempdir().unwrap();
     let log = folder.path().join("log");
     let (http, peers) = (free_address(), free_address());
-    for says in ["the first administrator was made, as", "bootstrap_admin_password has no effect any more"] {
+    for says in ["created the first administrator from", "bootstrap_admin_password has no effect: the first"]
+    {
         let mut command = program(folder.path());
         command
             .args(["start", "--http-listen", &http.to_string(), "--peer-listen", &peers.to_string()])

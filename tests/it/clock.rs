@@ -219,7 +219,7 @@ async fn a_leader_with_a_wrong_clock_is_named_and_time_goes_on() {
         let which = if off_s > 0 { "ahead of" } else { "behind" };
         let said = format!("the clock of node {} is 365 days {which} the others", leader + 1);
         assert_eq!(figure("clocks"), Some(said.into()), "{found}");
-        assert_eq!(figure("cluster time"), Some("as the clocks show".into()), "{found}");
+        assert_eq!(figure("cluster time"), Some("matches the clocks".into()), "{found}");
 
         watches.rotate(leader).await;
         assert!(is_of_today(watches.good_from(leader)));
@@ -318,7 +318,7 @@ async fn one_clock_is_behind(random: Random, nodes: u64) -> Result<(), String> {
 
 #[test]
 fn the_log_of_a_leader_names_a_wrong_clock_only_if_a_majority_agrees() {
-    const ONE: &str = "the clock of a member differs";
+    const ONE: &str = "a member's clock differs";
     let said = |nodes| {
         let log = tempfile::NamedTempFile::new().unwrap();
         let lines = tracing_subscriber::fmt().with_ansi(false).with_writer(log.reopen().unwrap()).finish();
@@ -333,7 +333,7 @@ fn the_log_of_a_leader_names_a_wrong_clock_only_if_a_majority_agrees() {
     let (among_two, among_three) = (said(2), said(3));
     let named = among_three.lines().find(|line| line.contains(ONE));
     assert!(named.is_some_and(|line| line.contains("node=2 ahead_ms=-")), "{named:?}");
-    assert!(among_two.contains("the clocks of members differ") && !among_two.contains(ONE), "{among_two}");
+    assert!(among_two.contains("clock skew between members") && !among_two.contains(ONE), "{among_two}");
 }
 
 /// Other machines compare certificates with clocks.

@@ -372,46 +372,42 @@ fn what_is_wrong_is_named_with_its_place() {
         ),
         ("request_timeout = '1h'", ("", ""), &["between 100ms and 1m"]),
         ("request_timeout = 5", ("", ""), &["`5` is not a duration"]),
-        ("hash_queue = 0", ("", ""), &["`0` is not a whole number from 1"]),
-        ("hash_queue = -1", ("", ""), &["`-1` is not a whole number"]),
+        ("hash_queue = 0", ("", ""), &["`0` is not an integer from 1"]),
+        ("hash_queue = -1", ("", ""), &["`-1` is not an integer"]),
         ("hash_queue = [1]", ("", ""), &["list of strings"]),
         ("hash_queue = ['1', '2']", ("", ""), &["one value, not a list"]),
-        ("hash_queue = 1.5", ("", ""), &["`1.5` is not a whole number"]),
+        ("hash_queue = 1.5", ("", ""), &["`1.5` is not an integer"]),
         ("hash_queue = 2026-12-21", ("", ""), &["must be a string, a number"]),
         ("HTTP-Listn = 'x'", ("", ""), &["`HTTP-Listn`", "did you mean `http_listen`?"]),
         ("CONCLAVE_HTTP_LISTEN = 'x'", ("", ""), &["did you mean `http_listen`?"]),
         ("log_level = 'loud'", ("", ""), &["`loud` is not a level"]),
-        ("data_dir = '~/conclave'", ("", ""), &["`data_dir`", "write the whole path"]),
+        ("data_dir = '~/conclave'", ("", ""), &["`data_dir`", "write the full path"]),
         ("data_dir = \"a\\tb\"", ("", ""), &["`data_dir`", "control character (U+0009)"]),
-        ("advertise_address = '0.0.0.0:9080'", ("", ""), &["leads the other nodes nowhere"]),
+        ("advertise_address = '0.0.0.0:9080'", ("", ""), &["the other nodes cannot reach"]),
         ("advertise_address = 'https://iam.example.com:9080'", ("", ""), &["without a scheme"]),
-        (
-            "a = 1\nhttp_listen = “127.0.0.1:8080”",
-            ("", ""),
-            &["line 2", "a quote or blank of a word processor"],
-        ),
+        ("a = 1\nhttp_listen = “127.0.0.1:8080”", ("", ""), &["line 2", "a typographic quote or space"]),
         ("http_listen = '8080'", ("", ""), &["address with a port"]),
         ("join = ['host']", ("", ""), &["`host` is not host:port"]),
         ("public_url = 'iam.example.com'", ("", ""), &["URL like https://"]),
         ("public_url = 'https://x.example.com/path'", ("", ""), &["URL like https://"]),
-        ("allowed_hosts = ['*']", ("", ""), &["`allowed_hosts`", "list the names"]),
+        ("allowed_hosts = ['*']", ("", ""), &["`allowed_hosts`", "list the host names"]),
         ("", ("ALLOWED_ORIGINS", "[\"https://a.test\""), &["`allowed_origins`", "not a JSON list"]),
         ("trusted_proxies = ['10.0.0.1/8']", ("", ""), &["`trusted_proxies`", "10.0.0.0/8"]),
         ("rate_limit_api = '5/fortnight'", ("", ""), &["`5/fortnight` is not a rate like 5/minute"]),
         ("sign_up = 'perhaps'", ("", ""), &["neither on nor off"]),
-        ("bootstrap_admin_username = 'a'", ("", ""), &["needs bootstrap_admin_password"]),
-        ("bootstrap_admin_password = 'a'", ("", ""), &["needs bootstrap_admin_username"]),
+        ("bootstrap_admin_username = 'a'", ("", ""), &["requires bootstrap_admin_password"]),
+        ("bootstrap_admin_password = 'a'", ("", ""), &["requires bootstrap_admin_username"]),
         ("allowed_origins = ['app.example.com']", ("", ""), &["origin like https://"]),
-        ("tls_key = 'k.pem'", ("", ""), &["needs tls_certificate"]),
-        ("tls_certificate = 'c.pem'", ("", ""), &["needs tls_key"]),
+        ("tls_key = 'k.pem'", ("", ""), &["requires tls_certificate"]),
+        ("tls_certificate = 'c.pem'", ("", ""), &["requires tls_key"]),
         ("log_format = 'xml'", ("", ""), &["neither text nor json"]),
         ("log_level = 'a=b=c'", ("", ""), &["not a level"]),
         ("election_min = '60ms'", ("", ""), &["`election_min`", "twice the heartbeat"]),
         ("election_max = '100ms'", ("", ""), &["`election_max`", "more than election_min"]),
-        ("data_dir = 'd'\nkey_file = 'd/key'", ("", ""), &["`key_file`", "inside the data folder"]),
-        ("data_dir = 'd'\nkey_file = 'x/../d/../d/key'", ("", ""), &["inside the data folder"]),
-        ("key_file = 'conclave-data'", ("", ""), &["inside the data folder"]),
-        ("data_dir = '/'", ("", ""), &["root folder"]),
+        ("data_dir = 'd'\nkey_file = 'd/key'", ("", ""), &["`key_file`", "inside the data directory"]),
+        ("data_dir = 'd'\nkey_file = 'x/../d/../d/key'", ("", ""), &["inside the data directory"]),
+        ("key_file = 'conclave-data'", ("", ""), &["inside the data directory"]),
+        ("data_dir = '/'", ("", ""), &["root directory"]),
         ("a = 1\nb = = 2", ("", ""), &["conclave.toml, line 2"]),
     ] {
         let environment: Vec<_> = Some(variable).filter(|(name, _)| !name.is_empty()).into_iter().collect();
@@ -431,8 +427,8 @@ fn secrets_are_refused_when_weak_and_never_shown() {
         ("jwt_secret = 'hunter2-your-secret-key-change-in-production'", "placeholder"),
         ("jwt_secret = ['hunter2', 'hunter2']", "not a list"),
         ("jwt_secret = hunter2", "line 1"),
-        ("encryption_key = 'hunter2'", "is not base64 of 32 bytes"),
-        ("encryption_key = 'aHVudGVyMmh1bnRlcjJodW50ZXIyaHVudGVyMmh1bnQ=,'", "is not base64 of 32 bytes"),
+        ("encryption_key = 'hunter2'", "is not 32 bytes in base64"),
+        ("encryption_key = 'aHVudGVyMmh1bnRlcjJodW50ZXIyaHVudGVyMmh1bnQ=,'", "is not 32 bytes in base64"),
         ("jwt_secret = 'hunter2", "line 1"),
     ] {
         let error = load(none(), file, &[]).expect_err(file);
@@ -449,7 +445,7 @@ fn a_key_is_given_in_one_place() {
     assert_eq!(config.encryption_key.as_ref().unwrap().expose(), keys);
     assert!(!format!("{config:?}").contains("aHVudGVy"));
     let error = load(none(), "key_file = 'kek'", &variable).unwrap_err();
-    assert!(error.contains("exclude each other") && !error.contains("aHVudGVy"), "{error}");
+    assert!(error.contains("mutually exclusive") && !error.contains("aHVudGVy"), "{error}");
     assert!(load(none(), "key_file = 'kek'", &[("CONCLAVE_ENCRYPTION_KEY", "")]).is_ok());
 }
 
@@ -461,7 +457,7 @@ fn a_link_into_the_data_folder_is_seen_through() {
     std::os::unix::fs::symlink(&data, folder.path().join("link")).unwrap();
     let key = folder.path().join("link/key");
     let file = format!("data_dir = '{}'\nkey_file = '{}'", data.display(), key.display());
-    assert!(load(none(), &file, &[]).unwrap_err().contains("inside the data folder"));
+    assert!(load(none(), &file, &[]).unwrap_err().contains("inside the data directory"));
 }
 
 #[test]

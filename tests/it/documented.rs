@@ -470,8 +470,10 @@ async fn scrape(node: &Alone) {
 }
 
 async fn pages(node: &Alone) {
-    let entrance = node.get("/docs").await;
-    assert_eq!((entrance.status, entrance.header("location")), (308, Some("/docs/")));
+    for path in ["/docs", "/redoc"] {
+        let entrance = node.get(path).await;
+        assert_eq!((entrance.status, entrance.header("location")), (308, Some("/docs/")));
+    }
     let page = node.get("/docs/").await;
     assert_eq!((page.status, page.header("content-type")), (200, Some("text/html")));
     let policy = page.header("content-security-policy").unwrap();

@@ -289,7 +289,7 @@ async fn older_apis_say_where_to_add_a_second_factor_that_is_demanded() {
         let refused = world.post(node, path).header("x-account-id", &account.id).json(&body).await.is(401);
         let (said_code, text) = refusal(path, &refused);
         assert_eq!(said_code, code, "{path}");
-        assert!(text.contains("this user has none") && text.ends_with(&page), "{path}: {text}");
+        assert!(text.contains("this user has no factor") && text.ends_with(&page), "{path}: {text}");
         assert!(refused.json.get("flow").is_none(), "{path}: {}", refused.json);
     }
 }

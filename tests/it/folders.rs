@@ -69,7 +69,7 @@ async fn folders_of_others_and_wrong_keys_are_refused_and_the_cluster_goes_on() 
     let output = start_in_vain(&second);
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(1), "{said}");
-    assert!(said.contains("another process is using this data folder"), "{said}");
+    assert!(said.contains("another process is using this data directory"), "{said}");
     account.ask(&client, 0, "GET", "").await.is(200);
 
     // The log and state of another cluster under this one's identity, and the other way round.
@@ -96,10 +96,10 @@ async fn folders_of_others_and_wrong_keys_are_refused_and_the_cluster_goes_on() 
     let (state, state_away) = (processes.data(2).join("state"), processes.data(2).join("state-away"));
     fs::rename(&log, &away).unwrap();
     processes.spawn(2);
-    assert!(processes.fails(2).await.contains("has lost its log or state"), "{}", processes.log(2));
+    assert!(processes.fails(2).await.contains("has lost its Raft log or state"), "{}", processes.log(2));
     fs::rename(&state, &state_away).unwrap();
     processes.spawn(2);
-    assert!(processes.fails(2).await.contains("has lost its log or state"), "{}", processes.log(2));
+    assert!(processes.fails(2).await.contains("has lost its Raft log or state"), "{}", processes.log(2));
     for (from, to) in [(&away, &log), (&state_away, &state)] {
         let _ = fs::remove_dir_all(to);
         fs::rename(from, to).unwrap();
@@ -117,7 +117,7 @@ async fn folders_of_others_and_wrong_keys_are_refused_and_the_cluster_goes_on() 
     fs::copy(&wrong, &right).unwrap();
     processes.spawn(2);
     let said = processes.fails(2).await;
-    let says = ["was encrypted with key", "does not open with this node's key file", "log.dek"];
+    let says = ["was encrypted with key", "is not in this node's key file", "log.dek"];
     assert!(says.iter().all(|text| said.contains(text)), "{said}: {}", processes.log(2));
     assert!(contents().eq(before), "a start with the wrong key changed the data folder");
     fs::set_permissions(&key, std::os::unix::fs::PermissionsExt::from_mode(0o644)).unwrap();
@@ -126,7 +126,7 @@ async fn folders_of_others_and_wrong_keys_are_refused_and_the_cluster_goes_on() 
     fs::remove_file(&key).unwrap();
     processes.spawn(2);
     let said = processes.fails(2).await;
-    assert!(said.contains("is missing") && said.contains("put it back") && !key.exists(), "{said}");
+    assert!(said.contains("is missing") && said.contains("restore it") && !key.exists(), "{said}");
     fs::write(&right, kept).unwrap();
 
     // None of it did harm.
@@ -188,7 +188,7 @@ async fn damaged_files_are_repaired_or_refused() {
     spoil(&log);
     processes.spawn(victim);
     let said = processes.fails(victim).await;
-    assert!(said.contains("is damaged") && said.contains("It is not repaired by guessing"), "{said}");
+    assert!(said.contains("is damaged") && said.contains("It cannot be repaired safely"), "{said}");
     account.ask(&client, 0, "GET", "/roles/role-134").await.is(200);
     fs::write(&log, good).unwrap();
     processes.spawn(victim);

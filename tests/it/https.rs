@@ -115,19 +115,17 @@ async fn signals_have_files_read_again_and_end_nothing() {
     };
     let signal = |signal| send_signal(served.node.id(), signal);
     signal(Signal::USR1);
-    log("SIGUSR1 does nothing here").await;
+    log("SIGUSR1 is ignored").await;
     signal(Signal::USR2);
-    log("SIGUSR2 does nothing here").await;
+    log("SIGUSR2 is ignored").await;
     let settings = &served.prepared.settings[0];
     let text = fs::read_to_string(settings).unwrap();
     fs::write(settings, format!("{text}log_level = 'debug'\n")).unwrap();
     signal(Signal::HUP);
-    for says in
-        ["the log level is read again", "the TLS certificate is read again", "the key file is read again"]
-    {
+    for says in ["reloaded the log level", "reloaded the TLS certificate", "reloaded the key file"] {
         log(says).await;
     }
-    assert!(log("the key file is read again").await.contains(" keys=\""));
+    assert!(log("reloaded the key file").await.contains(" keys=\""));
     served.must(&["health"]);
     log(" DEBUG ").await;
     // What cannot be used changes nothing.
@@ -135,7 +133,7 @@ async fn signals_have_files_read_again_and_end_nothing() {
     fs::write(served.folder.path().join("http.pem"), "").unwrap();
     signal(Signal::HUP);
     log("`loud` is not a level").await;
-    log("the TLS certificate is not used; the one before goes on").await;
+    log("TLS certificate is invalid; the previous one stays in use").await;
     signal(Signal::TERM);
     let mut served = served;
     assert!(eventually("it ends", async || served.node.try_wait().unwrap()).await.success());
@@ -146,7 +144,7 @@ async fn a_port_that_speaks_no_tls_is_named() {
     let mut served = Served::start("").await;
     served.node.kill().unwrap();
     served.node.wait().unwrap();
-    assert!(served.refused(&["members"]).contains("no node answers"));
+    assert!(served.refused(&["members"]).contains("no node responds"));
     let listener = std::net::TcpListener::bind(served.prepared.http[0]).unwrap();
     let answering = std::thread::spawn(move || {
         let (mut stream, _) = listener.accept().unwrap();

@@ -109,11 +109,11 @@ async fn what_is_wrong_with_a_passkey_is_said_and_opens_nothing() {
     finish(&world, &account, 2, &asked, &forged).await.says(401, "bad_credentials");
     let next = options(&world, &account, 2, None).await;
     let refused = finish(&world, &account, 0, &next, &answer).await.says(400, "invalid_value");
-    assert!(refused.text("detail").contains("another request"), "{}", refused.json);
+    assert!(refused.text("detail").contains("challenge does not match"), "{}", refused.json);
     device.flags = Authenticator::PRESENT;
     let unverified = device.sign(&asked["publicKey"]).unwrap();
     let refused = finish(&world, &account, 1, &asked, &unverified).await.says(400, "invalid_value");
-    assert!(refused.text("detail").contains("verified"), "{}", refused.json);
+    assert!(refused.text("detail").contains("did not verify"), "{}", refused.json);
     assert_eq!(world.digest(&account.id).await, before, "a refused passkey left something behind");
     finish(&world, &account, 2, &asked, &answer).await.is(200);
 }

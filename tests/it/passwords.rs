@@ -206,7 +206,7 @@ async fn the_accounts_own_policy_counts_on_every_surface_and_node_at_once() {
         let refused = world.post(node, path).by(&account.token).json(&iam("qwertyuiop")).await;
         let refused = refused.says(400, "weak_password");
         // Its clients see the detail only, so that tells all.
-        for part in ["at least 20", "upper-case", "one digit", "at least one of", "start with", "row of"] {
+        for part in ["at least 20", "upper-case", "a digit", "contain one of", "start with", "keyboard row"] {
             assert!(refused.text("detail").contains(part), "{part}: {}", refused.json);
         }
         let body = json!({"name": "zed", "password": PASSWORD});
@@ -217,7 +217,7 @@ async fn the_accounts_own_policy_counts_on_every_surface_and_node_at_once() {
     let path = format!("/iam/v1/users/{}", made.text("uuid"));
     let rename = json!({"firstName": "Zed", "password": "Mr. Zed has 9 kettles!!"});
     let refused = world.put(1, path).by(&account.token).json(&rename).await;
-    assert!(refused.says(400, "weak_password").text("detail").contains("no name of its user"));
+    assert!(refused.says(400, "weak_password").text("detail").contains("the name of the user"));
     // What was set before stays good.
     account.sign_in(&world, 2, &account.email, PASSWORD).await.is(200);
     // Another account is not touched.

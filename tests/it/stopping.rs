@@ -45,7 +45,7 @@ async fn it_is_not_ready_at_once_and_serves_until_the_grace_is_over() {
     std::fs::write(&settings, format!("{text}jwt_secret = '0123456789abcdef0123456789abcdef'\n")).unwrap();
     processes.spawn(leader);
     eventually("the difference is named", async || {
-        processes.log(leader).contains("another node has another jwt_secret").then_some(())
+        processes.log(leader).contains("jwt_secret differs").then_some(())
     })
     .await;
 }

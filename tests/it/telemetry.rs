@@ -43,7 +43,7 @@ async fn the_leader_names_the_request_that_came_to_another_node() {
         let answered = here.iter().any(|line| is_in_span(line, "http") && line["status"] == 201);
         let decided = there
             .iter()
-            .any(|line| is_in_span(line, "handle") && line["message"] == "the command was decided");
+            .any(|line| is_in_span(line, "handle") && line["message"] == "the command was committed");
         (answered && decided).then_some(())
     })
     .await;

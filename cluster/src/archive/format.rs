@@ -119,7 +119,7 @@ fn take(input: &mut impl Read, count: u32, bytes: &mut Vec<u8>) -> Result<(), Ar
     if read as u64 == u64::from(count) {
         Ok(())
     } else {
-        Err(ArchiveError::damaged("it ends within its header"))
+        Err(ArchiveError::damaged("its header is truncated"))
     }
 }
 

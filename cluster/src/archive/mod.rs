@@ -65,7 +65,9 @@ pub enum ArchiveError {
     #[error("this is not a backup")]
     NotABackup,
     /// Written by a newer release.
-    #[error("the backup has format {found}, and this program knows formats up to {known}: use a newer one")]
+    #[error(
+        "the backup has format {found}, and this binary supports formats up to {known}: use a newer release"
+    )]
     NewerFormat {
         /// The format of the backup.
         found: u8,
@@ -73,7 +75,7 @@ pub enum ArchiveError {
         known: u8,
     },
     /// The backup's key is wrapped with a key-encryption key that is not available. The backup itself may be intact.
-    #[error("the backup is encrypted with key {id}: give the key file that holds that key")]
+    #[error("the backup is encrypted with key {id}: use the key file that contains that key")]
     WrongKey {
         /// The name of that key.
         id: String,
@@ -96,7 +98,7 @@ impl ArchiveError {
         if error.kind() == io::ErrorKind::InvalidData {
             Self::Damaged(what.to_owned())
         } else if error.kind() == io::ErrorKind::UnexpectedEof {
-            Self::Damaged(format!("it ends within {what}"))
+            Self::Damaged(format!("it is truncated in {what}"))
         } else {
             Self::Io(error)
         }

@@ -123,11 +123,11 @@ impl<R: Read> Archive<R> {
         let digest = u128::from_le_bytes(self.take()?);
         let files = if self.version == WITH_FILES { u64::from_le_bytes(self.take()?) } else { 0 };
         if (rows, digest, files) != (self.contents.rows, self.contents.digest, self.contents.files) {
-            return Err(ArchiveError::damaged("its end counts other rows or files"));
+            return Err(ArchiveError::damaged("the row or file count in its trailer does not match"));
         }
         match self.from.read(&mut [0]) {
             Ok(0) => Ok(()),
-            Ok(_) => Err(ArchiveError::damaged("there is something behind its end")),
+            Ok(_) => Err(ArchiveError::damaged("there is data after its trailer")),
             Err(error) => Err(self.failed(error)),
         }
     }
@@ -148,12 +148,12 @@ impl<R: Read> Archive<R> {
 
     fn failed(&self, error: std::io::Error) -> ArchiveError {
         let block = self.from.block();
-        ArchiveError::reading(&format!("block {block}, or the file was cut there"), error)
+        ArchiveError::reading(&format!("block {block}, or the file is truncated there"), error)
     }
 
     /// The error for content that was decrypted but cannot be parsed.
     fn nonsense(&self) -> ArchiveError {
-        ArchiveError::damaged(format!("a file or row in block {} makes no sense", self.from.block()))
+        ArchiveError::damaged(format!("a file or row in block {} is malformed", self.from.block()))
     }
 }
 

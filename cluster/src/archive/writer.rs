@@ -94,7 +94,7 @@ fn begin<'o>(
     let too_long = || io::Error::other("the header of a backup is too long");
     let header = encode_header(header, version).ok_or_else(too_long)?;
     let mut key = Zeroizing::new([0; 32]);
-    rand::fill(&mut key[..]).map_err(|_| io::Error::other("no randomness to encrypt with"))?;
+    rand::fill(&mut key[..]).map_err(|_| io::Error::other("the random number generator failed"))?;
     let wrapped = keys.wrap(&associated_data(&header), &key).map_err(io::Error::other)?;
     out.write_all(&encode_key(header, &wrapped).ok_or_else(too_long)?)?;
     SealedWriter::begin(out, &DataKey::new(&key))

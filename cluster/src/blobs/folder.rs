@@ -161,7 +161,8 @@ fn set_all_aside(path: &Path) -> io::Result<()> {
     if count > 0 {
         tracing::warn!(
             folder = %path.display(),
-            "the key of the history is lost: its files are set aside, and can be removed once other nodes gave theirs"
+            "the key of the audit archive is lost: its files were moved aside, and can be deleted once they are \
+             copied from other nodes"
         );
         files::sync_folder(path)?;
     }

@@ -108,7 +108,7 @@ impl Blobs {
         if let Ok(found) = self.0.read(name)? {
             return Ok(found);
         }
-        tracing::warn!(file = name, "a file of the history is damaged, and set aside");
+        tracing::warn!(file = name, "an audit archive file is damaged and was moved aside");
         self.0.device.set_aside(name)?;
         Ok(None)
     }
@@ -165,7 +165,7 @@ fn check(name: &str, most_parts: usize) -> io::Result<()> {
     if name.split('/').all(is_part) && name.split('/').count() <= most_parts {
         return Ok(());
     }
-    Err(io::Error::new(io::ErrorKind::InvalidInput, format!("{name:?} cannot be the name of a file")))
+    Err(io::Error::new(io::ErrorKind::InvalidInput, format!("{name:?} is not a valid file name")))
 }
 
 fn is_part(part: &str) -> bool {

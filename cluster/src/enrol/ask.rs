@@ -51,7 +51,7 @@ impl Trust<'_> {
         let authorities = tls::certificates(&given.authority)?;
         let is_trusted = |shown| pki::fingerprint_of_authority(shown) == Some(self.fingerprint());
         if !authorities.iter().all(is_trusted) {
-            return Err("it names another authority".to_owned());
+            return Err("it was issued by another CA".to_owned());
         }
         given.check(identity)?;
         tls::verify(given, identity)
@@ -130,7 +130,7 @@ async fn connect(address: &str) -> Result<TcpStream, EnrolError> {
             Err(error) => last = Some(error),
         }
     }
-    let Some(error) = last else { return Err(unresolved("the name has no address".to_owned())) };
+    let Some(error) = last else { return Err(unresolved("the host name does not resolve".to_owned())) };
     Err(EnrolError::Unreachable { address: address.to_owned(), reason: error.to_string() })
 }
 
@@ -184,7 +184,9 @@ fn unmet(address: &str, error: &io::Error, times: &[LogTime]) -> EnrolError {
             Some(BadCertificate::OtherCluster(cluster)) => {
                 EnrolError::OtherCluster { address, cluster: Some(*cluster) }
             }
-            Some(BadCertificate::NoCluster) => not_a_node("its certificate is not a node's".to_owned()),
+            Some(BadCertificate::NoCluster) => {
+                not_a_node("its certificate is not a node certificate".to_owned())
+            }
             Some(BadCertificate::Outdated { not_before, not_after }) => EnrolError::Clock {
                 address,
                 not_before: *not_before,
@@ -256,11 +258,11 @@ struct Pinned {
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 enum BadCertificate {
     /// As the certificate states; not verified.
-    #[error("it is of cluster {0}")]
+    #[error("it belongs to cluster {0}")]
     OtherCluster(ClusterId),
-    #[error("it is of no cluster")]
+    #[error("it belongs to no cluster")]
     NoCluster,
-    #[error("it is out of its dates")]
+    #[error("it has expired or is not valid yet")]
     Outdated { not_before: LogTime, not_after: LogTime },
 }
 
@@ -308,7 +310,7 @@ impl ServerCertVerifier for Pinned {
         _: &CertificateDer<'_>,
         _: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        Err(rustls::Error::General("TLS 1.2 is not spoken here".to_owned()))
+        Err(rustls::Error::General("TLS 1.2 is not supported".to_owned()))
     }
 
     fn verify_tls13_signature(

@@ -11,9 +11,7 @@ use crate::pki::date;
 #[derive(Debug, thiserror::Error)]
 pub enum EnrolError {
     /// The address cannot be looked up.
-    #[error(
-        "{address} is not an address that can be found ({reason}): check its spelling, and the name server"
-    )]
+    #[error("cannot resolve {address} ({reason}): check the spelling and DNS")]
     Unresolved {
         /// The address as it was given.
         address: String,
@@ -22,8 +20,8 @@ pub enum EnrolError {
     },
     /// No connection.
     #[error(
-        "cannot connect to {address} ({reason}): check that the node runs, that this is its peer address, and that \
-         no firewall is between"
+        "cannot connect to {address} ({reason}): check that the node is running, that this is its peer address, \
+         and that no firewall blocks it"
     )]
     Unreachable {
         /// The address as it was given.
@@ -33,8 +31,8 @@ pub enum EnrolError {
     },
     /// Another kind of server answers at the address.
     #[error(
-        "{address} is not the peer port of a Conclave node of this release ({reason}): nodes listen for peers on a \
-         port of their own, not on the one that clients use"
+        "{address} is not the peer port of a Conclave node of this release ({reason}): use the peer port, not the \
+         HTTP port"
     )]
     NotPeerPort {
         /// The address as it was given.
@@ -44,8 +42,8 @@ pub enum EnrolError {
     },
     /// The node belongs to another cluster.
     #[error(
-        "{address} belongs to {}: its authority is not the one that was named. Make a new token at the cluster that \
-         is meant, and check the address",
+        "{address} belongs to {}: its CA is not the expected one. Create a new join token in the intended \
+         cluster, and check the address",
         cluster.as_ref().map_or_else(|| "another cluster".to_owned(), |cluster| format!("cluster {cluster}"))
     )]
     OtherCluster {
@@ -56,8 +54,8 @@ pub enum EnrolError {
     },
     /// The node's certificate is valid at none of the times that this machine knows.
     #[error(
-        "the certificate of {address} is good from {} to {}, and not at {}: make another join token, which names the \
-         time that the cluster has now, and compare the clocks of the two machines",
+        "the certificate of {address} is valid from {} to {}, but not at {}: create a new join token, which \
+         carries the cluster's current time, and compare the clocks of both machines",
         date(*not_before),
         date(*not_after),
         times.iter().map(|time| date(*time)).collect::<Vec<_>>().join(" or ")
@@ -74,8 +72,8 @@ pub enum EnrolError {
     },
     /// This machine's certificate is not valid at the time of the node.
     #[error(
-        "{address} says that the certificate which this machine made is not valid now; the clock here says {}: \
-         check the clocks of both machines",
+        "{address} reports that this machine's certificate is not valid now; the local time is {}: check the \
+         clocks of both machines",
         date(*now)
     )]
     OtherClock {
@@ -85,7 +83,7 @@ pub enum EnrolError {
         now: LogTime,
     },
     /// The node refuses the request.
-    #[error("{address} refuses: {reason}")]
+    #[error("{address} rejected the request: {reason}")]
     Refused {
         /// The address as it was given.
         address: String,
@@ -93,7 +91,7 @@ pub enum EnrolError {
         reason: String,
     },
     /// The node cannot answer the request yet.
-    #[error("{address} does not answer yet: {reason}. Try again in a moment")]
+    #[error("{address} is not ready yet: {reason}. Try again in a moment")]
     NotNow {
         /// The address as it was given.
         address: String,
@@ -102,7 +100,8 @@ pub enum EnrolError {
     },
     /// The connection ended before the answer was there.
     #[error(
-        "{address} hung up before it answered ({reason}): try again, and check that it is the peer address of a node"
+        "{address} closed the connection without a response ({reason}): try again, and check that it is the peer \
+         address of a node"
     )]
     Lost {
         /// The address as it was given.
@@ -112,7 +111,7 @@ pub enum EnrolError {
     },
     /// No answer in time.
     #[error(
-        "{address} did not answer within {} s: check that it is the peer address of a running node",
+        "{address} did not respond within {} s: check that it is the peer address of a running node",
         within.as_secs_f32()
     )]
     TimedOut {

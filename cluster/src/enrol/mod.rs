@@ -100,7 +100,7 @@ impl Enrolment for EnrolmentServer {
                 let Ok(_place) = self.places.try_acquire() else {
                     // The request is not read.
                     let mut stream = start.into_stream(config).await?;
-                    let busy = "too many machines ask at once";
+                    let busy = "too many concurrent join requests";
                     return finish(&mut stream, Kind::NotNow, busy.as_bytes()).await;
                 };
                 let mut stream = start.into_stream(config).await?;
@@ -112,8 +112,8 @@ impl Enrolment for EnrolmentServer {
             };
             match time::timeout(CONNECTION_TIMEOUT, served).await {
                 Ok(Ok(())) => {}
-                Ok(Err(error)) => tracing::debug!(%error, "an enrolment was broken off"),
-                Err(_) => tracing::debug!("an enrolment took too long"),
+                Ok(Err(error)) => tracing::debug!(%error, "a join request was aborted"),
+                Err(_) => tracing::debug!("a join request timed out"),
             }
         })
     }
@@ -135,7 +135,7 @@ impl EnrolmentServer {
         is_candidate: bool,
     ) -> io::Result<(Kind, Bytes)> {
         let Some(request) = read_bounded(stream).await? else {
-            let text = format!("a request may have {MAX_BYTES} bytes");
+            let text = format!("a request is limited to {MAX_BYTES} bytes");
             return Ok((Kind::Refused, text.into()));
         };
         let handler = self.handler.read().unwrap_or_else(PoisonError::into_inner).clone();
@@ -160,7 +160,7 @@ fn candidacy(
     }
     match pki::check_dns_name(certificate, cluster.candidate_name()) {
         Ok(()) => Ok(true),
-        Err(_) => Err("the certificate shown is not a candidate's".to_owned()),
+        Err(_) => Err("the client certificate is not that of a joining node".to_owned()),
     }
 }
 

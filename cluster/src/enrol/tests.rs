@@ -137,7 +137,7 @@ async fn whoever_has_a_token_goes_by_dates_and_not_by_its_own_clock_alone() {
         let Err(error) = asked else { panic!("{asked:?}") };
         let text = error.to_string();
         assert!(matches!(error, EnrolError::Clock { .. }), "{text}");
-        assert!(text.contains("compare the clocks of the two machines") && error.is_passing(), "{text}");
+        assert!(text.contains("compare the clocks of both machines") && error.is_passing(), "{text}");
         // A client that holds the authority sends no secret, so the dates do not matter.
         assert_eq!(ask(address, Trust::Authority(&authority)).await.unwrap(), "candidate:hi");
     }
@@ -212,7 +212,9 @@ async fn a_node_that_starts_says_so_and_a_revoked_candidate_is_refused() {
     // Enrolment refuses the certificates of members, revoked or not.
     let own = authority.issue(NodeId(2), SystemClock.now()).unwrap();
     let serial = own.facts().unwrap().serial;
-    for (revoked, says) in [(BTreeSet::new(), "not a candidate's"), (BTreeSet::from([serial]), "revoked")] {
+    for (revoked, says) in
+        [(BTreeSet::new(), "not that of a joining node"), (BTreeSet::from([serial]), "revoked")]
+    {
         member.fence.replace(Refused { certificates: revoked, ..Refused::default() });
         let mut stream = raw(&authority, &member.address, Some(&own)).await;
         write_bounded(&mut stream, b"hi").await.unwrap();

@@ -50,10 +50,10 @@ pub struct DataFolder {
 #[derive(Debug, thiserror::Error)]
 pub enum FolderError {
     /// Another process uses it.
-    #[error("{}: another process is using this data folder", .0.display())]
+    #[error("{}: another process is using this data directory", .0.display())]
     InUse(PathBuf),
     /// Written by a newer release.
-    #[error("{}: format {found} is newer than this program, which knows format {known}", path.display())]
+    #[error("{}: format {found} is newer than this binary, which supports format {known}", path.display())]
     NewerFormat {
         /// The folder's identity file.
         path: PathBuf,
@@ -71,7 +71,7 @@ pub enum FolderError {
         reason: String,
     },
     /// The folder holds data, but no identity: it was never a data folder, or has lost its identity file.
-    #[error("{}: the folder holds data but no identity.toml; refusing to start a new node over it", .0.display())]
+    #[error("{}: the directory contains data but no identity.toml; a new node will not overwrite it", .0.display())]
     NoIdentity(PathBuf),
     /// The folder already belongs to a node.
     #[error("{}: already belongs to node {} of cluster {}", path.display(), owner.node, owner.cluster)]
@@ -93,8 +93,8 @@ pub enum FolderError {
     },
     /// The node's sealed certificate is damaged.
     #[error(
-        "{}: the file is damaged, and with it this node cannot show who it is. Put it back from a copy; or remove \
-         the node from its cluster, and join with an empty data folder under a new id",
+        "{}: the file is damaged, so this node cannot authenticate to its peers. Restore it from a copy, or \
+         remove the node from its cluster and join as a new node, with an empty data directory",
         .0.display()
     )]
     DamagedKey(PathBuf),
@@ -103,8 +103,8 @@ pub enum FolderError {
     Key(#[from] DataKeyError),
     /// A restore or recovery was interrupted: some parts of the folder are old, and others new.
     #[error(
-        "{}: a restore or a recovery of this folder was interrupted: run the same command again, and it goes on. \
-         Nothing of the old folder is lost",
+        "{}: a restore or recovery of this directory was interrupted: run the same command again to resume it. No \
+         data was lost",
         .0.display()
     )]
     Interrupted(PathBuf),
@@ -308,7 +308,7 @@ impl DataFolder {
         certificate::write(&self.path, vault, certificate)?;
         if let Err(error) = certificate.save_public(&self.path) {
             // They are copies, and written again at the next start.
-            tracing::warn!(%error, "the new certificate is in use, but its readable copy was not written");
+            tracing::warn!(%error, "the new certificate is in use, but its readable copy could not be written");
         }
         Ok(())
     }
@@ -436,7 +436,7 @@ pub(crate) fn parse_file(path: &Path, text: &str) -> Result<IdentityFile, Folder
         Some(found) if found > DataFolder::FORMAT => {
             return Err(FolderError::NewerFormat { path: path.to_owned(), found, known: DataFolder::FORMAT });
         }
-        Some(_) | None => return Err(bad("no known format number".to_owned())),
+        Some(_) | None => return Err(bad("unknown format number".to_owned())),
     }
     table.try_into().map_err(|error: toml::de::Error| bad(error.to_string()))
 }

@@ -59,8 +59,8 @@ pub enum LogError {
     /// The files differ from what was written: the disk or another program changed them. A record that was only half
     /// written when the machine stopped is no such damage: it is cut off.
     #[error(
-        "the log in {} is damaged: {source}. It is not repaired by guessing: remove this node from the cluster, \
-         and let it join again under a new id with an empty folder",
+        "the Raft log in {} is damaged: {source}. It cannot be repaired safely: remove this node from the cluster \
+         and join as a new node, with an empty data directory",
         folder.display()
     )]
     Damaged {
@@ -73,7 +73,7 @@ pub enum LogError {
     #[error(transparent)]
     Key(#[from] DataKeyError),
     /// The files could not be read or written.
-    #[error("the log in {} cannot be opened: {source}", folder.display())]
+    #[error("cannot open the Raft log in {}: {source}", folder.display())]
     Io {
         /// The log's folder.
         folder: PathBuf,
@@ -334,7 +334,7 @@ impl Worker {
     }
 
     fn fail(&mut self, error: &io::Error) {
-        tracing::error!(%error, "the log cannot be written; this node must stop");
+        tracing::error!(%error, "cannot write the Raft log; this node must stop");
         for done in self.waiting.drain(..) {
             done(Err(copy(error)));
         }

@@ -44,7 +44,7 @@ fn without_zeros<T>(folder: &Path, open: impl FnOnce() -> Option<T>) -> io::Resu
     if zeros < FEWEST_ZEROS {
         return Ok(None);
     }
-    tracing::warn!(zeros, "the last record of the log was not written whole; trying without it");
+    tracing::warn!(zeros, "the last record of the Raft log is incomplete; retrying without it");
     chunk.set_len(length - zeros)?;
     let opened = open();
     if opened.is_none() {

@@ -78,7 +78,7 @@ pub(crate) async fn introduce(core: &Core, node: NodeId, member: Member) -> Resu
     if let Err(error) = core.dial(peer, DIAL).await {
         let own = core.node();
         return Err(ChangeError::Refused(format!(
-            "node {node} cannot be reached at {} from node {own}: {error}; is --advertise-address right?",
+            "node {node} cannot be reached at {} from node {own}: {error}; is --advertise-address correct?",
             member.peer_addr
         )));
     }
@@ -184,9 +184,9 @@ fn in_words(error: &openraft::type_config::alias::ChangeMembershipErrorOf<Types>
         ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_) => {
             UNDER_WAY.to_owned()
         }
-        ChangeMembershipError::EmptyMembership(_) => "the last voter cannot go".to_owned(),
+        ChangeMembershipError::EmptyMembership(_) => "the last voter cannot be removed".to_owned(),
         ChangeMembershipError::LearnerNotFound(missing) => {
-            format!("node {} is not a member any more", missing.node_id)
+            format!("node {} is no longer a member", missing.node_id)
         }
         ChangeMembershipError::UnsupportedMembershipTransition(_)
         | ChangeMembershipError::NodeMetadataChanged(_) => CHANGED_MEANWHILE.to_owned(),
@@ -197,10 +197,10 @@ fn one(node: NodeId) -> BTreeSet<u64> {
     BTreeSet::from([node.0])
 }
 
-const UNDER_WAY: &str = "another change of the members is under way: try again when it is done. Should it stay so, \
-                         see which voters do not answer, because a majority of them must confirm it";
+const UNDER_WAY: &str = "another membership change is in progress: try again when it has finished. If it does not \
+    finish, check for unreachable voters, because a quorum must commit it";
 const CHANGED_MEANWHILE: &str =
-    "the members have changed meanwhile: look at them again before repeating this";
+    "the membership has changed in the meantime: check the members before you retry";
 /// How long a change waits for the one before it.
 const TURN: Duration = Duration::from_secs(4);
 const CHANGE: Duration = Duration::from_secs(4);

@@ -50,8 +50,8 @@ async fn step_aside(core: &Core) {
         voters.into_iter().filter(|voter| *voter != core.node()).partition(|voter| *voter < core.node());
     for voter in after.into_iter().chain(before) {
         match handover::transfer(core, Some(voter), Instant::now() + HAND_OVER).await {
-            Ok(leader) => return tracing::warn!(%leader, "handed over: the disk is nearly full"),
-            Err(error) => tracing::info!(%voter, %error, "did not take over"),
+            Ok(leader) => return tracing::warn!(%leader, "transferred leadership: the disk is nearly full"),
+            Err(error) => tracing::info!(%voter, %error, "leadership transfer failed"),
         }
     }
 }

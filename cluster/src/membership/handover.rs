@@ -53,7 +53,7 @@ pub(crate) async fn hand_over(
         if time::timeout_at(until, core.leader_changes(core.node())).await.is_ok() {
             break;
         }
-        tracing::warn!(%target, "did not take over");
+        tracing::warn!(%target, "leadership transfer failed");
     }
     match core.leader() {
         Some(leader) if leader != core.node() => Ok(leader),
@@ -68,7 +68,7 @@ fn targets(situation: &Situation, to: Option<NodeId>) -> Result<Vec<NodeId>, Str
     let Some(to) = to else {
         healthy.sort_by_key(|voter| situation.members.get(voter).and_then(|standing| standing.lag));
         healthy.truncate(MAX_TARGETS);
-        let nobody = || "no other voter works that could lead: bring one back, or let one join".to_owned();
+        let nobody = || "no other healthy voter can become the leader: bring one back, or add one".to_owned();
         return if healthy.is_empty() { Err(nobody()) } else { Ok(healthy) };
     };
     if to == situation.leader || healthy.contains(&to) {
@@ -76,8 +76,10 @@ fn targets(situation: &Situation, to: Option<NodeId>) -> Result<Vec<NodeId>, Str
     }
     let reason = match situation.members.get(&to) {
         None => "is not a member",
-        Some(standing) if !standing.is_voter => "is a learner, and only a voter can lead: promote it first",
-        Some(_) => "does not answer or does not keep up",
+        Some(standing) if !standing.is_voter => {
+            "is a learner, and only a voter can be the leader: promote it first"
+        }
+        Some(_) => "is unreachable or lagging",
     };
     Err(format!("node {to} {reason}"))
 }

@@ -59,7 +59,7 @@ pub(crate) async fn join(
                 Some(target) => ask(core, target, coming.is_new).await,
                 // The only node of a cluster becomes the leader soon, and then corrects its changed address by itself.
                 None if core.knows_itself(coming.may_learn) => {
-                    JoinAnswer::NotNow("it does not lead yet".to_owned())
+                    JoinAnswer::NotNow("it is not the leader yet".to_owned())
                 }
                 None => break,
             }
@@ -77,7 +77,7 @@ pub(crate) async fn join(
             JoinAnswer::NotNow(reason) => {
                 pause = LONGEST_PAUSE;
                 if reasons.len() < MAX_REASONS && reasons.insert(reason.clone()) {
-                    tracing::warn!(reason, "not settled yet; asking again");
+                    tracing::warn!(reason, "not a member yet; retrying");
                 }
             }
             JoinAnswer::Refused(reason) => return Err(StartError::Refused(reason)),
@@ -88,16 +88,16 @@ pub(crate) async fn join(
         time::sleep(pause).await;
     }
     let reasons: Vec<String> = reasons.into_iter().collect();
-    let asked = if reasons.is_empty() { "no peer was asked".to_owned() } else { reasons.join("; ") };
+    let asked = if reasons.is_empty() { "no peer was contacted".to_owned() } else { reasons.join("; ") };
     Err(StartError::NotJoined(asked))
 }
 
 /// Waits until the membership that the leader has decided is replicated to this node.
 async fn until_settled(core: &Core, may_learn: bool, deadline: Instant) -> Result<(), StartError> {
-    tracing::info!("the cluster has taken this node in; waiting for its data");
+    tracing::info!("the cluster has added this node; waiting for replication");
     let arrival = core.raft.wait(Some(deadline.saturating_duration_since(Instant::now())));
     let arrived = arrival.metrics(|metrics| is_member(core, metrics, may_learn), "the membership").await;
-    arrived.map(drop).map_err(|_| StartError::NotJoined("the data of the cluster did not arrive".to_owned()))
+    arrived.map(drop).map_err(|_| StartError::NotJoined("no data was replicated to this node".to_owned()))
 }
 
 /// The peer to ask in this round: the configured ones and those of the last known membership take turns.
@@ -117,7 +117,7 @@ async fn ask(core: &Core, target: Peer, is_new: bool) -> JoinAnswer {
     match core.ask(target, &request, STEP, None).await {
         Asked::Answered(Response::Join(answer)) => answer,
         Asked::Answered(_) | Asked::NotSent | Asked::Unknown | Asked::TimedOut => {
-            JoinAnswer::NotNow(format!("{addr} does not answer"))
+            JoinAnswer::NotNow(format!("{addr} does not respond"))
         }
     }
 }
@@ -143,8 +143,8 @@ pub(crate) async fn admit(core: &Core, node: NodeId, member: Member, is_fresh: b
     let has_confirmed = standing.is_some_and(|standing| standing.lag.is_some());
     if is_fresh && (is_voter || (known.is_some() && has_confirmed)) {
         return JoinAnswer::Refused(format!(
-            "node {node} is a member already, and comes with an empty disk; an id is never used again: remove \
-             it, and join under a new one"
+            "node {node} is already a member, but its data directory is empty. Node IDs are never reused: remove \
+             it, and join as a new node"
         ));
     }
     let is_enough = is_voter || !core.promotes;

@@ -105,7 +105,7 @@ impl Situation {
 
     fn member(&self, node: NodeId) -> Result<&Standing, String> {
         self.members.get(&node).ok_or_else(|| {
-            format!("node {node} is not a member; those are {}", list(self.members.keys().copied()))
+            format!("node {node} is not a member; the members are {}", list(self.members.keys().copied()))
         })
     }
 
@@ -120,7 +120,7 @@ impl Situation {
     /// What is wrong with a member that may lack at most `most` entries; `None` if it is healthy.
     fn complaint(&self, node: NodeId, most: u64) -> Option<String> {
         if self.gone.contains(&node) {
-            return Some("has been given up".to_owned());
+            return Some("is marked for removal".to_owned());
         }
         if node == self.leader {
             return None;
@@ -129,20 +129,20 @@ impl Situation {
             return Some("is not a member".to_owned());
         };
         match (silence, lag) {
-            (None, _) => Some(format!("has not answered node {}, which leads", self.leader)),
+            (None, _) => Some(format!("has not responded to node {}, the leader", self.leader)),
             (Some(silence), _) if silence > self.heartbeat_timeout => {
-                Some(format!("has not answered for {} s", silence.as_secs().max(1)))
+                Some(format!("has not responded for {} s", silence.as_secs().max(1)))
             }
-            (Some(_), None) => Some("has no part of the log yet".to_owned()),
-            (Some(_), Some(lag)) => (lag > most).then(|| format!("lacks {lag} entries of the log")),
+            (Some(_), None) => Some("has not replicated any log entries yet".to_owned()),
+            (Some(_), Some(lag)) => (lag > most).then(|| format!("is {lag} log entries behind")),
         }
     }
 
     fn must_be_fit(&self, node: NodeId) -> Result<(), String> {
         self.complaint(node, CLOSE_ENOUGH).map_or(Ok(()), |complaint| {
             Err(format!(
-                "node {node} {complaint}: as a voter it would hold up the others. See to it that it runs and \
-                 catches up, and try again"
+                "node {node} {complaint}: as a voter it would delay commits. Make sure that it is running and has \
+                 caught up, then try again"
             ))
         })
     }
@@ -152,7 +152,7 @@ impl Situation {
         let is_leaving = !voters.contains(&node);
         if voters.is_empty() {
             return Err(format!(
-                "node {node} is the last voter: without it the cluster would be gone. Let another node join first"
+                "node {node} is the last voter, and the cluster cannot exist without one. Add another node first"
             ));
         }
         let down: Vec<NodeId> = voters.iter().copied().filter(|voter| !self.is_healthy(*voter)).collect();
@@ -160,15 +160,15 @@ impl Situation {
         if voters.len() - down.len() < needed {
             let left = list(voters.iter().copied());
             return Err(format!(
-                "the voters would be {left}, {needed} of them are needed, and {}. Bring that back first, or remove \
-                 what will not come back",
+                "the voters would be {left}, the quorum is {needed}, and {}. Bring those nodes back first, or \
+                 remove the ones that are permanently lost",
                 self.complaints(&down)
             ));
         }
         if is_leaving && self.is_healthy(node) && !down.is_empty() && self.tolerance(voters) == 0 {
             return Err(format!(
-                "node {node} works, and {}: without node {node} not one voter more could fail. Remove what will \
-                 not come back first, or bring it back",
+                "node {node} is healthy, and {}: without node {node} the cluster could not tolerate another \
+                 failure. First remove the failed nodes, or bring them back",
                 self.complaints(&down)
             ));
         }
@@ -185,7 +185,7 @@ impl Situation {
 
 /// The error message for the id of a removed node.
 pub(crate) fn given_up(node: NodeId) -> String {
-    format!("node {node} was removed from this cluster, and its id is never used again: join under a new one")
+    format!("node {node} was removed from this cluster, and node IDs are never reused: join as a new node")
 }
 
 /// How many of `voters` are a majority.

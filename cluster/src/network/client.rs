@@ -55,7 +55,7 @@ impl Client {
             let sending = link.try_send(Job { request, reply });
             if let Err(error) = sending {
                 let reason = match error {
-                    mpsc::error::TrySendError::Full(_) => "too many requests wait for this peer",
+                    mpsc::error::TrySendError::Full(_) => "too many requests are queued for this peer",
                     mpsc::error::TrySendError::Closed(_) => "this node is stopping",
                 };
                 return Err(TransportError::NotSent { addr, reason: reason.to_owned() });
@@ -130,7 +130,7 @@ impl Link {
                     }
                 }
                 Ok(Err(error)) => self.refuse(first, &mut jobs, &error.to_string()),
-                Err(_) => self.refuse(first, &mut jobs, "connecting took too long"),
+                Err(_) => self.refuse(first, &mut jobs, "connection timed out"),
             }
         }
     }
@@ -176,12 +176,14 @@ impl Link {
                 refused(Some(node), None)?;
                 Ok(Connected { stream, ends, node, serial })
             }
-            Welcome::Accepted { node } => Err(io::Error::other(format!("it is node {node} by now"))),
+            Welcome::Accepted { node } => {
+                Err(io::Error::other(format!("the address now belongs to node {node}")))
+            }
             Welcome::Refused { reason } => Err(io::Error::other(format!("refused: {reason}"))),
             // The answer of one peer is enough: the peer is a member, and knows the refusal from the replicated state.
             Welcome::Fenced { reason } => {
                 self.tls.fence.told(&reason);
-                Err(io::Error::other(format!("refused for good: {reason}")))
+                Err(io::Error::other(format!("rejected permanently: {reason}")))
             }
         }
     }
@@ -240,16 +242,18 @@ impl Link {
                 *next = match time::timeout(WATCH, jobs.recv()).await {
                     Ok(Some(job)) => Some(job),
                     Ok(None) => return End::Lost("this node is stopping"),
-                    Err(_) if connection.reading.is_finished() => return End::Lost("the peer hung up"),
+                    Err(_) if connection.reading.is_finished() => {
+                        return End::Lost("the peer closed the connection");
+                    }
                     Err(_) if connection.pending.has_stalled() => {
-                        return End::Lost("the peer does not answer");
+                        return End::Lost("the peer does not respond");
                     }
                     Err(_) => continue,
                 };
             }
             if connection.reading.is_finished() || connection.pending.has_stalled() {
                 // `serve` reports that the request in `next` was not sent.
-                return End::Lost("the peer does not answer");
+                return End::Lost("the peer does not respond");
             }
             let Some(job) = next.take() else { continue };
             id += 1;
@@ -286,7 +290,7 @@ impl Connection {
             while !self.pending.is_empty() && !self.pending.has_stalled() && !self.reading.is_finished() {
                 time::sleep(WATCH).await;
             }
-            "another connection took its place".to_owned()
+            "replaced by another connection".to_owned()
         };
         let reason = tokio::select! {
             biased;

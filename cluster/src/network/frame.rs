@@ -82,7 +82,9 @@ pub(crate) async fn read_greeting<T: for<'de> Deserialize<'de>>(
 ) -> io::Result<T> {
     let version = from.read_u8().await?;
     if version != WIRE_VERSION {
-        return Err(invalid(&format!("the peer speaks version {version}, this program {WIRE_VERSION}")));
+        return Err(invalid(&format!(
+            "the peer uses protocol version {version}, this binary {WIRE_VERSION}"
+        )));
     }
     let length = from.read_u16().await?;
     let mut bytes = vec![0; usize::from(length)];

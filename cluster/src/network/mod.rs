@@ -64,10 +64,10 @@ pub(crate) enum TransportError {
     #[error("cannot reach {addr}: {reason}")]
     NotSent { addr: String, reason: String },
     /// It was sent, or may have been, and no answer came.
-    #[error("no answer from {addr}: {reason}")]
+    #[error("no response from {addr}: {reason}")]
     NoAnswer { addr: String, reason: String },
     /// No answer within the time given.
-    #[error("no answer from {addr} within {within:?}")]
+    #[error("no response from {addr} within {within:?}")]
     TimedOut { addr: String, within: Duration },
 }
 

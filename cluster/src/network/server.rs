@@ -105,7 +105,7 @@ pub(crate) async fn accepted(listener: &TcpListener) -> (TcpStream, SocketAddr) 
         match listener.accept().await {
             Ok(connection) => return connection,
             Err(error) => {
-                tracing::warn!(%error, "cannot accept a peer's connection");
+                tracing::warn!(%error, "cannot accept a peer connection");
                 // Probably there are no file descriptors left: the pause prevents a busy loop.
                 time::sleep(PAUSE).await;
             }
@@ -129,7 +129,7 @@ async fn connection(
         biased;
         greeted = time::timeout(GREETING, greeting) => greeted,
         () = slot.evicted() => {
-            tracing::debug!("too many connections of strangers: the oldest was closed");
+            tracing::debug!("too many unauthenticated connections: closed the oldest");
             return;
         }
     };
@@ -140,7 +140,7 @@ async fn connection(
             if let Ok(_place) = places.try_acquire_owned() {
                 serve(peer, service, tls).await;
             } else {
-                tracing::warn!(node = %peer.from, "refused a peer's connection: there are too many");
+                tracing::warn!(node = %peer.from, "rejected a peer connection: too many connections");
             }
         }
         Ok(Ok(Greeted::Enrolment(start))) => {
@@ -149,11 +149,11 @@ async fn connection(
         }
         Ok(Ok(Greeted::Fenced(reason))) => {
             if tls.fence.is_news(&reason) {
-                tracing::warn!(reason, "refused a peer's connection, and will go on to");
+                tracing::warn!(reason, "rejected a peer connection permanently");
             }
         }
-        Ok(Err(error)) => tracing::warn!(%error, "refused a peer's connection"),
-        Err(_) => tracing::warn!("refused a peer's connection: its greeting took too long"),
+        Ok(Err(error)) => tracing::warn!(%error, "rejected a peer connection"),
+        Err(_) => tracing::warn!("rejected a peer connection: the handshake timed out"),
     }
 }
 
@@ -225,7 +225,7 @@ async fn serve(peer: PeerStream, service: Arc<dyn Service>, tls: Tls) {
         biased;
         reason = refused => {
             if tls.fence.is_news(&reason) {
-                tracing::warn!(reason, "closing a peer's connections, and refusing new ones");
+                tracing::warn!(reason, "closing a peer's connections, and rejecting new ones");
             }
         }
         () = exchange(stream, from, channel, service) => {}

@@ -134,9 +134,9 @@ impl Verifier {
             None => return false,
         };
         let (from, to) = (date(facts.not_before), date(facts.not_after));
-        let news = format!("{who} shows a certificate that is good from {from} to {to}");
+        let news = format!("{who} presents a certificate that is valid from {from} to {to}");
         if fence.is_news(&news) {
-            tracing::warn!("{news}: it is let in to get a new one. If that does not help, check the clocks");
+            tracing::warn!("{news}: it may connect to renew it. If that does not help, check the clocks");
         }
         true
     }

@@ -36,7 +36,7 @@ use crate::start_error::StartError;
 #[derive(Debug, thiserror::Error)]
 pub enum OfflineError<E> {
     /// A new cluster needs an empty folder.
-    #[error("{}: the folder is not empty: a restore makes a new cluster in an empty one", .0.display())]
+    #[error("{}: the directory is not empty: a restore creates a new cluster in an empty data directory", .0.display())]
     NotEmpty(PathBuf),
     /// The node has never been a member, so there is nothing to recover.
     #[error("{}: this node has never been a member of a cluster: there is nothing to recover", .0.display())]
@@ -45,7 +45,7 @@ pub enum OfflineError<E> {
     #[error(transparent)]
     Start(#[from] StartError),
     /// An entry of the log does not decode.
-    #[error("an entry of the log cannot be read: {0}")]
+    #[error("cannot read a Raft log entry: {0}")]
     Entry(std::io::Error),
     /// The state could not be read or written.
     #[error("the state: {0}")]

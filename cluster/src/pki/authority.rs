@@ -93,7 +93,7 @@ impl Authority {
     pub fn from_pem(cluster: ClusterId, certificate: &str, key: &str) -> Result<Self, PkiError> {
         let found = Self::cluster_of(certificate)?;
         if found != cluster {
-            return Err(PkiError::Unusable(format!("it is of cluster {found}, not {cluster}")));
+            return Err(PkiError::Unusable(format!("it belongs to cluster {found}, not {cluster}")));
         }
         let key = KeyPair::from_pem(sections(key, "PRIVATE KEY").next().unwrap_or(key))?;
         for certificate in sections(certificate, "CERTIFICATE") {
@@ -103,7 +103,7 @@ impl Authority {
                 return Ok(Self { cluster, certificate, der, key, validity, log_time: LogTime(0) });
             }
         }
-        Err(PkiError::Unusable("the key is not that of the certificate".to_owned()))
+        Err(PkiError::Unusable("the key does not match the certificate".to_owned()))
     }
 
     /// The cluster of an authority, from its certificate (PEM).
@@ -112,7 +112,7 @@ impl Authority {
     /// When it is not the certificate of a cluster's authority.
     pub fn cluster_of(certificate: &str) -> Result<ClusterId, PkiError> {
         let der = facts::first(certificate)?;
-        cluster_of(&der).ok_or_else(|| PkiError::Unusable("it is not the authority of a cluster".to_owned()))
+        cluster_of(&der).ok_or_else(|| PkiError::Unusable("it is not the CA of a cluster".to_owned()))
     }
 
     /// Reads the authority that [`Authority::save`] wrote into `folder`.

@@ -65,7 +65,7 @@ pub fn signed_at(serial: &str) -> Option<LogTime> {
 pub(crate) fn certificates(pem: &str) -> Result<Vec<CertificateDer<'static>>, PkiError> {
     let read = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>();
     match read {
-        Ok(all) if all.is_empty() => Err(PkiError::Unusable("the text holds no certificate".to_owned())),
+        Ok(all) if all.is_empty() => Err(PkiError::Unusable("no certificate found".to_owned())),
         Ok(all) => Ok(all),
         Err(error) => Err(PkiError::Unusable(error.to_string())),
     }

@@ -34,19 +34,19 @@ use crate::identity::Identity;
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
     /// The library refused to make or read a certificate or key.
-    #[error("cannot make a certificate: {0}")]
+    #[error("cannot create a certificate: {0}")]
     Certificate(#[from] rcgen::Error),
     /// Not a certificate, or not the one expected.
-    #[error("not a certificate to be used here: {0}")]
+    #[error("unusable certificate: {0}")]
     Unusable(String),
     /// The request for a certificate is not acceptable.
-    #[error("not a request for a node's certificate: {0}")]
+    #[error("invalid certificate signing request: {0}")]
     Request(String),
     /// A file could not be read or written.
     #[error(transparent)]
     File(#[from] files::FileError),
     /// The operating system gave no randomness.
-    #[error("no randomness from the operating system")]
+    #[error("the random number generator failed")]
     Randomness,
 }
 

@@ -81,7 +81,7 @@ impl NodeCertificate {
         if own.public_key().raw == key.subject_public_key_info() {
             Ok(())
         } else {
-            Err("the key beside it is that of another certificate".to_owned())
+            Err("the private key belongs to another certificate".to_owned())
         }
     }
 }

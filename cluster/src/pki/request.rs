@@ -55,7 +55,7 @@ pub(super) fn public_key(request: &str) -> Result<PublicKey, PkiError> {
     // Nodes make only keys of this kind. Any other key may be weak, and is refused.
     let is_ours =
         PublicKeyData::algorithm(&key) == &PKCS_ECDSA_P256_SHA256 && key.der_bytes().len() == POINT_BYTES;
-    if is_ours { Ok(key) } else { Err(PkiError::Request("its key is not one of P-256".to_owned())) }
+    if is_ours { Ok(key) } else { Err(PkiError::Request("its key is not a P-256 key".to_owned())) }
 }
 
 const MAX_REQUEST_BYTES: usize = 8 << 10;

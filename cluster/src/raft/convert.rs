@@ -110,7 +110,9 @@ pub(crate) fn encode<T: Serialize>(record: &T) -> io::Result<Bytes> {
 pub(crate) fn decode<'de, T: Deserialize<'de>>(bytes: &'de [u8]) -> io::Result<T> {
     match bytes.split_first() {
         Some((&VERSION, record)) => postcard::from_bytes(record).map_err(|error| invalid(&error.to_string())),
-        Some((version, _)) => Err(invalid(&format!("record version {version} is not known to this program"))),
+        Some((version, _)) => {
+            Err(invalid(&format!("record version {version} is not supported by this binary")))
+        }
         None => Err(invalid("an empty record")),
     }
 }

@@ -98,7 +98,7 @@ impl RaftStateMachine<Types> for MachineStore {
                 }
                 copy
             }
-            SnapshotData::Built => return Err(io::Error::other("a snapshot without bytes")),
+            SnapshotData::Built => return Err(io::Error::other("empty snapshot")),
         };
         let installed = self.store.install_snapshot(received).await.map_err(io::Error::other)?;
         if installed.applied.map(convert::log_id) != meta.last_log_id {

@@ -322,7 +322,7 @@ fn unreachable(reason: &str) -> RPCError<Types> {
 }
 
 fn unexpected() -> RPCError<Types> {
-    unreachable("an answer of the wrong kind")
+    unreachable("unexpected response type")
 }
 
 /// Numbers the snapshots that a node sends, so that parts of two are never mixed. After a restart, the node can lead

@@ -91,7 +91,7 @@ impl RaftService {
             | Request::Join { .. }
             | Request::Ping
             | Request::Gossip(_)
-            | Request::FindRun { .. } => Err("not a request to Raft".to_owned()),
+            | Request::FindRun { .. } => Err("not a Raft request".to_owned()),
         }
     }
 
@@ -152,14 +152,14 @@ impl RaftService {
             *arriving = Some(Arriving { from, session, stage: Stage::Parts(writer) });
         }
         let Some(Arriving { stage, .. }) = arriving.as_mut().filter(|arriving| is_known(arriving)) else {
-            return Err("this snapshot did not begin here".to_owned());
+            return Err("unknown snapshot transfer".to_owned());
         };
         let next = offset.saturating_add(bytes.len() as u64);
         // Sent again because the answer was lost.
         if next <= stage.bytes() {
             return Ok(Response::SnapshotPart { next });
         }
-        let Stage::Parts(writer) = stage else { return Err("this snapshot was whole".to_owned()) };
+        let Stage::Parts(writer) = stage else { return Err("this snapshot is already complete".to_owned()) };
         if writer.bytes() != offset {
             return Err("a part of the snapshot is missing".to_owned());
         }
@@ -189,7 +189,7 @@ impl RaftService {
             arriving.from == from && arriving.session == end.session && arriving.stage.bytes() == end.length
         });
         let installing = match arrived.map(|arriving| arriving.stage) {
-            None => return Err("this snapshot did not arrive whole".to_owned()),
+            None => return Err("this snapshot is incomplete".to_owned()),
             Some(Stage::Whole(_, installing)) => installing,
             Some(Stage::Parts(writer)) => {
                 let meta = SnapshotMetaOf::<Types> {

@@ -128,7 +128,7 @@ impl fmt::Debug for DataKey {
 
 fn random<const BYTES: usize>() -> io::Result<[u8; BYTES]> {
     let mut bytes = [0; BYTES];
-    rand::fill(&mut bytes).map_err(|_| io::Error::other("no randomness to encrypt with"))?;
+    rand::fill(&mut bytes).map_err(|_| io::Error::other("the random number generator failed"))?;
     Ok(bytes)
 }
 

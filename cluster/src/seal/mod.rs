@@ -77,7 +77,7 @@ pub trait KeyWrapper: fmt::Debug + Send + Sync {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WrapError {
     /// Wrapped with a key that is not available.
-    #[error("wrapped under key {id}, which is not at hand")]
+    #[error("wrapped with key {id}, which is not available")]
     UnknownKey {
         /// The name of that key.
         id: String,
@@ -86,6 +86,6 @@ pub enum WrapError {
     #[error("a wrapped key is damaged or belongs elsewhere")]
     Damaged,
     /// The system gives no random bytes.
-    #[error("no randomness")]
+    #[error("the random number generator failed")]
     NoRandomness,
 }

@@ -31,7 +31,7 @@ impl<W: Write> SealedWriter<W> {
     /// Begins a file.
     pub(crate) fn begin(mut to: W, key: &DataKey) -> io::Result<Self> {
         let mut salt = [0; SALT];
-        rand::fill(&mut salt).map_err(|_| io::Error::other("no randomness to encrypt with"))?;
+        rand::fill(&mut salt).map_err(|_| io::Error::other("the random number generator failed"))?;
         to.write_all(MAGIC)?;
         to.write_all(&salt)?;
         let block = Vec::with_capacity(BLOCK + TAG);
@@ -118,7 +118,7 @@ impl<R: BufRead> SealedReader<R> {
         let mut head = [0; MAGIC.len() + SALT];
         self.from.read_exact(&mut head)?;
         let salt = head.strip_prefix(MAGIC).ok_or_else(|| {
-            io::Error::new(io::ErrorKind::InvalidData, "not encrypted, or not by a known program")
+            io::Error::new(io::ErrorKind::InvalidData, "not encrypted, or in an unknown format")
         })?;
         Ok(self.data_key.file_key(salt)?)
     }

@@ -43,8 +43,8 @@ pub struct DataKeyStatus {
 pub enum DataKeyError {
     /// Wrapped with a key-encryption key that this node does not have. The data is intact.
     #[error(
-        "{} was encrypted with key {id}, and does not open with this node's key file: give the node the key \
-         file that holds that key. Nothing was changed",
+        "{} was encrypted with key {id}, which is not in this node's key file: use the key file that contains \
+         that key. Nothing was changed",
         file.display()
     )]
     WrongKey {
@@ -55,13 +55,13 @@ pub enum DataKeyError {
     },
     /// There is data, but the key to it is missing.
     #[error(
-        "{} is missing: without it, the data that it encrypts cannot be read. Put it back, or, if an \
-         earlier program wrote this folder unencrypted, join with an empty one",
+        "{} is missing: without it, the data that it encrypts cannot be read. Restore it. If an earlier release \
+         wrote this directory unencrypted, join with an empty one",
         .0.display()
     )]
     Missing(PathBuf),
     /// The file is damaged, or belongs to another node.
-    #[error("{} is damaged, or of another node", .0.display())]
+    #[error("{} is damaged, or belongs to another node", .0.display())]
     Damaged(PathBuf),
     /// The file could not be read or written.
     #[error("{}: {source}", file.display())]
@@ -160,7 +160,7 @@ impl Vault {
             count += 1;
         }
         if count > 0 {
-            tracing::info!(count, "data keys are wrapped again");
+            tracing::info!(count, "rewrapped the data keys");
         }
         Ok(count)
     }
@@ -279,7 +279,7 @@ fn at(file: &Path) -> impl Fn(io::Error) -> DataKeyError {
 }
 
 fn no_randomness() -> io::Error {
-    io::Error::other("no randomness")
+    io::Error::other("the random number generator failed")
 }
 
 pub(crate) const DATA_KEY_FILE: &str = "dek";

@@ -115,7 +115,8 @@ impl SledCopy {
     /// Reads and checks the whole state.
     pub(super) fn read(&mut self, machine: &dyn Machine, limits: Limits) -> Result<State, Damage> {
         let sled = |error: sled::Error| Damage::new(error.to_string());
-        let meta = self.db.get([META]).map_err(sled)?.ok_or_else(|| Damage::new("it has no meta"))?;
+        let meta =
+            self.db.get([META]).map_err(sled)?.ok_or_else(|| Damage::new("its metadata is missing"))?;
         let meta = self.join(&[META], &meta)?;
         self.meta_bytes = meta.len();
         let meta = self.key.open(&[META], &meta).map_err(io::Error::from)?;
@@ -126,7 +127,8 @@ impl SledCopy {
         let (forgotten, forgotten_early) = (marks.next(), marks.next());
         self.is_current = forgotten.is_some();
         let mut loader = Loader::new(machine, limits);
-        let mut take = |record: Record| loader.add(record).ok_or_else(|| Damage::new("a record is none"));
+        let mut take =
+            |record: Record| loader.add(record).ok_or_else(|| Damage::new("a record is malformed"));
 
         for one in self.db.range([ROW_OF_BEFORE]..[PIECE]) {
             let (name, head) = one.map_err(sled)?;

@@ -64,7 +64,7 @@ impl FolderDisk {
             }
             SnapshotFolder::open(&folder.path.join("snapshots"), &folder.vault)
         })();
-        let snapshots = snapshots.map_err(|error| Fault::io("opening the state's folder", &error))?;
+        let snapshots = snapshots.map_err(|error| Fault::io("opening the state directory", &error))?;
         let (dir, vault) = (folder.path.clone(), Arc::clone(&folder.vault));
         let copies = Copies { dir, cache_bytes: folder.cache_bytes, vault };
         Ok(Self { copies, snapshots, report, loaded: Mutex::new(None), writer: Mutex::new(None) })
@@ -115,7 +115,7 @@ impl Media for FolderDisk {
             Some(loaded) if !afresh => loaded,
             Some(_) | None => on_thread(|| self.copies.make(state))
                 .unwrap_or_else(|panic| Err(io::Error::other(panic)))
-                .map_err(|error| Fault::io("making a state database", &error))?,
+                .map_err(|error| Fault::io("creating a state database", &error))?,
         };
         let tidied = self.copies.remove_below(number);
         tidied.map_err(|error| Fault::io("removing a replaced state", &error))?;
@@ -206,7 +206,7 @@ impl Copies {
         // Some damage makes sled abort the process, which cannot be caught. So the attempts are counted, and limited.
         let before = fs::read(&tries).unwrap_or_default();
         if before.len() >= MAX_TRIES {
-            return Ok(Err(Damage::new(format!("reading it ended the process {MAX_TRIES} times"))));
+            return Ok(Err(Damage::new(format!("reading it crashed the process {MAX_TRIES} times"))));
         }
         fs::write(&tries, [&before[..], b"x"].concat())?;
         let read = on_thread(|| match SledCopy::open(&path.join(SLED), self.cache_bytes, key) {
@@ -293,7 +293,7 @@ impl Copies {
 /// Checks that no process uses the file: sled would return a general error, which looks like damage.
 fn check_unlocked(file: &Path) -> io::Result<()> {
     match File::open(file).map(|file| file.try_lock()) {
-        Ok(Err(TryLockError::WouldBlock)) => Err(io::Error::other("another process uses the folder")),
+        Ok(Err(TryLockError::WouldBlock)) => Err(io::Error::other("another process uses the directory")),
         Ok(Err(TryLockError::Error(error))) => Err(error),
         // sled handles a missing file.
         Ok(Ok(())) | Err(_) => Ok(()),

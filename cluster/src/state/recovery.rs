@@ -112,7 +112,7 @@ impl Snapshots {
             let (input, bytes) = media.open_snapshot(&id).map_err(failed)?;
             match snapshot::read_meta(input).map(|meta| SnapshotInfo::new(&meta, bytes)) {
                 Ok(info) if info.id() == id => all.found.push(info),
-                Ok(_) => all.reject(media, &id, &Damage::new("it has another's name"))?,
+                Ok(_) => all.reject(media, &id, &Damage::new("its name does not match its content"))?,
                 Err(damage) => all.reject(media, &id, &damage)?,
             }
         }

@@ -203,7 +203,7 @@ impl<R: Read> Blocks<R> {
             return Err(Damage::new("trailer"));
         }
         if self.input.read(&mut [0])? != 0 {
-            return Err(Damage::new("bytes behind the end"));
+            return Err(Damage::new("data after the end"));
         }
         self.promised = records.try_into().ok().map(u64::from_le_bytes);
         Ok(())
@@ -235,7 +235,7 @@ impl Write for Counting<'_> {
 fn take(input: &mut impl Read, length: u32) -> Result<Vec<u8>, Damage> {
     let mut bytes = Vec::new();
     let read = input.by_ref().take(u64::from(length)).read_to_end(&mut bytes)?;
-    if read as u64 == u64::from(length) { Ok(bytes) } else { Err(Damage::new("it ends too early")) }
+    if read as u64 == u64::from(length) { Ok(bytes) } else { Err(Damage::new("it is truncated")) }
 }
 
 fn take_u32(input: &mut impl Read) -> Result<u32, Damage> {

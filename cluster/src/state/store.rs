@@ -202,7 +202,7 @@ impl Store {
         }
         let mut next = self.inner.next();
         if next.applied().is_some_and(|last| last.index >= position.index) {
-            return Err(Fault::new(format!("entry {position} is not behind what was applied")));
+            return Err(Fault::new(format!("entry {position} is not after the last applied entry")));
         }
         let machine = &*self.inner.machine;
         let mut applied = Vec::new();

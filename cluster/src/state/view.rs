@@ -44,13 +44,13 @@ impl Groups {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AsOfError {
     /// Its rows are no longer kept.
-    #[error("revision is too old; the oldest kept is {oldest}")]
+    #[error("revision is too old; the oldest retained is {oldest}")]
     TooOld {
         /// The oldest revision that can be asked for.
         oldest: u64,
     },
     /// This node has not reached it yet.
-    #[error("revision is not reached yet; the newest here is {newest}")]
+    #[error("revision is not reached yet; the latest on this node is {newest}")]
     NotYet {
         /// The newest revision that can be asked for.
         newest: u64,

@@ -266,7 +266,7 @@ fn of_two_operators_only_one_gets_their_way() {
             };
             assert_eq!(bury.unwrap().voters.len(), 2);
             let reason = refusal(kill);
-            let expected = if dead_first { "have changed meanwhile" } else { "has not answered for" };
+            let expected = if dead_first { "has changed in the meantime" } else { "has not responded for" };
             assert!(reason.contains(expected), "{reason}");
             assert_eq!(voters(&world).await.len(), 2);
         }
@@ -287,7 +287,7 @@ fn a_change_that_would_stop_the_cluster_is_refused() {
         let before = leads.status().last_index;
         for change in [MembershipChange::Remove(follower), MembershipChange::Demote(follower)] {
             let reason = refusal(leads.preview(change).await);
-            assert!(reason.contains("has been given up"), "{reason}");
+            assert!(reason.contains("is marked for removal"), "{reason}");
             assert_eq!(refusal(grant(&world, change).await), reason);
         }
         assert_eq!(leads.status().last_index, before, "something was written");
@@ -298,7 +298,7 @@ fn a_change_that_would_stop_the_cluster_is_refused() {
         let refused = world.join(*gone, Duration::from_secs(5)).await;
         if let Err(error) = refused {
             assert!(
-                matches!(&error, StartError::Refused(reason) if reason.contains("never used")),
+                matches!(&error, StartError::Refused(reason) if reason.contains("never reused")),
                 "{error}"
             );
         }
@@ -347,7 +347,7 @@ fn a_learner_that_does_not_work_is_not_promoted() {
         world.crash(NodeId(4));
         time::sleep(Duration::from_secs(2)).await;
         let reason = refusal(grant(&world, MembershipChange::Promote(NodeId(4))).await);
-        assert!(reason.contains("node 4 has not answered"), "{reason}");
+        assert!(reason.contains("node 4 has not responded"), "{reason}");
         let leads = leader(&world).await;
         assert_eq!(leads.caught_up(NodeId(4)), Some(false));
         assert_eq!(leads.caught_up(NodeId(9)), None);
@@ -377,7 +377,7 @@ fn a_wrong_address_changes_nothing() {
             let Err(StartError::NotJoined(reason)) = joined else { panic!("{joined:?}") };
             let expected = format!("node 4 cannot be reached at {address} from node");
             assert!(reason.contains(&expected), "{reason}");
-            assert!(reason.contains("is --advertise-address right?"), "{reason}");
+            assert!(reason.contains("is --advertise-address correct?"), "{reason}");
             world.crash(NodeId(4));
         }
         // A voter that comes back with a wrong address keeps serving under the old one.

@@ -139,7 +139,7 @@ async fn a_refused_leader_loses_its_office_and_says_why() {
     .await;
     nodes.write(others[0], "put key newer").await;
     let old = nodes.node(shut_out.0);
-    let says = format!("node {shut_out} was removed from this cluster; its id is never used again");
+    let says = format!("node {shut_out} was removed from this cluster, and node IDs are never reused");
     eventually("the refusal", || async { old.status().refused.filter(|reason| reason.contains(&says)) })
         .await;
     assert!(!old.is_ready() && !old.status().is_ready);
@@ -191,7 +191,7 @@ async fn a_removed_id_does_not_join_again() {
     nodes.node(1).refuse(Refused { nodes: BTreeSet::from([NodeId(2)]), ..Refused::default() });
     let started = nodes.start(2).await;
     let Err(StartError::Refused(reason)) = started else { panic!("{started:?}") };
-    assert!(reason.contains("never used again"), "{reason}");
+    assert!(reason.contains("never reused"), "{reason}");
     assert_eq!(nodes.node(1).status().members.len(), 1);
 }
 

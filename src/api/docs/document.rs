@@ -7,14 +7,13 @@ use serde_json::{Map, Value, json};
 use super::operation::Section;
 use super::{bounds, parameters, problems};
 
-const ABOUT: &str = "Manage users, roles and sessions, and check permissions. Every node can answer every request.\n\n\
-    - The reply header `Conclave-Revision` says which revision of the data the reply shows. To read data at least as new \
-    from any node, send `Conclave-Consistency: at-least=<revision>`.\n\
-    - Once any node confirms that a token is revoked, every node rejects that token.\n\
-    - Every request ends within 5 seconds. If its outcome is unknown, retry with the same `Idempotency-Key`: the write is \
-    carried out only once.\n\
-    - Bodies are JSON of at most 64 KiB. Unknown and duplicate fields are errors.\n\
-    - Every reply has the header `X-Request-Id`. The logs of the nodes have this id too.";
+const ABOUT: &str = "Manage users, roles (RBAC), MFA, OIDC clients and sessions, and check permissions. Every \
+    node serves every request.\n\n- The response header `Conclave-Revision` is the revision of the data in the \
+    response. To read data at least as new from any node, send `Conclave-Consistency: at-least=<revision>`.\n- \
+    Once any node confirms that a token is revoked, every node rejects that token.\n- Every request ends within 5 \
+    seconds. If its outcome is unknown, retry with the same `Idempotency-Key`: the write is applied only once.\n- \
+    Bodies are JSON of at most 64 KiB. Unknown and duplicate fields are errors.\n- Every response has the header \
+    `X-Request-Id`. The logs of the nodes have this ID too.";
 
 /// The document of these operations. If two schemas have one name, the first is used; a test makes sure that names are
 /// unique.
@@ -70,7 +69,7 @@ pub(super) fn document(sections: &[Section]) -> Value {
                 "operator": {
                     "type": "http",
                     "scheme": "bearer",
-                    "description": "An operator token, which the command `conclave` makes from the node's key file.",
+                    "description": "An operator token, which the `conclave` CLI derives from the node's key file.",
                 },
             },
         },

@@ -59,6 +59,7 @@ pub fn routes() -> Vec<Route> {
     let pages = vec![
         route!(GET "/openapi.json", open => openapi),
         route!(GET "/docs", open => entrance),
+        route!(GET "/redoc", open => entrance),
         route!(GET "/docs/", open => page),
         route!(GET "/docs/{file}", open => file, file),
     ];
@@ -91,7 +92,8 @@ async fn openapi(_: &Api, _: &Call) -> Answer {
     Ok(response)
 }
 
-/// The page names its files relative to itself, so its path has to end in a slash.
+/// The page names its files relative to itself, so its path has to end in a slash. `/redoc` is where users of other
+/// servers look for an API reference.
 async fn entrance(_: &Api, _: &Call) -> Answer {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::PERMANENT_REDIRECT;
@@ -107,7 +109,7 @@ async fn file(_: &Api, _: &Call, name: &str) -> Answer {
     let name = FILES.into_iter().find(|file| *file == name);
     let name = name.ok_or_else(|| Problem::not_found("There is no such file."))?;
     let (content, kind) = find(name).ok_or_else(|| {
-        tracing::error!(name, "a file of the API browser is missing");
+        tracing::error!(name, "a file of the API reference is missing");
         Problem::internal()
     })?;
     let mut response = Response::new(content.into());

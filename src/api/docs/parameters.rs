@@ -14,32 +14,34 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "role" if is_rodmena => ("The role's name: 1 to 64 letters, digits and `_ -`.", "admin"),
         "permission" => ("The permission: 1 to 128 letters, digits and `_ -`.", "manage_users"),
         "workflow" => ("The name of the workflow, and of its permission.", "nightly_report"),
-        "account" => ("The account's number: 12 digits, or `default`.", "123456789012"),
+        "account" => ("The account ID: 12 digits, or `default`.", "123456789012"),
         "user" => (
-            "The user's id, name or e-mail address, or `me` for yourself. `by-name/NAME` and `by-id/ID` say which is meant.",
+            "The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID` if \
+             the value is ambiguous.",
             "me",
         ),
         "service" => (
-            "The service account's id or name, or `me` for yourself. `by-name/NAME` and `by-id/ID` say which is meant.",
+            "The service account's ID or name, or `me` for yourself. Use `by-name/NAME` or `by-id/ID` if the \
+             value is ambiguous.",
             "payment-service",
         ),
         "role" => ("The role's name.", "developer"),
-        "group" => ("The group's id.", ID),
-        "factor" => ("The factor's id.", ID),
-        "device" => ("The device's id.", ID),
-        "invitation" => ("The invitation's id.", "1042-0"),
-        "mail" => ("The mail's id.", "1042-0"),
-        "kind" => ("What the mails are about.", "invitation"),
-        "language" => ("The language of the mails.", "en"),
-        "client" => ("The client's id (`client_id` in OpenID Connect).", "orders"),
-        "webhook" => ("The webhook's id.", ID),
-        "session" => ("The session's id, or `me` for your own session.", "me"),
-        "user_id" => ("The user's id.", ID),
+        "group" => ("The group's ID.", ID),
+        "factor" => ("The factor's ID.", ID),
+        "device" => ("The device's ID.", ID),
+        "invitation" => ("The invitation's ID.", "1042-0"),
+        "mail" => ("The email's ID.", "1042-0"),
+        "kind" => ("The kind of email that the template is for.", "invitation"),
+        "language" => ("The language of the email template, as a BCP 47 tag.", "en"),
+        "client" => ("The client's ID (`client_id` in OpenID Connect).", "orders"),
+        "webhook" => ("The webhook's ID.", ID),
+        "session" => ("The session's ID, or `me` for your own session.", "me"),
+        "user_id" => ("The user's ID.", ID),
         "client_id" => ("The client's `id`, which is not its `clientId`.", ID),
-        "key" if path.contains("/clients/") => ("The secret's id (`secret_id`).", ID),
-        "key" => ("The API key's id.", ID),
-        "node" => ("The node's number.", "3"),
-        "token" => ("The join token's id, not the token itself.", ID),
+        "key" if path.contains("/clients/") => ("The secret's ID (`secret_id`).", ID),
+        "key" => ("The API key's ID.", ID),
+        "node" => ("The node ID, from 1.", "3"),
+        "token" => ("The join token's ID, not the token itself.", ID),
         _ => ("", ""),
     };
     // A value that does not match the pattern names nothing and gives 400 or 404. A single dot is not a path segment.
@@ -82,16 +84,16 @@ pub(super) fn request_headers() -> Value {
     json!({
         "Conclave-Consistency": header(
             "Conclave-Consistency",
-            "How recent the data of the reply must be. `linearizable` (the default): it has all changes that any node \
-             confirmed before the request. `bounded` or `bounded=<milliseconds, at most 1000>`: it is at most that old. \
-             `at-least=<revision>`: that revision or a later one. `as-of=<revision>`: exactly that revision, if it is \
-             still kept; what the caller may see is decided by today's permissions.",
+            "How fresh the data in the response must be. `linearizable` (the default): it includes all writes \
+             that any node acknowledged before the request. `bounded` or `bounded=<milliseconds, at most 1000>`: \
+             it is at most that stale. `at-least=<revision>`: that revision or a later one. `as-of=<revision>`: \
+             exactly that revision, if it is still retained; the caller's current permissions apply.",
             consistency,
         ),
         "Idempotency-Key": header(
             "Idempotency-Key",
-            "A new random text for each write. A retry with the same key and body, on any node, is not carried out \
-             again, and gets the first reply.",
+            "A unique random string for each write, 1 to 255 visible ASCII characters. A retry with the same key \
+             and body, on any node, is not applied again and gets the first response.",
             key,
         ),
         "If-Match": header(
@@ -106,7 +108,7 @@ pub(super) fn request_headers() -> Value {
 pub(super) fn reply_headers() -> Value {
     json!({
         "Conclave-Revision": {
-            "description": "The revision of the data that the reply shows.",
+            "description": "The revision of the data in the response.",
             "schema": {"type": "integer", "format": "int64", "minimum": 0},
         },
         "ETag": {
@@ -130,7 +132,7 @@ pub(super) fn reply_headers() -> Value {
             "schema": {"type": "integer", "minimum": 0},
         },
         "X-RateLimit-Reset": {
-            "description": "When the full number is available again, in seconds since 1970.",
+            "description": "When the limit resets, in Unix time (seconds).",
             "schema": {"type": "integer", "minimum": 0},
         },
         "WWW-Authenticate": {"description": "`Bearer`.", "schema": {"type": "string"}},

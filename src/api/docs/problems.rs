@@ -4,27 +4,31 @@ use serde_json::{Map, Value, json};
 
 /// Status, name of the component, and the reason for the error.
 const REFUSALS: [(u16, &str, &str); 13] = [
-    (400, "BadRequest", "The request is wrong. Do not repeat it."),
+    (400, "BadRequest", "The request is invalid. Do not retry it unchanged."),
     (401, "Unauthenticated", "The token or the password is missing, wrong, expired or revoked."),
     (403, "Forbidden", "The caller is not allowed to do this."),
     (404, "NotFound", "The object does not exist, or belongs to another account."),
-    (409, "Conflict", "There is a conflict with something that exists, such as a name that is taken."),
+    (409, "Conflict", "The request conflicts with the current state, such as a name that is taken."),
     (
         410,
         "Gone",
-        "The link was used or is too old, the data of that revision is no longer kept, or audit records are lost.",
+        "The link has expired or was already used, that revision is no longer retained, or audit records are lost.",
     ),
-    (412, "PreconditionFailed", "The object was changed after the revision that you sent. Nothing was done."),
+    (
+        412,
+        "PreconditionFailed",
+        "The object was changed after the revision that you sent. Nothing was changed.",
+    ),
     (413, "TooLarge", "The body is longer than 64 KiB."),
     (415, "UnsupportedMediaType", "The `Content-Type` of the body is not JSON."),
     (422, "Unprocessable", "The `Idempotency-Key` was used for another request, or a limit is reached."),
-    (423, "Locked", "The password is right, but the user is locked after too many wrong ones."),
-    (429, "TooManyRequests", "Too many requests. Nothing was done."),
+    (423, "Locked", "The password is correct, but the user is locked out after too many failed attempts."),
+    (429, "TooManyRequests", "Too many requests. Nothing was changed."),
     (
         503,
         "Unavailable",
-        "The node cannot answer now: there is no leader, or too much load. `outcome_unknown` says whether a write may \
-         have been done.",
+        "The node is temporarily unavailable: there is no leader, or it is overloaded. `outcome_unknown` says \
+         whether a write may have been applied.",
     ),
 ];
 
@@ -80,8 +84,9 @@ pub(super) fn responses() -> Value {
 /// The bodies of error responses.
 pub(super) fn schemas() -> [(String, Value); 4] {
     let request_id = json!({"type": "string", "description": "Identifies the request in the node's log."});
-    let code = json!({"type": "string", "description": "Stable, for programs.", "examples": ["email_taken"]});
-    let detail = json!({"type": "string", "description": "A text for people."});
+    let code = json!({"type": "string", "description": "A stable, machine-readable error code.", "examples": ["email_taken"]});
+    let detail =
+        json!({"type": "string", "description": "A human-readable message. It may change between releases."});
     let factor = json!({
         "type": "object",
         "required": ["id", "kind", "label"],
@@ -102,33 +107,33 @@ pub(super) fn schemas() -> [(String, Value); 4] {
             "detail": detail,
             "code": code,
             "request_id": request_id,
-            "field": {"type": "string", "description": "The field of the request that is wrong."},
+            "field": {"type": "string", "description": "The request field that is invalid."},
             "permission": {"type": "string", "description": "The missing permission."},
             "account": {
                 "type": "string",
-                "description": "The account of the user, for the path of the next request: to change the expired password, or \
-                    to finish the sign-in.",
+                "description": "The user's account ID, for the path of the next request: to change the expired \
+                    password, or to finish the sign-in.",
             },
             "flow": {"type": "string", "description": "Continues the sign-in, for 10 minutes."},
             "locked_until": {
                 "type": "string", "format": "date-time",
-                "description": "Until then, only recovery codes are taken as a second factor.",
+                "description": "Until this time, only recovery codes are accepted for MFA.",
             },
             "factors": {
                 "type": "array",
-                "description": "The second factors that can finish the sign-in.",
+                "description": "The MFA factors that can finish the sign-in.",
                 "items": factor,
             },
             "breaches": {
                 "type": "array",
-                "description": "Every rule that a new password breaks.",
+                "description": "Every rule of the password policy that the new password violates.",
                 "items": {"$ref": "#/components/schemas/Breach"},
             },
             "revision": {"type": "integer", "description": "The current revision of the object."},
             "first": {"type": "integer", "description": "The first audit record that is lost."},
             "last": {"type": "integer", "description": "The last audit record that is lost."},
             "retry_after": {"type": "integer", "description": "Seconds to wait before a retry."},
-            "outcome_unknown": {"type": "boolean", "description": "Whether the write may have been done."},
+            "outcome_unknown": {"type": "boolean", "description": "Whether the write may have been applied."},
         },
     });
     let iam = json!({
@@ -143,8 +148,8 @@ pub(super) fn schemas() -> [(String, Value); 4] {
         "description": "An error, in the form of OAuth (RFC 6749 section 5.2).",
         "required": ["error", "error_description", "timestamp", "path"],
         "properties": {
-            "error": {"type": "string", "description": "Stable, for programs.", "examples": ["invalid_grant"]},
-            "error_description": {"type": "string", "description": "A text for people."},
+            "error": {"type": "string", "description": "A stable, machine-readable error code.", "examples": ["invalid_grant"]},
+            "error_description": {"type": "string", "description": "A human-readable message. It may change between releases."},
             "timestamp": {"type": "string", "format": "date-time"},
             "path": {"type": "string", "description": "The path of the request."},
             "details": {"description": "Everything that is wrong with the request.", "allOf": [texts]},

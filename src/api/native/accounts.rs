@@ -23,9 +23,9 @@ use crate::secret::Secret;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(POST "/v1/accounts", open => create)
-            .write("createAccount", "Opens an account with its root user")
+            .write("createAccount", "Creates an account (tenant) with its root user")
             .about(
-                "The root user may do everything in the account. No other root user can have the same e-mail address.",
+                "The root user may do everything in the account. No other root user can have the same email address.",
             )
             .takes::<NewAccount>(
                 json!({"email": "admin@example.com", "password": "SecurePass123", "first_name": "Alice"}),
@@ -43,7 +43,7 @@ pub(super) fn operations() -> Vec<Operation> {
             )
             .gives_schema(jwks_schema()),
         route!(POST "/v1/accounts/{account}/signing-keys", Writer<WriteKeys> => rotate)
-            .write("rotateSigningKey", "Replaces the key that signs the account's tokens")
+            .write("rotateSigningKey", "Rotates the key that signs the account's tokens")
             .about(
                 "The new key signs after a minute, so that services can get it first. Tokens with the old signature stay \
                  valid until they expire. If the old key has leaked, set `immediately`: the new key signs at once, and all \

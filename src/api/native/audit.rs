@@ -24,13 +24,13 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/accounts/{account}/audit", Reader<ReadAudit> => list)
             .read("listAudit", "Reads an audit log")
             .about(
-                "Each record has the hash of the one before, so a missing or changed record can be detected. A page \
-                 looks at a limited part of the log: with a filter, it can be short or empty and still have a \
-                 `next`. Permission checks appear in the log about 0.2 s later. Of the token refreshes of a session, \
-                 the log has only the first of each day (UTC) and those from a new address or program \
-                 (`session.refresh`). If records are lost, because no node has them any more, a page ends before \
-                 them. The next one is refused with status 410 and the code `records_lost`; `first` and `last` are \
-                 the numbers of the lost records. Read on with `after`.",
+                "Each record contains the hash of the previous one, so a missing or changed record can be \
+                 detected. A page scans a limited part of the log: with a filter, it can be short or empty and \
+                 still have a `next`. Permission checks appear in the log about 0.2 s later. Of a session's token \
+                 refreshes, the log has only the first of each day (UTC) and those from a new IP address or user \
+                 agent (`session.refresh`). If records are lost on all nodes, a page ends before them, and the \
+                 next page fails with status 410 and the code `records_lost`; `first` and `last` are the sequence \
+                 numbers of the lost records. Continue with `after`.",
             )
             .query::<AuditQuery>()
             .lists::<RecordView>(),
@@ -40,7 +40,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives::<HeadView>(),
         route!(GET "/v1/cluster/audit", operator => list_for_operator)
             .read("listClusterAudit", "Reads an audit log, as an operator")
-            .about("That of an account, or the cluster's own, for events that belong to no account.")
+            .about("The log of an account, or the cluster's own log, for events that belong to no account.")
             .query::<OperatorAuditQuery>()
             .lists::<RecordView>()
             .refuses(&[404]),
@@ -284,7 +284,7 @@ impl AuditQuery {
         let paging = PageQuery { limit: self.limit.clone(), cursor: self.cursor.clone() };
         let cursor = paging.after()?;
         if cursor.is_some() && self.after.is_some() {
-            return Err(Problem::bad_request("invalid_value", "Give cursor or after, not both."));
+            return Err(Problem::bad_request("invalid_value", "Send cursor or after, not both."));
         }
         Ok(ParsedQuery {
             since: moment("since", self.since.as_deref())?,
@@ -376,7 +376,10 @@ fn moment(name: &str, text: Option<&str>) -> Result<Option<Timestamp>, Problem> 
     let zone = text.rsplit_once(' ').filter(|(local, _)| local.len() > DATE_LENGTH);
     let text = zone.map_or_else(|| text.to_owned(), |(local, zone)| format!("{local}+{zone}"));
     let at = parse_rfc3339(&text).ok_or_else(|| {
-        let rule = format!("{name} is a moment, such as 2026-01-31T12:00:00Z or 2026-01-31T13:00:00+01:00.");
+        let rule = format!(
+            "{name} must be an RFC 3339 timestamp, such as 2026-01-31T12:00:00Z or \
+            2026-01-31T13:00:00+01:00."
+        );
         Problem::bad_request("invalid_value", rule)
     })?;
     Ok(Some(Timestamp(at.0)))

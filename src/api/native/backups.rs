@@ -24,9 +24,9 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/cluster/backup", operator => save)
             .local("saveBackup", "Saves a backup of everything, or of one account")
             .about(
-                "All data of the revision in the header `Conclave-Revision`, encrypted with the cluster's key. A reply that \
-                 was cut off looks complete: check the backup with `conclave backup verify`. A node that still copies old \
-                 audit records from other nodes refuses with status 409.",
+                "All data at the revision in the header `Conclave-Revision`, encrypted with the cluster's key. A \
+                 truncated response looks complete: check the backup with `conclave backup verify`. A node that \
+                 is still copying archived audit records from other nodes responds with status 409.",
             )
             .stamped()
             .query::<BackupQuery>()
@@ -81,7 +81,7 @@ async fn save(api: &Api, call: &Call) -> Answer {
 async fn restore(api: &Api, call: &Call, account: &str) -> Answer {
     let account = account_id(account)?;
     let Some(upload) = &call.context.upload else {
-        return Err(Problem::bad_request("no_backup", "The body is a backup."));
+        return Err(Problem::bad_request("no_backup", "The body must be a backup."));
     };
     let Restored { backup_revision, backup_created, rows, revision } =
         api.app.restore_account(account, upload.into_parts(), call.origin()).await.map_err(not_restored)?;
@@ -96,7 +96,7 @@ async fn restore(api: &Api, call: &Call, account: &str) -> Answer {
 }
 
 fn not_restored(error: NotRestored) -> Problem {
-    let detail = format!("{error}. The account is as it was.");
+    let detail = format!("{error}. The account is unchanged.");
     match error {
         NotRestored::Unusable(_) => Problem::bad_request("backup_unusable", detail),
         NotRestored::OtherAccount(_) => Problem::bad_request("backup_of_another_account", detail),

@@ -29,12 +29,12 @@ pub(super) fn operations() -> Vec<Operation> {
             .query::<Question>()
             .gives::<Verdict>(),
         route!(POST "/v1/accounts/{account}/check", Asker<Check> => check_body)
-            .read("checkInBody", "Checks the same, with the names in the body")
+            .read("checkInBody", "Checks a permission, with the names in the body")
             .about("For names that should not appear in the logs of proxies.")
             .takes::<Question>(question)
             .gives::<Verdict>(),
         route!(POST "/v1/accounts/{account}/check/batch", Asker<Check> => check_many)
-            .read("checkMany", "Makes up to 200 checks at once")
+            .read("checkMany", "Runs up to 200 permission checks at once")
             .takes::<Batch>(batch)
             .gives::<Verdicts>(),
         route!(GET "/v1/accounts/{account}/who-can", Reader<Check> => who_can)

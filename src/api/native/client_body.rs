@@ -337,8 +337,7 @@ pub(super) fn settings_of(
     if let Some(grants) = patch.grant_types {
         let is_program = grants.iter().any(|grant| matches!(grant, GrantRequest::ClientCredentials));
         if is_program && !matches!(patch.service_account, Patch::Set(_)) {
-            let how =
-                "`client_credentials` needs `service_account`: the service account that the client acts as";
+            let how = "`client_credentials` requires `service_account`: the service account that the client acts as";
             return Err(Rejection::invalid("grant_types", how).into());
         }
         settings.push(ClientSetting::Grants(grants.into_iter().filter_map(GrantRequest::stored).collect()));
@@ -364,7 +363,7 @@ pub(super) fn settings_of(
         (Patch::Keep, Patch::Keep) => {}
         (Patch::Set(keys), _) => {
             if keys.get("keys").is_none_or(|keys| !keys.is_array()) {
-                return Err(Rejection::invalid("jwks", "a key set has the form {\"keys\": [...]}").into());
+                return Err(Rejection::invalid("jwks", "a JWKS must have the form {\"keys\": [...]}").into());
             }
             settings.push(ClientSetting::Keys(ClientKeys::Inline(keys.to_string())));
         }
@@ -447,7 +446,9 @@ fn lifetime(
         Patch::Set(seconds) if (60..=most).contains(&seconds) => {
             Ok(Some(setting(Some(Lifetime::from_secs(seconds)))))
         }
-        Patch::Set(_) => Err(Rejection::invalid(field, &format!("a token is good for 60 to {most} seconds"))),
+        Patch::Set(_) => {
+            Err(Rejection::invalid(field, &format!("a token lifetime must be 60 to {most} seconds")))
+        }
     }
 }
 
@@ -467,7 +468,7 @@ fn uris(texts: &[String], field: &str) -> Result<Vec<RedirectUri>, Rejection> {
 /// An address that nodes send requests to.
 fn https(text: &str, field: &str) -> Result<RedirectUri, Rejection> {
     let uri = RedirectUri::parse(text).ok().filter(|_| text.starts_with("https://"));
-    uri.ok_or_else(|| Rejection::invalid(field, "an address that nodes ask begins with https://"))
+    uri.ok_or_else(|| Rejection::invalid(field, "a URL that the nodes call must begin with https://"))
 }
 
 /// A page that users are linked to: never a script.
@@ -475,6 +476,6 @@ pub(super) fn web_page(text: &str, field: &str) -> Result<Label, Rejection> {
     let is_web = text.starts_with("https://") || text.starts_with("http://");
     let page = Label::parse(text).ok().filter(|_| is_web && !text.contains(char::is_whitespace));
     page.ok_or_else(|| {
-        Rejection::invalid(field, "a page begins with https:// or http:// and has at most 200 characters")
+        Rejection::invalid(field, "a URL must begin with https:// or http:// and have at most 200 characters")
     })
 }

@@ -31,10 +31,11 @@ pub(super) fn operations() -> Vec<Operation> {
             .query::<PageQuery>()
             .lists::<ClientView>(),
         route!(POST "/v1/accounts/{account}/clients", Writer<WriteClients> => create)
-            .write("createClient", "Makes a client: an application that signs its users in here")
+            .write("createClient", "Creates a client: an application that signs its users in with OIDC")
             .about(
-                "Give issuer, id and secret to the OpenID Connect library of the application. The secret is shown in this \
-                 reply and never again. Browser, mobile and command-line applications are `public` and have none.",
+                "Configure the application's OpenID Connect library with the issuer, client ID and secret. The \
+                 secret is shown only in this response. Browser, mobile and command-line applications are \
+                 `public` and have no secret.",
             )
             .takes::<ClientRequest>(new)
             .creates::<Created<'_>>()
@@ -55,8 +56,8 @@ pub(super) fn operations() -> Vec<Operation> {
             .about("It does not show the secrets themselves. The first one was created with the client.")
             .lists::<SecretView>(),
         route!(POST "/v1/accounts/{account}/clients/{client}/secrets", Writer<WriteClients> => add_secret, client)
-            .write("createClientSecret", "Makes another secret of a client")
-            .about("Those before stay good until they are revoked.")
+            .write("createClientSecret", "Creates another client secret")
+            .about("Existing secrets stay valid until they expire or are revoked.")
             .may_take::<SecretRequest>(json!({"label": "since March", "expires_in": 31_536_000}))
             .hands_out::<NewSecretView<'_>>(),
         route!(DELETE "/v1/accounts/{account}/clients/{client}/secrets/{key}", Writer<WriteClients> => revoke_secret, client, key)
@@ -214,7 +215,7 @@ async fn add_secret(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &
     let Writer { caller, request, .. } = by;
     let SecretRequest { label, expires_in } = call.json_or_default()?;
     if expires_in.is_some_and(|seconds| !(1..=MAX_SECRET_SECS).contains(&seconds)) {
-        let how = "a secret is valid for 1 to 315360000 seconds, or until it is revoked";
+        let how = "a secret must be valid for 1 to 315360000 seconds, or until it is revoked";
         return Err(Rejection::invalid("expires_in", how).into());
     }
     let label = given(label.as_deref(), Label::parse)?;

@@ -23,7 +23,8 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/members", operator => members)
             .local("listMembers", "Shows the members of the cluster")
-            .about("Works without a leader too. If a member does not answer within two seconds, some fields are missing.")
+            .about("Works without a leader too. If a member does not respond within two seconds, some fields are \
+                missing.")
             .stamped()
             .gives::<MembersView>(),
         route!(GET "/v1/cluster/accounts", operator => list_accounts)

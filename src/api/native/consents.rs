@@ -19,15 +19,15 @@ use crate::domain::{Action, Principal, Reply};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/users/{user}/consents", ReaderOf<ReadClients> => list)
-            .read("listUserConsents", "Lists the clients that use a user's account")
+            .read("listUserConsents", "Lists a user's consents")
             .about(
-                "These are the clients that the user has allowed something, and those that do not have to ask and that the \
-                 user is signed in to.",
+                "The clients that the user has consented to, and those that need no consent and that the user is \
+                 signed in to.",
             )
             .lists::<ConsentView>(),
         route!(DELETE "/v1/accounts/{account}/users/{user}/consents/{client}", Writer<OrOwn<WriteClients>> => withdraw, user, client)
-            .write("withdrawUserConsent", "Withdraws what a user has allowed a client, and ends the user's sessions there")
-            .about("If the client has to ask, it asks again at the next sign-in.")
+            .write("withdrawUserConsent", "Revokes a user's consent for a client, and ends the user's sessions with it")
+            .about("If the client requires consent, the user is asked again at the next sign-in.")
             .gives::<Changed>(),
     ]
 }

@@ -18,16 +18,16 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/accounts/{account}/users/{user}/devices", ReaderOf<ReadUsers> => list)
             .read("listDevices", "Lists the remembered devices of a user")
             .about(
-                "On these, the user has chosen not to be asked for a second factor for some days: on the sign-in pages, or with \
-                 `remember` in a request.",
+                "Devices on which the user skips MFA for some days, chosen on the hosted pages or with `remember` \
+                 in a request.",
             )
             .lists::<DeviceView>(),
         route!(DELETE "/v1/accounts/{account}/users/{user}/devices", Writer<OrOwn<WriteUsers>> => remove_all, user)
             .write("removeDevices", "Removes all remembered devices of a user")
-            .about("The next sign-in on each of them asks for the second factor again. Sessions go on."),
+            .about("The next sign-in on each of them requires MFA again. Sessions continue."),
         route!(DELETE "/v1/accounts/{account}/users/{user}/devices/{device}", Writer<OrOwn<WriteUsers>> => remove, user, device)
             .write("removeDevice", "Removes a remembered device")
-            .about("The next sign-in on it asks for the second factor again. Sessions go on."),
+            .about("The next sign-in on it requires MFA again. Sessions continue."),
     ]
 }
 

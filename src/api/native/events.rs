@@ -22,20 +22,21 @@ use crate::replica::Consistency;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/events", Reader<ReadAudit> => follow)
-            .read("followEvents", "Follows the audit log of changes and sign-ins")
+            .read("followEvents", "Streams the audit log of changes and sign-ins")
             .about(
-                "The reply does not end: each new record comes as a server-sent event, with the record as JSON in `data`. None is \
-                 left out or comes twice. If the connection ends, connect again, to any node, with the last `id` in the header \
-                 `Last-Event-ID` (browsers do that) or in `after`. Other events have names. `reset`: the cluster was restored \
-                 from a backup and does not know that id; `newest` is the id that the feed goes on behind, so read again what \
-                 you need. `gap`: the records between the numbers `after` and `oldest` were deleted meanwhile. `end`: do not connect \
-                 again, because of `reason`. Every 15 s, an `id` without `data` shows that the connection works. You can have 20 \
+                "The response does not end: each new record arrives as a server-sent event (SSE), with the record \
+                 as JSON in `data`. None is skipped or repeated. If the connection ends, reconnect to any node \
+                 with the last `id` in the header `Last-Event-ID` (browsers do that) or in `after`. Other events \
+                 have names. `reset`: the cluster was restored from a backup and does not know that ID; the feed \
+                 continues after `newest`, so reload what you need. `gap`: the records between the sequence \
+                 numbers `after` and `oldest` were deleted in the meantime. `end`: do not reconnect; `reason` \
+                 says why. Every 15 s, an `id` without `data` serves as a keep-alive. Each caller can have 20 \
                  feeds on a node.",
             )
             .query::<EventsQuery>()
             .gives_text(FORMAT),
         route!(GET "/v1/cluster/events", operator => follow_cluster)
-            .read("followClusterEvents", "Follows the cluster's own audit log, as an operator")
+            .read("followClusterEvents", "Streams the cluster's own audit log, as an operator")
             .about("For events that belong to no account. Otherwise like the events of an account.")
             .query::<EventsQuery>()
             .gives_text(FORMAT),
@@ -120,7 +121,8 @@ pub(in crate::api) async fn open(api: &Api, call: &Call, account: AccountId, lis
 }
 
 fn not_an_id() -> Problem {
-    let how = "`after` and `Last-Event-ID` are the `id` of an event, such as 88213-5f0c2a9e, or the number of a record.";
+    let how = "`after` and `Last-Event-ID` must be the `id` of an event, such as 88213-5f0c2a9e, or the sequence \
+        number of a record.";
     Problem::bad_request("invalid_event_id", how)
 }
 

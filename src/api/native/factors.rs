@@ -21,43 +21,46 @@ use crate::secret::Secret;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/users/{user}/factors", ReaderOf<ReadUsers> => list)
-            .read("listFactors", "Lists the second factors of a user")
+            .read("listFactors", "Lists the MFA factors of a user")
             .lists::<FactorView>(),
         route!(PATCH "/v1/accounts/{account}/users/{user}/factors/{factor}", Writer<OrOwn<WriteUsers>> => rename, user, factor)
-            .write("renameFactor", "Renames a second factor")
+            .write("renameFactor", "Renames an MFA factor")
             .takes::<FactorPatch>(json!({"label": "Old phone"}))
             .gives::<FactorView>(),
         route!(DELETE "/v1/accounts/{account}/users/{user}/factors/{factor}", Writer<OrOwn<WriteUsers>> => remove, user, factor)
-            .write("removeFactor", "Removes a second factor")
+            .write("removeFactor", "Removes an MFA factor")
             .about(
-                "Without an authenticator app or security key, the password is enough to sign in, even if there is a passkey, \
-                 unless the account requires a second factor. With the last factor, the recovery codes go too.",
+                "Without an authenticator app or security key, the password is enough to sign in, even if there \
+                 is a passkey, unless the account requires MFA. Removing the last factor also deletes the \
+                 recovery codes.",
             ),
         route!(POST "/v1/accounts/{account}/users/{user}/factors/totp", Writer<Varied> => add_totp, user)
-            .write("addAuthenticatorApp", "Adds an authenticator app (TOTP) as a second factor")
+            .write("addAuthenticatorApp", "Enrolls an authenticator app (TOTP) for MFA")
             .about(
-                "Only for yourself. The app reads `qr` (an SVG image) or `uri`, or its user types `secret`; they are shown only \
-                 in this reply. Sign-ins ask for the app after you have confirmed it with a code, within 15 minutes. This needs \
-                 a sign-in that is not older than 10 minutes. The error `email_code_needed` asks for a code from a mail first; \
-                 `email_changed_recently` lasts until the time in `until`.",
+                "Only for yourself. The app scans `qr` (an SVG image) or opens `uri`, or the user types `secret`; \
+                 they are shown only in this response. Confirm the app with a code within 15 minutes; after that, \
+                 sign-ins ask for it. This requires a sign-in within the last 10 minutes. The error \
+                 `email_code_needed` asks for a code from an email first; `email_changed_recently` lasts until \
+                 the time in `until`.",
             )
             .may_take::<TotpRequest>(json!({"label": "Phone"}))
             .hands_out::<NewTotpView<'_>>(),
         route!(POST "/v1/accounts/{account}/users/{user}/factors/{factor}/confirm", Writer<Varied> => confirm, user, factor)
-            .write("confirmAuthenticatorApp", "Confirms an authenticator app with a code that it shows")
+            .write("confirmAuthenticatorApp", "Confirms an authenticator app with its current code")
             .about(
-                "Only for yourself. From now on, sign-ins ask for a code of this app. With the first app, your other sessions and \
-                 earlier recovery codes end.",
+                "Only for yourself. From now on, sign-ins ask for a code from this app. Adding the first app ends \
+                 your other sessions and invalidates old recovery codes.",
             )
             .takes::<Confirmation>(json!({"code": "123456"}))
             .gives::<FactorView>(),
         route!(POST "/v1/accounts/{account}/users/{user}/factors/recovery-codes", Writer<Varied> => new_codes, user)
             .write("createRecoveryCodes", "Creates recovery codes, for users who have lost their app or passkey")
-            .about("Only for yourself. Each code works once. They are shown only in this reply, and replace earlier ones.")
+            .about("Only for yourself. Each code works once. They are shown only in this response, and replace \
+                earlier ones.")
             .hands_out::<RecoveryCodesView<'_>>(),
         route!(POST "/v1/accounts/{account}/users/{user}/factors/reset", Writer<WriteUsers> => reset, user)
-            .write("resetFactors", "Removes all second factors of another user, and ends the user's sessions")
-            .about("For users who have lost all that they had. Make sure that it is really them who ask."),
+            .write("resetFactors", "Resets another user's MFA: removes all factors, and ends the user's sessions")
+            .about("For users who have lost all their factors. Verify the user's identity first."),
     ]
 }
 
@@ -173,7 +176,7 @@ async fn rename(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &s
     let Writer { caller, request, .. } = by;
     let body: FactorPatch = call.json()?;
     let label = given(Some(&body.label), Label::parse)?;
-    let label = label.ok_or_else(|| Rejection::invalid("label", "it has 1 to 200 characters"))?;
+    let label = label.ok_or_else(|| Rejection::invalid("label", "it must have 1 to 200 characters"))?;
     let factor = factor_id(factor)?;
     let user = named(api, call, caller, text).await?;
     let action = Action::Factor(FactorCommand::Rename { user, factor, label });

@@ -29,7 +29,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<GroupView>(),
         route!(POST "/v1/accounts/{account}/groups", Writer<WriteGroups> => create)
             .write("createGroup", "Creates a group")
-            .about("Its name is unique in the account; upper and lower case are equal. A group gives no permissions.")
+            .about("Its name is unique in the account, ignoring case. A group grants no permissions.")
             .takes::<GroupRequest>(new_group)
             .creates::<GroupView>()
             .refuses(&[409]),
@@ -46,7 +46,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("deleteGroup", "Deletes a group; its members stay")
             .guarded(),
         route!(GET "/v1/accounts/{account}/groups/{group}/members", Reader<ReadGroups> => list_members, group)
-            .read("listGroupMembers", "Lists who is in a group")
+            .read("listGroupMembers", "Lists the members of a group")
             .query::<PageQuery>()
             .lists::<PrincipalView>(),
         route!(PUT "/v1/accounts/{account}/groups/{group}/members", Writer<WriteGroups> => set_members, group)

@@ -25,31 +25,32 @@ use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let people = "Ann Lee <ann@example.com>, bob@example.com";
-    let person = json!({"token": "from the link in the mail", "name": "ann", "password": "KettleOnShelf9"});
+    let person = json!({"token": "from the link in the email", "name": "ann", "password": "KettleOnShelf9"});
     vec![
         route!(POST "/v1/accounts/{account}/invitations", Writer<WriteUsers> => invite)
-            .write("inviteUsers", "Invites people by e-mail")
+            .write("inviteUsers", "Invites users by email")
             .about(
-                "At most 100 addresses. Each text in `emails` may hold several, as people paste them from an email or a \
-                 spreadsheet: with names, other columns and a header row. The link in the mail works for 7 days, as long as \
-                 you could give the roles yourself. A new one replaces earlier ones to the same address. An address gets at most \
-                 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An account invites at most \
-                 1,000 people a day. If the cluster has no mail server, the reply has the links, which you hand on yourself.",
+                "At most 100 addresses. Each string in `emails` may hold several, as pasted from an email or a \
+                 spreadsheet: with names, other columns and a header row. The link in the email is valid for 7 \
+                 days, as long as you could assign the roles yourself. A new invitation replaces earlier ones to \
+                 the same address. An address gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the \
+                 addresses beyond that. An account can invite at most 1,000 people a day. If the cluster has no \
+                 SMTP server, the response contains the links, which you pass on yourself.",
             )
             .takes::<NewInvitations>(json!({"emails": [people], "roles": ["developer"]}))
             .hands_out::<SentInvitations>()
             .refuses(&[409]),
         route!(GET "/v1/accounts/{account}/invitations", Reader<ReadUsers> => list)
-            .read("listInvitations", "Lists the invitations that nobody has accepted yet")
+            .read("listInvitations", "Lists the pending invitations")
             .query::<InvitationQuery>()
             .lists::<InvitationView>(),
         route!(DELETE "/v1/accounts/{account}/invitations/{invitation}", Writer<WriteUsers> => withdraw, invitation)
-            .write("withdrawInvitation", "Withdraws an invitation: its link no longer works"),
+            .write("withdrawInvitation", "Revokes an invitation: its link no longer works"),
         route!(POST "/v1/accounts/{account}/invitations/accept", open => accept, account)
-            .write("acceptInvitation", "Creates the user who was invited")
+            .write("acceptInvitation", "Accepts an invitation and creates its user")
             .about(
-                "The user has the e-mail address and the roles of the invitation. If the password breaks rules, the error \
-                 `weak_password` lists them in `breaches`, and the link still works.",
+                "The user has the email address and the roles of the invitation. If the password violates the \
+                 policy, the error `weak_password` lists the rules in `breaches`, and the link still works.",
             )
             .takes::<Invitee>(person)
             .creates::<UserView>()

@@ -14,7 +14,7 @@ use crate::http::problem::Problem;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/keys", operator => status)
-            .local("keyStatus", "Shows how much each key encrypts on this node")
+            .local("keyStatus", "Shows what each key encrypts on this node")
             .about("Only the names of the keys are shown.")
             .stamped()
             .gives::<KeysView>(),

@@ -22,10 +22,10 @@ use crate::leader::Gate;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
-    const TOKEN: &str = "from the link in the mail";
+    const TOKEN: &str = "from the link in the email";
     vec![
         route!(POST "/v1/password-reset", open => ask_root_password)
-            .write("requestRootPasswordReset", "Mails a link for a new password to a root user")
+            .write("requestRootPasswordReset", "Emails a password reset link to a root user")
             .about(
                 "For root users, who sign in without naming their account. Otherwise as \
                  `POST /v1/accounts/{account}/password-reset`.",
@@ -35,10 +35,11 @@ pub(super) fn operations() -> Vec<Operation> {
             .unstamped()
             .refuses(&[409]),
         route!(POST "/v1/accounts/{account}/password-reset", open => ask_password, account)
-            .write("requestPasswordReset", "Mails a link for a new password to a user")
+            .write("requestPasswordReset", "Emails a password reset link to a user")
             .about(
-                "The reply is the same whether there is such a user or not. The link works for 30 minutes. A user gets at \
-                 most 3 of these mails in 15 minutes. After 10 in a day, the next one is sent when the last link has expired.",
+                "The response is the same whether there is such a user or not. The link works for 30 minutes. A \
+                 user gets at most 3 of these emails in 15 minutes. After 10 in a day, the next one is sent when \
+                 the last link has expired.",
             )
             .takes::<PasswordResetRequest>(json!({"login": "dev@example.com"}))
             .accepts::<Accepted>()
@@ -47,26 +48,29 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/password-reset/complete", open => set_password, account)
             .write("completePasswordReset", "Sets a new password with the link, and ends the user's sessions")
             .about(
-                "The user is not signed in: the next sign-in asks for the second factor, if there is one. If the password \
-                 breaks rules, the error `weak_password` lists them in `breaches`, and the link still works.",
+                "The user is not signed in: the next sign-in asks for the MFA factor, if there is one. If the \
+                 password violates the policy, the error `weak_password` lists the rules in `breaches`, and the \
+                 link still works.",
             )
             .takes::<PasswordReset>(json!({"token": TOKEN, "password": "KettleOnShelf9"}))
             .refuses(&[410]),
         route!(POST "/v1/accounts/{account}/users/{user}/password-link", Writer<WriteUsers> => create_link, user)
-            .write("createPasswordLink", "Makes a link for a new password, which you hand on yourself")
+            .write("createPasswordLink", "Creates a password reset link, which you pass on yourself")
             .about(
-                "For users who get no mails. Whoever has the link can choose the user's password, once, within 30 minutes. \
-                 The user needs an e-mail address, which the link does not confirm. For yourself, ask another administrator.",
+                "For users who cannot receive email. Whoever has the link can choose the user's password, once, \
+                 within 30 minutes. The user needs an email address, which the link does not verify. For \
+                 yourself, ask another administrator.",
             )
             .hands_out::<PasswordLink<'_>>()
             .refuses(&[409]),
         route!(PUT "/v1/accounts/{account}/users/{user}/email", Writer<OrOwn<WriteUsers>> => ask_email, user)
-            .write("requestEmail", "Mails a link to an e-mail address, by which the user confirms it")
+            .write("requestEmail", "Emails a verification link to a user's new or current email address")
             .about(
-                "The address changes only then; send the present one to confirm it. The link works for 24 hours, and the \
-                 code beside it for 10 minutes. After a change, the old address gets a link that undoes it, for 7 days, \
-                 unless the user entered it and never confirmed it. The link works only as long as you could request it \
-                 again. A user gets at most 3 of these mails in 15 minutes, and 10 a day.",
+                "The address changes only once it is verified; send the current one to verify it. The link is \
+                 valid for 24 hours, and the code beside it for 10 minutes. After a change, the old address gets \
+                 a link that reverts it, valid for 7 days, unless the user entered that address and never \
+                 verified it. The link works only as long as you could request it again. A user gets at most 3 of \
+                 these emails in 15 minutes, and 10 a day.",
             )
             .takes::<NewEmail>(json!({"email": "grace@example.com"}))
             .accepts::<Accepted>()
@@ -79,15 +83,15 @@ pub(super) fn operations() -> Vec<Operation> {
             )
             .takes::<VerifiedEmail>(json!({"email": "grace@example.com"})),
         route!(POST "/v1/accounts/{account}/email/confirm", open => confirm_email, account)
-            .write("confirmEmail", "Confirms an e-mail address with the link or the code from a mail")
+            .write("confirmEmail", "Verifies an email address with the link or the code from the email")
             .about(
                 "Send either `token`, or `code` with an access token of the user. After 5 wrong codes, only the link works.",
             )
             .takes::<EmailConfirmation>(json!({"token": TOKEN}))
             .refuses(&[401, 409, 410]),
         route!(POST "/v1/accounts/{account}/email/undo", open => undo_email, account)
-            .write("undoEmail", "Gives a user the earlier e-mail address back, and ends the user's sessions")
-            .about("The password no longer works either. A link for a new one is mailed to the address.")
+            .write("undoEmail", "Reverts a change of a user's email address, and ends the user's sessions")
+            .about("This also invalidates the password. A password reset link is emailed to the restored address.")
             .takes::<EmailUndo>(json!({"token": TOKEN}))
             .refuses(&[409, 410]),
     ]
@@ -138,7 +142,7 @@ async fn ask_new_password(
     let language = language.as_ref().map(Label::as_str);
     let request = call.request(account.as_ref().map_or("", AccountId::as_str), "")?;
     api.app.ask_new_password(account, login, language, Gate::SignIn, &request).await?;
-    let message = "If there is such a user with an e-mail address, a mail with a link is on its way.";
+    let message = "If there is such a user with an email address, an email with a link is on its way.";
     Ok(json::reply(StatusCode::ACCEPTED, &Accepted { message }))
 }
 
@@ -205,7 +209,7 @@ async fn ask_email(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text:
     };
     let language = language.as_ref().map(Label::as_str);
     let done = api.app.ask_address(caller, user, email, language, request).await?;
-    let message = "A mail with a link is on its way to the address. It counts when the link is used.";
+    let message = "An email with a link is on its way. The address is verified when the link is used.";
     Ok(reply::at(done.revision, StatusCode::ACCEPTED, &Accepted { message }))
 }
 
@@ -254,7 +258,7 @@ async fn confirm_email(api: &Api, call: &Call, account: &str) -> Answer {
             confirmed.map_err(of_code)?
         }
         (None, None) | (Some(_), Some(_)) => {
-            let rule = "Send the `token` of the link, or the `code` from the mail with an access token.";
+            let rule = "Send the `token` of the link, or the `code` from the email with an access token.";
             return Err(Problem::bad_request("invalid_value", rule).with("field", "token"));
         }
     };
@@ -266,7 +270,8 @@ fn of_code(failure: Failure) -> Problem {
     if failure != Failure::WrongCode {
         return failure.into();
     }
-    let detail = "The code is wrong. Send that of the newest mail; after 5 wrong ones, only its link works.";
+    let detail =
+        "The code is wrong. Send the code from the latest email; after 5 wrong codes, only its link works.";
     Problem::bad_request("wrong_code", detail).with("field", "code")
 }
 

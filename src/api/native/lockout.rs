@@ -16,10 +16,10 @@ use crate::domain::{Action, Principal, Timestamp};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/users/{user}/lockout", ReaderOf<ReadUsers> => show)
-            .read("getLockout", "Shows whether a user is locked, after how many wrong passwords")
+            .read("getLockout", "Shows whether a user is locked out, and the number of failed attempts")
             .about(
-                "Wrong passwords are counted separately for each IP address from which the user has signed in before, so \
-                 strangers cannot lock the user out there. Wrong codes of second factors are counted together.",
+                "Wrong passwords are counted separately for each IP address from which the user has signed in \
+                 before, so strangers cannot lock the user out there. Wrong MFA codes are counted together.",
             )
             .gives::<LockoutView>(),
         route!(DELETE "/v1/accounts/{account}/users/{user}/lockout", Writer<WriteUsers> => unlock, user)

@@ -15,7 +15,7 @@ use crate::domain::{Action, Principal, Reply, RoleName, membership, role};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/roles/{role}/members", Reader<ReadRoles> => list_members, role)
-            .read("listRoleMembers", "Lists who has a role")
+            .read("listRoleMembers", "Lists the members of a role")
             .query::<PageQuery>()
             .lists::<PrincipalView>(),
         route!(GET "/v1/accounts/{account}/users/{user}/roles", ReaderOf<ReadUsers> => list)
@@ -25,28 +25,28 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("listServiceAccountRoles", "Lists the roles of a service account")
             .lists_names(),
         route!(PUT "/v1/accounts/{account}/users/{user}/roles/{role}", Writer<AssignRoles> => assign, "users", user, role)
-            .write("assignUserRole", "Gives a user a role")
+            .write("assignUserRole", "Assigns a role to a user")
             .about("If it has the role already, `changed` is `false`.")
             .gives::<Changed>(),
         route!(PUT "/v1/accounts/{account}/service-accounts/{service}/roles/{role}", Writer<AssignRoles> => assign, "service-accounts", service, role)
-            .write("assignServiceAccountRole", "Gives a service account a role")
+            .write("assignServiceAccountRole", "Assigns a role to a service account")
             .about("If it has the role already, `changed` is `false`.")
             .gives::<Changed>(),
         route!(DELETE "/v1/accounts/{account}/users/{user}/roles/{role}", Writer<AssignRoles> => unassign, "users", user, role)
-            .write("unassignUserRole", "Takes a role from a user")
-            .about("After the reply, this holds on every node.")
+            .write("unassignUserRole", "Removes a role from a user")
+            .about("The change is in effect on every node before the response.")
             .gives::<Changed>(),
         route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/roles/{role}", Writer<AssignRoles> => unassign, "service-accounts", service, role)
-            .write("unassignServiceAccountRole", "Takes a role from a service account")
-            .about("After the reply, this holds on every node.")
+            .write("unassignServiceAccountRole", "Removes a role from a service account")
+            .about("The change is in effect on every node before the response.")
             .gives::<Changed>(),
         route!(GET "/v1/accounts/{account}/users/{user}/permissions", ReaderOf<ReadUsers> => list_permissions)
             .read("listUserPermissions", "Lists the permissions of a user")
-            .about("As written in the roles: a `*` at the end stands for any text. The root user has `*`.")
+            .about("As written in the roles: a trailing `*` is a wildcard. The root user has `*`.")
             .lists_names(),
         route!(GET "/v1/accounts/{account}/service-accounts/{service}/permissions", ReaderOf<ReadUsers> => list_permissions)
             .read("listServiceAccountPermissions", "Lists the permissions of a service account")
-            .about("As written in the roles: a `*` at the end stands for any text. The root user has `*`.")
+            .about("As written in the roles: a trailing `*` is a wildcard. The root user has `*`.")
             .lists_names(),
     ]
 }

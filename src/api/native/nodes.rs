@@ -18,20 +18,20 @@ use crate::http::problem::Problem;
 pub(super) fn operations() -> Vec<Operation> {
     let changes = [
         route!(POST "/v1/cluster/members/{node}/promote", operator => promote)
-            .local("promoteMember", "Makes a learner a voter")
+            .local("promoteMember", "Promotes a learner to a voter")
             .about("Its data must be up to date."),
         route!(POST "/v1/cluster/members/{node}/demote", operator => demote)
-            .local("demoteMember", "Makes a voter a learner")
-            .about("It still has all data and serves requests, but it does not count for a majority."),
+            .local("demoteMember", "Demotes a voter to a learner")
+            .about("It still replicates all data and serves requests, but does not count toward the quorum."),
         route!(POST "/v1/cluster/members/{node}/replace", operator => replace)
             .local("replaceMember", "Replaces a voter with another member")
-            .about("Makes the other member a voter, then removes the node.")
+            .about("Promotes the other member, then removes the node.")
             .takes::<Replacement>(json!({"with": 4})),
         route!(DELETE "/v1/cluster/members/{node}", operator => remove)
             .local("removeMember", "Removes a node from the cluster")
-            .about("Its id is never used again. This is refused if the cluster would have no majority."),
+            .about("Its ID is never reused. This is rejected if the cluster would lose its quorum."),
         route!(POST "/v1/cluster/step-down", operator => step_down)
-            .local("stepDown", "Makes another voter the leader")
+            .local("stepDown", "Transfers leadership to another voter")
             .about("By default, the one with the newest data.")
             .may_take::<Successor>(json!({"to": 2})),
     ]
@@ -42,13 +42,14 @@ pub(super) fn operations() -> Vec<Operation> {
             .about("Expired ones are listed for some time.")
             .gives::<Certificates>(),
         route!(POST "/v1/cluster/members/{node}/certificates/rotate", operator => rotate)
-            .local("rotateCertificate", "Replaces the certificate of a node, and its key")
+            .local("rotateCertificate", "Rotates a node's certificate and private key")
             .stamped()
             .gives::<Rotated>()
             .refuses(&[400, 409, 503]),
         route!(POST "/v1/cluster/members/{node}/certificates/revoke", operator => revoke)
             .local("revokeCertificates", "Revokes all certificates of a node")
-            .about("If the node answers, it gets a new certificate first. Otherwise, it can no longer connect to the others.")
+            .about("If the node responds, it gets a new certificate first. Otherwise, it can no longer connect to \
+                the others.")
             .stamped()
             .gives::<Revoked>()
             .refuses(&[400, 404, 409, 503]),
@@ -117,7 +118,7 @@ struct Revoked {
 }
 
 fn node_of(call: &Call) -> Result<u64, Problem> {
-    let bad = || Problem::bad_request("invalid_node", "A node is named by its number, from 1.");
+    let bad = || Problem::bad_request("invalid_node", "A node ID is an integer from 1.");
     call.parameter("node").parse().ok().filter(|node| *node > 0).ok_or_else(bad)
 }
 

@@ -31,19 +31,20 @@ use conclave_cluster::state::View;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/openid", Reader<ReadClients> => show_settings)
-            .read("getOpenIdSettings", "Shows which applications may register themselves, and how the pages look")
+            .read("getOpenIdSettings", "Shows the OIDC settings: dynamic client registration and branding")
             .gives_tagged::<SettingsView>(),
         route!(PATCH "/v1/accounts/{account}/openid", Writer<WriteSettings> => change_settings)
-            .write("updateOpenIdSettings", "Changes which applications may register themselves, and how the pages look")
+            .write("updateOpenIdSettings", "Changes the OIDC settings: dynamic client registration and branding")
             .about("`mcp` is for AI agents and editors that connect to MCP servers.")
             .guarded()
             .takes::<SettingsPatch>(json!({"mcp": "on"}))
             .gives_tagged::<SettingsView>(),
         route!(POST "/v1/accounts/{account}/openid/rotate-keys", Writer<WriteKeys> => rotate_keys)
-            .write("rotateOpenIdKeys", "Replaces the keys that sign tokens for applications")
+            .write("rotateOpenIdKeys", "Rotates the keys that sign OIDC tokens")
             .about(
-                "New keys are published ten minutes before they sign, so nobody notices. After a leak, `immediately` makes \
-                 the old ones worthless at once, and with them all access tokens; applications refresh theirs.",
+                "New keys are published ten minutes before they sign, so applications are not affected. After a \
+                 leak, `immediately` invalidates the old keys and all access tokens at once; applications then \
+                 refresh their tokens.",
             )
             .takes::<Rotation>(json!({"immediately": false}))
             .gives::<Changed>(),
@@ -54,8 +55,8 @@ pub(super) fn operations() -> Vec<Operation> {
 pub(super) fn cluster_operations() -> Vec<Operation> {
     vec![
         route!(PUT "/v1/cluster/openid", operator => set_base)
-            .local("setOpenIdBase", "Sets the address that applications and browsers reach the cluster at")
-            .about("All issuers begin with it. `null` switches OpenID Connect off.")
+            .local("setOpenIdBase", "Sets the cluster's URL, at which applications and browsers reach it")
+            .about("All issuers begin with it. `null` disables OpenID Connect.")
             .stamped()
             .takes::<BaseRequest>(json!({"base": "https://id.example.com"}))
             .refuses(&[400, 404, 409, 503])
@@ -150,7 +151,7 @@ fn own_page(text: &str, field: &str) -> Result<Label, Rejection> {
     if text.starts_with("https://") {
         return web_page(text, field);
     }
-    Err(Rejection::invalid(field, "a page that sign-in pages link to begins with https://"))
+    Err(Rejection::invalid(field, "a URL that the hosted pages link to must begin with https://"))
 }
 
 /// `#1f5f4a`, or without the `#`.
@@ -158,9 +159,9 @@ fn color_of(text: &str) -> Result<[u8; 3], Rejection> {
     let digits = text.trim().trim_start_matches('#');
     let is_color = digits.len() == 6 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
     let number = u32::from_str_radix(digits, 16).ok().filter(|_| is_color);
-    let [_, color @ ..] = number
-        .map(u32::to_be_bytes)
-        .ok_or_else(|| Rejection::invalid("color", "a colour has six hexadecimal digits, like #1f5f4a"))?;
+    let [_, color @ ..] = number.map(u32::to_be_bytes).ok_or_else(|| {
+        Rejection::invalid("color", "a color must have six hexadecimal digits, like #1f5f4a")
+    })?;
     Ok(color)
 }
 
@@ -294,7 +295,7 @@ fn labels(texts: &[String]) -> Result<Vec<Label>, Rejection> {
 /// A language that the pages support.
 pub(super) fn language_of(tag: &str) -> Result<Label, Rejection> {
     let known = languages().find(|known| known.eq_ignore_ascii_case(tag));
-    let all = || format!("the pages are in {}", languages().collect::<Vec<_>>().join(", "));
+    let all = || format!("the hosted pages are available in {}", languages().collect::<Vec<_>>().join(", "));
     Label::parse(known.ok_or_else(|| Rejection::invalid("language", &all()))?)
 }
 
@@ -388,14 +389,14 @@ fn unconfirmed(passkeys: usize) -> Problem {
         String::new()
     } else {
         format!(
-            "Passkeys that stop working: {passkeys}. Users without another second factor sign in with their password alone \
-             until they add a new one. "
+            "Passkeys that stop working: {passkeys}. Users without another MFA factor sign in with their password \
+             alone until they add a new one. "
         )
     };
     let how = format!(
-        "The cluster has another address, root account or passkey domain already. With another address or root account, \
-         issuers change, and each application concerned needs its new one. {passkeys}To do so, send `\"confirm\": true` \
-         (`--confirm` on the command line)."
+        "The cluster already has another URL, root account or passkey domain. Another URL or root account changes \
+         issuers, and each affected application must be reconfigured. {passkeys}To proceed, send `\"confirm\": \
+         true` (`--confirm` on the command line)."
     );
     Problem::conflict("confirmation_needed", how)
 }
@@ -418,8 +419,7 @@ fn base_url(text: &str) -> Result<Label, Problem> {
         && text
             .split_once("://")
             .is_some_and(|(scheme, host)| matches!(scheme, "http" | "https") && !host.contains(['/', '?']));
-    let how =
-        "`base` is an address without a path, like https://id.example.com; http is for this machine only.";
+    let how = "`base` must be a URL without a path, like https://id.example.com; http is allowed only for loopback hosts.";
     let base = Label::parse(text).ok().filter(|_| is_good);
     base.ok_or_else(|| Problem::bad_request("invalid_value", how).with("field", "base"))
 }

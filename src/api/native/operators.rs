@@ -13,15 +13,18 @@ use crate::domain::{AccountId, UserId, named, user};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/operators", operator => list)
-            .read("listOperators", "Lists the users who may see the cluster in the console")
+            .read("listOperators", "Lists the operators: users who may view the cluster in the console")
             .gives::<Operators>(),
         route!(PUT "/v1/cluster/operators/{user}", operator => set)
-            .write("setOperator", "Lets a user see the cluster in the console, or change it too")
-            .about("Only users of the account `default` can be operators. No role there makes one.")
+            .write(
+                "setOperator",
+                "Grants a user operator rights, to view or manage the cluster in the console",
+            )
+            .about("Only users of the account `default` can be operators. No role grants these rights.")
             .takes::<NewOperator>(json!({"rights": "operate"}))
             .refuses(&[404, 409]),
         route!(DELETE "/v1/cluster/operators/{user}", operator => remove)
-            .write("removeOperator", "Shows a user nothing of the cluster any more")
+            .write("removeOperator", "Revokes a user's operator rights")
             .refuses(&[404, 409]),
     ]
 }

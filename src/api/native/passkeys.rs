@@ -31,8 +31,8 @@ pub(super) fn sign_in_operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/sign-in/passkey", open => sign_in, account)
             .write("signInWithPasskey", "Signs a user in with a passkey")
             .about(
-                "If the code of the error is `sign_in_expired`, ask for new options. A passkey is also a second factor, so nothing \
-                 else is asked for. A security key only follows a password.",
+                "If the error code is `sign_in_expired`, request new options. A passkey also satisfies MFA, so no \
+                 other factor is asked for. A security key works only after a password.",
             )
             .takes::<Used>(used)
             .gives::<TokensView<'_>>()
@@ -48,12 +48,13 @@ pub(super) fn operations() -> Vec<Operation> {
     });
     vec![
         route!(POST "/v1/accounts/{account}/users/{user}/factors/passkeys/options", Writer<Varied> => registration_options, user)
-            .local("getNewPasskeyOptions", "Begins to add a passkey or a security key")
+            .local("getNewPasskeyOptions", "Begins the WebAuthn registration of a passkey or a security key")
             .about(
-                "Only for yourself, and only in web applications at the address of this cluster. This needs a sign-in that is not \
-                 older than 10 minutes; where sign-ins ask for a second factor, one with it that is not older than 5 minutes. \
-                 The error `email_code_needed` asks for a code from a mail first; `email_changed_recently` lasts until the time \
-                 in `until`. Give `publicKey` to the browser, and add within 5 minutes what it makes.",
+                "Only for yourself, and only in web applications at the cluster's URL. This requires a sign-in \
+                 within the last 10 minutes; if the user's sign-ins require MFA, it requires MFA within the last \
+                 5 minutes. The error `email_code_needed` asks for a code from an email first; \
+                 `email_changed_recently` lasts until the time in `until`. Pass `publicKey` to the browser, and \
+                 submit the resulting credential within 5 minutes.",
             )
             .may_take::<NewPasskeyRequest>(json!({"security_key": true}))
             .gives::<OptionsView>()
@@ -61,18 +62,18 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/users/{user}/factors/passkeys", Writer<Varied> => add, user)
             .write("addPasskey", "Adds a passkey or a security key")
             .about(
-                "Only for yourself. A passkey signs you in without a password, and is a second factor after one. A security key \
-                 is only a second factor, and sign-ins ask for it from now on. With the first one, your other sessions and \
-                 earlier recovery codes end.",
+                "Only for yourself. A passkey signs you in without a password, and is an MFA factor after one. A \
+                 security key is only an MFA factor, and sign-ins ask for it from now on. Adding the first one \
+                 ends your other sessions and invalidates old recovery codes.",
             )
             .takes::<Made>(made)
             .hands_out::<FactorView>(),
     ]
 }
 
-const HERE_ONLY: &str = "Browsers use passkeys only at the address of this cluster, so this is for web applications there. \
-Others sign their users in by OpenID Connect. With the `flow` of a sign-in whose password was right, the browser offers the \
-passkeys and security keys of that user.";
+const HERE_ONLY: &str = "Browsers use passkeys only at the cluster's URL, so this is for web applications served \
+    there. Other applications sign their users in with OpenID Connect. With the `flow` of a sign-in whose \
+    password was correct, the browser offers that user's passkeys and security keys.";
 
 /// `flow` is that of an error `second_factor_required`. Without it, the user needs no password.
 #[derive(Default, Deserialize, ToSchema)]
@@ -148,7 +149,7 @@ async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
     let tokens = api.app.sign_in_with_passkey(account, flow.expose(), &credential, &terms, &request).await;
     match tokens {
         Err(failure) if is_over(&failure) => {
-            let detail = "This sign-in took longer than 10 minutes, or is finished. Ask for new options.";
+            let detail = "This sign-in took longer than 10 minutes, or is finished. Request new options.";
             Err(Problem::unauthenticated("sign_in_expired", detail))
         }
         Ok(tokens) if remember => remembered(api, call, &tokens, device.as_ref(), &request).await,

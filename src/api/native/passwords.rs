@@ -37,14 +37,14 @@ pub(super) fn operations() -> Vec<Operation> {
                 "Changes a password without a token, and ends all sessions of the user",
             )
             .about(
-                "For users whose password has expired, so that they cannot sign in. Limits, errors and audit records are \
-                 those of a sign-in. Users with a second factor get `second_factor_required`: they change the password when they \
-                 are signed in, or on the page that the error names.",
+                "For users whose password has expired, so that they cannot sign in. Limits, errors and audit \
+                 records are those of a sign-in. Users with MFA get `second_factor_required`: they change the \
+                 password when they are signed in, or on the page that the error names.",
             )
             .takes::<Change>(passwords)
             .refuses(&[401, 412]),
         route!(POST "/v1/accounts/{account}/password-strength", Signed => judge)
-            .read("judgePassword", "Rates the strength of a password, and lists the rules that it breaks")
+            .read("judgePassword", "Rates the strength of a password, and lists the policy rules that it violates")
             .about("The password is not stored, and not compared with earlier ones.")
             .takes::<Question>(question)
             .gives::<Judgement>(),

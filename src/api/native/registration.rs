@@ -22,9 +22,9 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/register", open => register, account)
             .write("registerUser", "Registers the caller as a user")
             .about(
-                "The account's setting `registration` must be open; it also says which roles the user gets. Otherwise, \
-                 and if there is no such account, the status is 403 (`registration_closed`). If the password breaks rules, \
-                 the error `weak_password` lists them in `breaches`.",
+                "The account's setting `registration` must be open; it also lists the roles that the user is \
+                 assigned. Otherwise, and if there is no such account, the status is 403 (`registration_closed`). \
+                 If the password violates the policy, the error `weak_password` lists the rules in `breaches`.",
             )
             .takes::<Registration>(person)
             .creates::<UserView>()
@@ -57,7 +57,9 @@ impl Registration {
         };
         // The log refuses this too, but only after the password was hashed.
         if person.name.is_none() && person.email.is_none() {
-            return Err(Rejection::invalid("name", "a user has a name, an e-mail address, or both").into());
+            return Err(
+                Rejection::invalid("name", "a user must have a username, an email address, or both").into()
+            );
         }
         Ok(person)
     }

@@ -18,22 +18,23 @@ use crate::secret::Secret;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(POST "/v1/cluster/accounts/{account}/reopen", operator => reopen, account)
-            .write("reopenAccount", "Opens a closed account again")
+            .write("reopenAccount", "Reopens a closed account")
             .about(
-                "Possible for 30 days. Users, roles, API keys and settings are as before; all users must sign in again. The \
-                 root user has the old password and e-mail address, unless the body has new ones. If another root user has \
-                 the address now, a new one is needed.",
+                "Possible for 30 days. Users, roles, API keys and settings are as before; all users must sign in \
+                 again. The root user has the old password and email address, unless the body has new ones. If \
+                 another root user has the address now, a new one is needed.",
             )
             .takes::<Reopening>(json!({}))
             .gives::<Reopened>()
             .refuses(&[404, 409]),
         route!(POST "/v1/cluster/accounts/{account}/reset-factors", operator => reset_factors, account)
-            .write("resetRootFactors", "Removes the second factors of an account's root user")
-            .about("For one who has lost the authenticator app and the recovery codes. All their sessions end.")
+            .write("resetRootFactors", "Resets the MFA of an account's root user")
+            .about("For a root user who has lost all factors and recovery codes. All their sessions end.")
             .refuses(&[404]),
         route!(POST "/v1/cluster/accounts/{account}/password-link", operator => create_password_link, account)
-            .write("createRootPasswordLink", "Makes a link for a new password of an account's root user")
-            .about("For one who gets no mails. Hand the link to nobody else: it works once, for 30 minutes.")
+            .write("createRootPasswordLink", "Creates a password reset link for an account's root user")
+            .about("For a root user who cannot receive email. Pass the link to nobody else: it works once, for 30 \
+                minutes.")
             .hands_out::<PasswordLink<'_>>()
             .refuses(&[404, 409]),
     ]

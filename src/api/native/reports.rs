@@ -12,8 +12,8 @@ use crate::clock::{LogTime, rfc3339};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/reports", operator => reports)
-            .local("listReports", "Shows a report of each node")
-            .about("Works without a leader too. Members that do not answer within two seconds have none.")
+            .local("listReports", "Shows a diagnostic report of each node")
+            .about("Works without a leader too. Members that do not respond within two seconds have none.")
             .stamped()
             .gives::<ReportsView>(),
     ]

@@ -34,7 +34,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<RoleView>(),
         route!(POST "/v1/accounts/{account}/roles", Writer<WriteRoles> => create)
             .write("createRole", "Creates a role")
-            .about("You can only give permissions that you have yourself.")
+            .about("You can only grant permissions that you have yourself.")
             .takes::<NewRole>(new_role)
             .creates::<RoleView>()
             .refuses(&[409]),
@@ -47,7 +47,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .takes::<RolePatch>(role_patch)
             .gives_tagged::<RoleView>(),
         route!(DELETE "/v1/accounts/{account}/roles/{role}", Writer<WriteRoles> => remove, role)
-            .write("deleteRole", "Deletes a role and takes it from everybody")
+            .write("deleteRole", "Deletes a role and removes it from all its members")
             .guarded(),
         route!(DELETE "/v1/accounts/{account}/roles", Writer<WriteRoles> => remove_named)
             .write("deleteRoleByName", "Deletes a role by a name that cannot be in a path")

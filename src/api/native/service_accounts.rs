@@ -31,7 +31,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<ServiceView>(),
         route!(POST "/v1/accounts/{account}/service-accounts", Writer<WriteServices> => create)
             .write("createServiceAccount", "Creates a service account with an API key")
-            .about("The key is shown only in this reply.")
+            .about("The key is shown only in this response.")
             .takes::<NewService>(new_service)
             .creates::<Created<'_>>()
             .refuses(&[409]),
@@ -55,7 +55,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<KeyView>(),
         route!(POST "/v1/accounts/{account}/service-accounts/{service}/keys", Writer<WriteServices> => add_key, service)
             .write("createApiKey", "Creates another API key")
-            .about("The key is shown only in this reply.")
+            .about("The key is shown only in this response.")
             .may_take::<NewKey>(new_key)
             .hands_out::<NewKeyView<'_>>(),
         route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/keys/{key}", Writer<WriteServices> => revoke_key, service, key)

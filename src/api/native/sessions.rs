@@ -15,20 +15,20 @@ use crate::domain::{Action, SessionId};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/users/{user}/sessions", ReaderOf<ReadSessions> => list)
-            .read("listUserSessions", "Lists the open sessions of a user")
+            .read("listUserSessions", "Lists the active sessions of a user")
             .lists::<SessionView>(),
         route!(GET "/v1/accounts/{account}/service-accounts/{service}/sessions", ReaderOf<ReadSessions> => list)
-            .read("listServiceAccountSessions", "Lists the open sessions of a service account")
+            .read("listServiceAccountSessions", "Lists the active sessions of a service account")
             .lists::<SessionView>(),
         route!(DELETE "/v1/accounts/{account}/users/{user}/sessions", Writer<OrOwn<EndSessions>> => end_all, "users", user)
             .write("endUserSessions", "Ends all sessions of a user")
-            .about("After the reply, every node rejects their tokens."),
+            .about("After the response, every node rejects their tokens."),
         route!(DELETE "/v1/accounts/{account}/service-accounts/{service}/sessions", Writer<OrOwn<EndSessions>> => end_all, "service-accounts", service)
             .write("endServiceAccountSessions", "Ends all sessions of a service account")
-            .about("After the reply, every node rejects their tokens."),
+            .about("After the response, every node rejects their tokens."),
         route!(DELETE "/v1/accounts/{account}/sessions/{session}", Writer<Varied> => end, session)
             .write("endSession", "Ends a session; `me` signs out")
-            .about("After the reply, every node rejects its tokens."),
+            .about("After the response, every node rejects its tokens."),
     ]
 }
 

@@ -31,10 +31,10 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(PATCH "/v1/accounts/{account}/settings", Writer<WriteSettings> => change)
             .write("updateSettings", "Changes the account's settings")
             .about(
-                "Each setting in the body is replaced as a whole. To open registration, to end its approval or to add \
-                 domains, you must have the permissions of the roles that it gives. \
-                 New rules for passwords do not apply to existing ones, except the maximum age. Where a \
-                 second factor is required, older APIs sign nobody in, since they cannot ask for one.",
+                "Each setting in the body is replaced as a whole. To open registration, to disable its approval \
+                 or to add domains, you must have the permissions of the roles that it assigns. A new password \
+                 policy does not apply to existing passwords, except the maximum age. Users who are required to \
+                 use MFA cannot sign in through the older APIs, which do not support it.",
             )
             .guarded()
             .refuses(&[409])
@@ -287,7 +287,7 @@ impl SecondFactorRule {
     fn parse(self, is_confirmed: bool) -> Result<SignInSetting, Problem> {
         let Self { required, roles, grace_days } = self;
         if !required {
-            let rule = "second_factor: where none is required, there are no roles and no days of grace.";
+            let rule = "second_factor: `roles` and `grace_days` apply only if MFA is required.";
             let is_bare = roles.is_empty() && grace_days == 0;
             return if is_bare {
                 Ok(SignInSetting::DemandNothing)
@@ -296,8 +296,8 @@ impl SecondFactorRule {
             };
         }
         if roles.is_empty() && !is_confirmed {
-            let how = "Clients of older APIs (`/iam/v1`, `/api/v1`) cannot ask for a second factor, so their users can no longer \
-                       sign in there. To require one of everybody, send `\"confirm\": true`; or name `roles`.";
+            let how = "The older APIs (`/iam/v1`, `/api/v1`) do not support MFA, so users can no longer sign in \
+                there. To require MFA for everyone, send `\"confirm\": true`; or list `roles`.";
             return Err(Problem::conflict("confirmation_needed", how));
         }
         let roles = roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
@@ -313,7 +313,7 @@ impl RegistrationRule {
             (true, _) => Ok(Registration::Open { roles }),
             (false, true) => Ok(Registration::Closed),
             (false, false) => {
-                let rule = "registration: a closed one gives no roles.";
+                let rule = "registration: closed registration cannot assign roles.";
                 Err(Problem::bad_request("invalid_value", rule))
             }
         }
@@ -354,8 +354,8 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
 /// Refuses a rule that would lock users out, or that names a role that does not exist.
 fn check_demand(rows: &View, account: AccountId, roles: &[RoleName]) -> Result<(), Problem> {
     if openid::base(rows)?.is_none() {
-        let how = "People add their first factor on the sign-in pages, and this cluster has none yet: an operator sets its \
-                   address with `conclave openid base`.";
+        let how = "Users enroll their first factor on the hosted pages, which are not available until an operator \
+            sets the cluster's URL with `conclave openid base`.";
         return Err(Problem::conflict("openid_not_configured", how));
     }
     // A deleted role stays in the rule, and may be sent back.

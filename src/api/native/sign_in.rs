@@ -26,13 +26,13 @@ pub(super) fn operations() -> Vec<Operation> {
     let key_credentials = json!({"name": "payment-service", "api_key": "the key as it was shown"});
     vec![
         route!(POST "/v1/sign-in", open => root)
-            .write("signInAsRoot", "Signs a root user in by e-mail address")
+            .write("signInAsRoot", "Signs a root user in by email address")
             .about(REFUSAL)
             .takes::<RootCredentials>(root_credentials)
             .gives::<TokensView<'_>>()
             .refuses(&[401, 403]),
         route!(POST "/v1/accounts/{account}/sign-in", open => user, account)
-            .write("signIn", "Signs a user in by name or e-mail address")
+            .write("signIn", "Signs a user in by name or email address")
             .about(REFUSAL)
             .takes::<Credentials>(
                 json!({"login": "dev@example.com", "password": "KettleOnShelf9", "refresh": "rotating"}),
@@ -40,11 +40,12 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives::<TokensView<'_>>()
             .refuses(&[401, 403]),
         route!(POST "/v1/accounts/{account}/sign-in/factor", open => with_factor, account)
-            .write("signInWithFactor", "Finishes a sign-in with a second factor")
+            .write("signInWithFactor", "Finishes a sign-in with an MFA code")
             .about(
-                "`code` is what an authenticator app shows, or a recovery code. After a wrong one (`bad_credentials`), send \
-                 another with the same `flow`. If the code of the error is `sign_in_expired`, begin again with the password. \
-                 With `remember`, the reply has a `device`: later sign-ins that send it need no second factor.",
+                "`code` is a code from an authenticator app, or a recovery code. After a wrong one \
+                 (`bad_credentials`), send another with the same `flow`. If the error code is `sign_in_expired`, \
+                 start again with the password. With `remember`, the response has a `device`: later sign-ins that \
+                 send it skip MFA.",
             )
             .takes::<SecondFactor>(json!({"flow": "the flow of the sign-in", "code": "123456"}))
             .gives::<TokensView<'_>>()
@@ -58,11 +59,11 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-const REFUSAL: &str = "The error does not say whether the name or the password is wrong. If the password is right but \
-expired, the code is `password_expired`: change the password first. If the user has a second factor, the code is \
-`second_factor_required`: send `flow` from the error with a code to `/v1/accounts/{account}/sign-in/factor`. If the account \
-demands a second factor that the user does not have yet, the code is `second_factor_missing`, and the error names the page to \
-add one.";
+const REFUSAL: &str = "The error does not say whether the name or the password is wrong. If the password is \
+    correct but expired, the code is `password_expired`: change the password first. If the user has MFA, the code \
+    is `second_factor_required`: send `flow` from the error with a code to \
+    `/v1/accounts/{account}/sign-in/factor`. If the account requires MFA and the user has no factor yet, the code \
+    is `second_factor_missing`, and the error names the enrollment page.";
 
 /// What a client gets for its proof.
 #[derive(Serialize, ToSchema)]
@@ -263,19 +264,19 @@ async fn with_factor(api: &Api, call: &Call, account: &str) -> Answer {
 pub(super) fn expired() -> Problem {
     Problem::unauthenticated(
         "sign_in_expired",
-        "This sign-in cannot go on: it took longer than 10 minutes, is finished, or had too many wrong codes. Begin again \
-         with the password.",
+        "This sign-in cannot continue: it took longer than 10 minutes, is finished, or had too many wrong codes. \
+         Start again with the password.",
     )
 }
 
 fn wrong_code() -> Problem {
-    let detail = "The code is wrong, or was used already. Send the next one that the app shows.";
+    let detail = "The code is wrong, or was already used. Send the app's next code.";
     Problem::unauthenticated("bad_credentials", detail)
 }
 
 /// The caller has already sent the right password, so it may learn of the lock. The pages show the same.
 fn locked(until: Timestamp) -> Problem {
-    let detail = "Too many codes were wrong. Until `locked_until`, only recovery codes are taken.";
+    let detail = "Too many wrong codes. Until `locked_until`, only recovery codes are accepted.";
     Problem::unauthenticated("bad_credentials", detail).with("locked_until", time(until))
 }
 

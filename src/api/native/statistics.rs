@@ -15,10 +15,11 @@ use crate::app::statistics::{Period, Statistics, shares};
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/statistics", Reader<ReadAudit> => show)
-            .read("getStatistics", "Shows how many people sign in, and how")
+            .read("getStatistics", "Shows sign-in statistics")
             .about(
-                "Counted from the audit log, as far back as the account keeps it. The first time, a long log takes longer than a \
-                 request: then `counted_until` says how far the node has come. Ask again for the rest.",
+                "Computed from the audit log, as far back as the account retains it. The first computation for a \
+                 long log can outlast a request: `counted_until` then says how far the node has got. Repeat the \
+                 request for the rest.",
             )
             .query::<StatisticsQuery>()
             .gives::<StatisticsView>(),

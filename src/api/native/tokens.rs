@@ -25,7 +25,7 @@ pub(super) fn operations() -> Vec<Operation> {
     let token_3 = json!({"token": "an access or refresh token"});
     vec![
         route!(POST "/v1/accounts/{account}/tokens/introspect", Asker<Introspect> => introspect)
-            .read("introspectToken", "Shows the owner and the claims of an access token")
+            .read("introspectToken", "Introspects an access token: shows its owner and claims")
             .about("RFC 7662. The body is JSON or a form.")
             .takes::<Token>(token)
             .gives_either::<Introspection<'_>, Inactive>(),
@@ -43,10 +43,10 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives::<TokensView<'_>>()
             .refuses(&[401]),
         route!(POST "/v1/accounts/{account}/tokens/revoke", open => revoke, account)
-            .write("revokeToken", "Ends the session of an access or refresh token")
+            .write("revokeToken", "Revokes an access or refresh token, and ends its session")
             .about(
-                "After the reply, every node rejects all tokens of the session. If there is no such session, the status is \
-                 200 too (RFC 7009). The body is JSON or a form.",
+                "After the response, every node rejects all tokens of the session. If there is no such session, \
+                 the status is 200 too (RFC 7009). The body is JSON or a form.",
             )
             .takes::<Token>(token_3)
             .gives_schema(json!({"type": "object"})),

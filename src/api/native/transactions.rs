@@ -32,10 +32,10 @@ pub(super) fn operations() -> Vec<Operation> {
     });
     vec![
         route!(POST "/v1/accounts/{account}/transactions", Writer<Varied> => commit)
-            .write("commitTransaction", "Several actions that happen together or not at all")
+            .write("commitTransaction", "Applies several actions atomically")
             .about(
-                "1 to 100 actions, each judged after those before it. `preconditions` name the \
-         revisions that things must still have; 0 is for what must not exist.",
+                "1 to 100 actions, each evaluated after the previous ones. `preconditions` list the revisions \
+                 that resources must still have; 0 means that the resource must not exist.",
             )
             .takes::<Transaction>(transaction)
             .gives::<Committed>()
@@ -147,7 +147,10 @@ async fn commit(api: &Api, call: &Call, by: &Writer<Varied>) -> Answer {
     let Writer { caller, request, .. } = by;
     let body: Transaction = call.json()?;
     if body.actions.is_empty() || body.actions.len() > MAX_TRANSACTION {
-        return Err(Problem::bad_request("invalid_value", "actions: a transaction has 1 to 100 actions."));
+        return Err(Problem::bad_request(
+            "invalid_value",
+            "actions: a transaction must have 1 to 100 actions.",
+        ));
     }
     // All names are resolved with the same rows.
     let rows = api.app.rows_for(request).await?;

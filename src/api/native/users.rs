@@ -46,16 +46,16 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/accounts/{account}/users", Reader<ReadUsers> => list)
             .read("listUsers", "Lists the users")
             .about(
-                "With `second_factor` or `status`, a page looks at a limited number of users: it can be short or empty and \
-                 still have a `next`.",
+                "With `second_factor` or `status`, a page scans a limited number of users: it can be short or \
+                 empty and still have a `next`.",
             )
             .query::<UserQuery>()
             .lists::<UserView>(),
         route!(POST "/v1/accounts/{account}/users", Writer<WriteUsers> => create)
             .write("createUser", "Creates a user")
             .about(
-                "Name and e-mail address are unique in the account; upper and lower case are equal. If the password breaks \
-                 rules, the error `weak_password` lists them in `breaches`.",
+                "Username and email address are unique in the account, ignoring case. If the password violates \
+                 the policy, the error `weak_password` lists the rules in `breaches`.",
             )
             .takes::<NewUser>(new_user)
             .creates::<UserView>()
@@ -69,16 +69,17 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(DELETE "/v1/accounts/{account}/users/{user}", Writer<OrOwn<WriteUsers>> => remove, user)
             .write("deleteUser", "Deletes a user and ends its sessions")
             .about(
-                "The name and e-mail address can be used again. The audit log keeps the id. **A root user who deletes itself \
-                 closes the whole account**: nobody can sign in, and all tokens are invalid. For 30 days, an operator can open \
-                 it again with all its data (`conclave account reopen`).",
+                "The name and email address can be used again. The audit log keeps the ID. **A root user who \
+                 deletes itself closes the whole account**: nobody can sign in, and all tokens are invalid. For \
+                 30 days, an operator can reopen it with all its data (`conclave account reopen`).",
             )
             .guarded(),
         route!(PUT "/v1/accounts/{account}/users/{user}/password", Writer<OrOwn<WriteUsers>> => set_password, user)
             .write("setPassword", "Changes a password and ends the user's other sessions")
             .about(
-                "Users who change their own password must also send the current one; only then, the new one is compared with \
-                 earlier ones. If it breaks rules, the error `weak_password` lists them in `breaches`.",
+                "Users who change their own password must also send the current one; only then, the new one is \
+                 compared with earlier ones. If it violates the policy, the error `weak_password` lists the rules \
+                 in `breaches`.",
             )
             .takes::<NewPassword>(new_password)
             .refuses(&[412]),
@@ -201,7 +202,7 @@ impl NewUser {
             (Some(password), None) => FirstPassword::Clear(WantedPassword::parse(password, PASSWORDS)?),
             (None, Some(hash)) => FirstPassword::Hashed(imported(&hash)?),
             (None, None) | (Some(_), Some(_)) => {
-                let rule = "A new user has a password or the hash of one.";
+                let rule = "A new user must have a password or a password hash.";
                 return Err(Problem::bad_request("invalid_value", rule).with("field", "password"));
             }
         };

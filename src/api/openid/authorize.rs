@@ -60,7 +60,7 @@ pub(super) async fn authorize_by_form(api: &Api, call: &Call, account: &str) -> 
     check_length(form)?;
     if !form.bytes().all(|byte| byte.is_ascii_graphic()) {
         let how =
-            "The authorization request is not encoded as a form: it has blanks or characters outside ASCII.";
+            "The authorization request is not form-encoded: it contains spaces or non-ASCII characters.";
         return Err(Problem::bad_request("invalid_form", how));
     }
     redirect(&format!("{}/authorize?{form}", visit.urls.endpoints))
@@ -73,7 +73,7 @@ fn check_length(request: &str) -> Result<(), Problem> {
     if request.len() - hint <= MAX_QUERY_BYTES || request.contains("request_uri=urn") {
         return Ok(());
     }
-    let how = "The authorization request is longer than 5 KB. Send less, mostly in `state`.";
+    let how = "The authorization request is longer than 5 KB. Shorten it, for example in `state`.";
     Err(Problem::new(StatusCode::URI_TOO_LONG, "request_too_long", how))
 }
 
@@ -212,7 +212,7 @@ pub(super) fn continue_authorization(
                 .go_to("consent", &[("r", &visit.api.app.seal_authorization(visit.account, &authorization)?)])
         }
         (Next::Refuse(error), _) => {
-            let how = "The user has to sign in or to give consent: repeat the request without `prompt=none`.";
+            let how = "The user must sign in or give consent: repeat the request without `prompt=none`.";
             visit.tell_unasked(&authorization.to, OAuthError(error, how))
         }
         (Next::SignIn | Next::Answer | Next::Consent, _) => go_to_sign_in(visit, authorization),
@@ -424,7 +424,7 @@ pub(super) async fn consent(api: &Api, call: &Call, account: &str) -> Answer {
     };
     if answer.as_deref() != Some("allow") {
         return visit
-            .tell_error(&authorization.to, OAuthError("access_denied", "The user did not allow it."));
+            .tell_error(&authorization.to, OAuthError("access_denied", "The user denied the request."));
     }
     let request = call.request_once();
     let giving = api.app.give_consent(visit.account, &browser.session, &client, &authorization, &request);

@@ -120,7 +120,9 @@ fn public(call: &Call, published: &Published) -> Answer {
     };
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=300"));
-    headers
-        .insert(ETAG, HeaderValue::from_str(tag).map_err(|_| Failure::Internal("a tag that is no header"))?);
+    headers.insert(
+        ETAG,
+        HeaderValue::from_str(tag).map_err(|_| Failure::Internal("an ETag is not a valid header value"))?,
+    );
     Ok(response)
 }

@@ -176,8 +176,8 @@ pub(in crate::api) async fn issuer_urls(
 }
 
 pub(in crate::api) fn not_configured() -> Problem {
-    let how = "There is no such account, or an operator has still to set the address of this cluster: \
-               `conclave openid base https://id.example.com`.";
+    let how = "There is no such account, or an operator has not set the cluster's URL yet: `conclave openid base \
+        https://id.example.com`.";
     Problem::new(StatusCode::NOT_FOUND, "openid_not_configured", how)
 }
 
@@ -192,8 +192,8 @@ async fn root(api: &Api, call: &Call) -> Result<AccountId, Problem> {
         base = api.app.openid_base(&newest)?;
     }
     base.ok_or_else(not_configured)?.root.ok_or_else(|| {
-        let how = "The address of this cluster stands for no account: add /oidc/ACCOUNT to the issuer, or have an operator \
-                   name one with `conclave openid base ADDRESS --root ACCOUNT`.";
+        let how = "The cluster's URL is not the issuer of any account: add /oidc/ACCOUNT to the issuer, or have \
+            an operator choose one with `conclave openid base URL --root ACCOUNT`.";
         Problem::new(StatusCode::NOT_FOUND, "no_root_account", how)
     })
 }
@@ -227,7 +227,7 @@ fn file(body: impl Into<Bytes>, content_type: &'static str) -> Response {
 pub(in crate::api) fn redirect(to: &str) -> Result<Response, Problem> {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::SEE_OTHER;
-    let to = HeaderValue::from_str(to).map_err(|_| Failure::Internal("an address that is no header"))?;
+    let to = HeaderValue::from_str(to).map_err(|_| Failure::Internal("a URL is not a valid header value"))?;
     response.headers_mut().insert(LOCATION, to);
     Ok(response)
 }

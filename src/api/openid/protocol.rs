@@ -68,8 +68,7 @@ fn claims(api: &Api, call: &Call, view: &View, account: AccountId) -> Answer {
             return Ok(challenged(StatusCode::UNAUTHORIZED, error, why, challenge));
         }
         if !proven.is_ok_and(|key| key.as_str() == bound.jkt) {
-            let why =
-                "The access token is good only with its key: send it as Authorization: DPoP, with a proof.";
+            let why = "The access token is DPoP-bound: send it as Authorization: DPoP, with a proof.";
             let challenge = r#"DPoP error="invalid_dpop_proof", algs="ES256 EdDSA""#;
             return Ok(challenged(StatusCode::UNAUTHORIZED, "invalid_dpop_proof", why, challenge));
         }
@@ -189,23 +188,23 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
         Ok(uris) if !uris.is_empty() || is_device_only => uris,
         Ok(_) => return Ok(refused(OAuthError("invalid_redirect_uri", "`redirect_uris` is missing."))),
         Err(rejection) => {
-            let why = format!("{rejection}.");
+            let why = format!("{}.", rejection.reworded());
             return Ok(refused_with(StatusCode::BAD_REQUEST, "invalid_redirect_uri", &why));
         }
     };
     let method = metadata.token_endpoint_auth_method.as_deref().unwrap_or("client_secret_basic");
     if !["none", "client_secret_basic", "client_secret_post"].contains(&method) {
         return wrong(
-            "`token_endpoint_auth_method` is `none`, `client_secret_basic` or `client_secret_post`.",
+            "`token_endpoint_auth_method` must be `none`, `client_secret_basic` or `client_secret_post`.",
         );
     }
     if metadata.response_types.iter().any(|one| one != "code") {
-        return wrong("`response_types` is `code` and nothing else.");
+        return wrong("`response_types` must be only `code`.");
     }
     let name = metadata.client_name.as_deref().map(str::trim).filter(|name| !name.is_empty());
     let host = || uris.first().map_or("Device", RedirectUri::as_str).chars().take(100).collect::<String>();
     let Ok(name) = parse_name(&name.map_or_else(host, str::to_owned)) else {
-        return wrong("`client_name` has at most 200 characters, none of them invisible.");
+        return wrong("`client_name` must have at most 200 characters, none of them invisible.");
     };
     // A client gets refresh tokens, and codes if it has a redirect URI, even if it did not ask for them.
     let is_asked = |grant: &GrantType| match grant {
@@ -220,12 +219,12 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
     let registered = match api.app.register_client(&view, account, &registration, &request).await {
         Ok(registered) => registered,
         Err(Failure::Rejected(Rejection::Forbidden(_))) => {
-            let why = "This account takes no registrations. An administrator can make the client, or set registration to open \
-                 with PATCH /v1/accounts/{account}/openid.";
+            let why = "Dynamic client registration is disabled in this account. An administrator can create the \
+                client, or set registration to open with PATCH /v1/accounts/{account}/openid.";
             return Ok(refused_with(StatusCode::FORBIDDEN, "access_denied", why));
         }
         Err(Failure::Rejected(rejection @ Rejection::Invalid { .. })) => {
-            let why = format!("{rejection}.");
+            let why = format!("{}.", rejection.reworded());
             return Ok(refused_with(StatusCode::BAD_REQUEST, "invalid_client_metadata", &why));
         }
         Err(failure) => return Err(failure.into()),

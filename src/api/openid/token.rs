@@ -65,8 +65,8 @@ impl<T: DeserializeOwned> FromClient<T> {
         let by_header = basic(call);
         let ways = [by_header.is_some(), secret.is_some(), assertion.is_some()];
         if ways.into_iter().filter(|way| *way).count() > 1 {
-            let description =
-                "Say who the client is in one way: by the header, by a secret or by an assertion.";
+            let description = "Use only one client authentication method: the Authorization header, `client_secret` or \
+                 `client_assertion`.";
             return Ok(Err(refused(OAuthError("invalid_request", description))));
         }
         if assertion.is_some() && assertion_type.as_deref() != Some(ASSERTION) {
@@ -78,7 +78,8 @@ impl<T: DeserializeOwned> FromClient<T> {
         let client_id = client_id.or_else(|| subject_of(assertion.as_ref()?.expose()));
         let proof = match (by_header, client_id) {
             (Some(proof), Some(id)) if proof.id != id => {
-                let two = OAuthError("invalid_request", "`client_id` is another one than in the header.");
+                let two =
+                    OAuthError("invalid_request", "`client_id` does not match the Authorization header.");
                 return Ok(Err(refused(two)));
             }
             (Some(proof), _) => proof,
@@ -193,8 +194,8 @@ pub(super) fn with_nonce(api: &Api, call: &Call, account: AccountId, mut respons
     if call.headers().contains_key(DPOP)
         && let Some(nonce) = api.app.proof_nonce(account)?
     {
-        let nonce =
-            HeaderValue::from_str(&nonce).map_err(|_| Failure::Internal("a nonce that is no header"))?;
+        let nonce = HeaderValue::from_str(&nonce)
+            .map_err(|_| Failure::Internal("a nonce is not a valid header value"))?;
         response.headers_mut().insert(DPOP_NONCE, nonce);
     }
     Ok(response)
@@ -309,7 +310,7 @@ pub(super) async fn push(api: &Api, call: &Call, account: &str) -> Answer {
             }
             Ok(_) => {
                 let two =
-                    OAuthError("invalid_dpop_proof", "`dpop_jkt` is another key than that of the proof.");
+                    OAuthError("invalid_dpop_proof", "`dpop_jkt` does not match the key of the DPoP proof.");
                 return Ok(refused(two));
             }
             Err(error) => return with_nonce(api, call, account, refused(error)),
@@ -345,12 +346,14 @@ pub(super) fn allowed(description: &str) -> String {
     description.chars().filter(is_allowed).collect()
 }
 
-const NO_ID: &str = "Send `client_id` in the form, or id and secret in the header Authorization: Basic.";
-const BAD_SECRET: &str = "The client is unknown or switched off, or its secret is wrong or has expired.";
-const BAD_ASSERTION: &str = "The client is unknown or switched off, or `client_assertion` is not valid: `iss` and `sub` are \
-     the client id, `aud` is the issuer (the token endpoint, if the client's `assertion_audience` says so), it has not \
-     expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes ahead), `nbf` is not in the \
-     future, the header has no `crit`, and `jti` is new (unless the client's `assertion_reuse` is `until_expiry`).";
+const NO_ID: &str =
+    "Send `client_id` in the form, or the client ID and secret in the header Authorization: Basic.";
+const BAD_SECRET: &str = "The client is unknown or disabled, or its secret is wrong or has expired.";
+const BAD_ASSERTION: &str = "The client is unknown or disabled, or `client_assertion` is not valid: `iss` and \
+    `sub` are the client ID, `aud` is the issuer (the token endpoint, if the client's `assertion_audience` says \
+    so), it has not expired (at `exp`, or 10 minutes after `iat`; without `iat`, `exp` is at most 10 minutes \
+    ahead), `nbf` is not in the future, the header has no `crit`, and `jti` is new (unless the client's \
+    `assertion_reuse` is `until_expiry`).";
 
 fn no_client(is_basic: bool, description: &str) -> Response {
     let mut response = refused_with(StatusCode::UNAUTHORIZED, "invalid_client", description);

@@ -67,7 +67,7 @@ impl App {
                 Err(other) => return Err(other),
             }
         }
-        Err(Failure::Internal("no free account number was drawn"))
+        Err(Failure::Internal("cannot generate an unused account ID"))
     }
 
     /// Removes the second factors of an account's root user and ends all sessions of that user, on behalf of the operator of
@@ -98,7 +98,7 @@ impl App {
         let view = self.rows_for(request).await?;
         let found = account::find(&view, account)?.ok_or(Rejection::NotFound(Noun::Account))?;
         let owner =
-            found.value.root().ok_or_else(|| Rejection::Misplaced("the account is open".to_owned()))?;
+            found.value.root().ok_or_else(|| Rejection::Misplaced("the account is not closed".to_owned()))?;
         let root = user::find(&view, account, owner)?.ok_or(Rejection::NotFound(Noun::User))?.value;
         let password = match password {
             Some(wanted) => {

@@ -86,7 +86,7 @@ impl App {
             Err(exceeded) => {
                 request.left().note(exceeded.allowance);
                 self.counts.limited(gate.name());
-                tracing::debug!(limit = gate.name(), %source, "tried too often");
+                tracing::debug!(limit = gate.name(), %source, "rate limit exceeded");
                 Err(Failure::Limited(exceeded))
             }
         }

@@ -91,24 +91,23 @@ pub enum NotRestored {
     #[error(transparent)]
     Unusable(#[from] ArchiveError),
     /// The backup is one of another account.
-    #[error("the backup is one of account {0}")]
+    #[error("the backup contains only account {0}")]
     OtherAccount(String),
     /// The backup holds no row of the account.
-    #[error("the backup does not hold the account")]
+    #[error("the backup does not contain the account")]
     Absent,
     /// A row is too long for the log, or there are too many rows for the feature level of the cluster.
     #[error("the account is too large to be restored into a running cluster")]
     TooLarge,
     /// No majority of the voters has stored the old audit records of the account.
     #[error(
-        "no majority of the nodes can store the old audit records of the account: look for full disks and for nodes that do \
-         not answer, and try again"
+        "no quorum of nodes can store the account's archived audit records: check for full disks and unreachable \
+         nodes, then try again"
     )]
     NotStored,
     /// This node cannot decrypt a signing key of the account.
     #[error(
-        "signing key {kid} of the account is encrypted with key {id}: put that key into the key file of \
-         each node"
+        "signing key {kid} of the account is encrypted with key {id}: add that key to the key file of each node"
     )]
     SealedOtherwise {
         /// The signing key.

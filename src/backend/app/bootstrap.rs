@@ -17,7 +17,7 @@ pub enum NotOpened {
     #[error(transparent)]
     NotYet(Failure),
     /// The key file belongs to another cluster, or the row is damaged.
-    #[error("the cluster's secrets do not open with this node's key file: {0}")]
+    #[error("cannot decrypt the cluster's secrets with this node's key file: {0}")]
     WrongKey(SealError),
 }
 
@@ -62,7 +62,7 @@ impl App {
         }
         let key = MintKey::random()?;
         let sealed = self.keyring.sealer().seal(&MINT_KEY, key.expose());
-        let sealed = sealed.map_err(|_| Failure::Internal("no randomness"))?;
+        let sealed = sealed.map_err(|_| Failure::Internal("the random number generator failed"))?;
         let action = Action::InstallSecrets(ClusterSecrets { mint_key: Sealed::new(sealed) });
         let done = self.execute_as_system_for(AccountId::CLUSTER, action, request).await?;
         let stored = cluster::secrets(&done.view)?.ok_or(Failure::NotReady)?;

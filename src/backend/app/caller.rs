@@ -108,7 +108,7 @@ impl App {
         let claims = match self.verifier.verify(token, &expected) {
             Ok(claims) => claims,
             Err(error) => {
-                tracing::debug!(%account, %error, "token refused");
+                tracing::debug!(%account, %error, "token rejected");
                 return Ok(Err(match error {
                     TokenError::Expired => BadToken::Expired,
                     TokenError::NotForUs => BadToken::OfOtherApi,

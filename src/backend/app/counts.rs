@@ -67,12 +67,12 @@ impl Counts {
         let (attempts, tokens) = (self.attempts.clone(), self.tokens.clone());
         registry.register(
             "auth_attempts",
-            "Passwords, second factors, API keys and refresh tokens tried",
+            "Authentication attempts with passwords, MFA factors, API keys and refresh tokens",
             attempts,
         );
-        registry.register("tokens_generated", "Tokens given to clients", tokens);
+        registry.register("tokens_generated", "Tokens issued to clients", tokens);
         let limited = self.limited.clone();
-        registry.register("conclave_rate_limited", "Requests turned away by a limit", limited);
+        registry.register("conclave_rate_limited", "Requests rejected by a rate limit", limited);
     }
 
     /// Counts a request that the limit of that name refused.

@@ -26,34 +26,34 @@ pub enum Failure {
     #[error(transparent)]
     Password(#[from] PasswordError),
     /// A new password breaks these rules of its policy; at least one.
-    #[error("the password breaks a rule")]
+    #[error("the password violates the password policy")]
     WeakPassword(Vec<Breach>),
     /// The password is correct, but too old to sign in with: the user must change it first.
     #[error("the password has expired")]
     PasswordExpired { account: AccountId },
     /// The password is correct, but there were too many wrong ones before it. Most surfaces do not reveal this.
-    #[error("locked for the time being")]
+    #[error("temporarily locked")]
     Locked { until: Timestamp },
     /// The credentials are correct, but their owner is not allowed to act. Most surfaces do not reveal this.
     #[error("disabled")]
     Disabled,
     /// The password or the code from a mail is correct, and a second factor must follow. No session was opened.
-    #[error("a second factor is needed")]
+    #[error("MFA is required")]
     FactorNeeded(Box<Challenge>),
     /// The code does not belong to the new authenticator app.
     #[error("the code is wrong")]
     WrongCode,
     /// The request needs a session that is at most a few minutes old.
-    #[error("signed in too long ago")]
+    #[error("the sign-in is too old")]
     SignInAgain,
     /// The client has none of the scopes or audiences that it asks for.
-    #[error("nothing of what is asked for can be given")]
+    #[error("none of the requested scopes can be granted")]
     NothingGranted,
     /// The cluster is not available now, or the outcome is unknown.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
     /// Too many requests are waiting already. Nothing was done.
-    #[error("too much is waiting")]
+    #[error("the node is overloaded")]
     Busy { retry_after: Duration },
     /// There were too many attempts. Nothing was done.
     #[error(transparent)]
@@ -121,7 +121,7 @@ impl From<LeaderError> for Failure {
             LeaderError::Mismatch => Self::KeyReused,
             LeaderError::Busy { retry_after } => Self::Busy { retry_after },
             LeaderError::Unavailable(unavailable) => Self::Unavailable(unavailable),
-            LeaderError::InvalidResponse => Self::Internal("a node answered what cannot be read"),
+            LeaderError::InvalidResponse => Self::Internal("malformed response from a node"),
         }
     }
 }
@@ -154,6 +154,6 @@ impl From<PasskeyError> for Failure {
 
 impl From<NoRandomness> for Failure {
     fn from(NoRandomness: NoRandomness) -> Self {
-        Self::Internal("no randomness")
+        Self::Internal("the random number generator failed")
     }
 }

@@ -68,7 +68,7 @@ pub struct Position {
 
 /// The error for a text that is not a [`Position`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("is no id of an event, such as 88213-5f0c2a9e")]
+#[error("is not an event ID, such as 88213-5f0c2a9e")]
 pub struct NoPosition;
 
 /// What a feed sends.
@@ -102,7 +102,7 @@ pub enum End {
 /// Why a feed was not opened.
 #[derive(Debug, thiserror::Error)]
 pub enum NotOpened {
-    #[error("This node has no room for another event feed")]
+    #[error("This node has reached its limit of event feeds")]
     Full,
     #[error("You have {} event feeds open on this node, which is the limit", MAX_OF_ONE)]
     TooMany,

@@ -143,7 +143,7 @@ impl App {
                 Err(other) => return Err(other),
             }
         }
-        Err(Failure::Internal("no free account number was drawn"))
+        Err(Failure::Internal("cannot generate an unused account ID"))
     }
 
     /// Draws a key that will own an account.

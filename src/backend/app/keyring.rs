@@ -31,11 +31,13 @@ impl KeyRing {
         if let Some(path) = source.missing()? {
             let failed = |source: io::Error| KekError::Io { path: data.to_owned(), source };
             let reason = if Vault::holds_anything(data).map_err(failed)? {
-                Some("the data folder was encrypted with it: put it back; a new one cannot decrypt the data")
+                Some(
+                    "the data directory was encrypted with it: restore it; a new key cannot decrypt the data",
+                )
             } else if founds {
                 None
             } else {
-                Some("a node that joins needs the cluster's own: copy it from another node")
+                Some("a joining node needs the cluster's key file: copy it from another node")
             };
             if let Some(reason) = reason {
                 return Err(KekError::Missing { path: path.to_owned(), reason });
@@ -132,7 +134,7 @@ mod tests {
         std::fs::write(data.join("log.dek"), "").unwrap();
         for founds in [true, false] {
             let error = open(founds).unwrap_err().to_string();
-            assert!(error.contains("put it back") && !path.exists(), "{error}");
+            assert!(error.contains("restore it") && !path.exists(), "{error}");
         }
         std::fs::remove_file(data.join("log.dek")).unwrap();
         open(true).unwrap();

@@ -79,7 +79,7 @@ impl App {
                 .keyring
                 .sealer()
                 .open(&associated_data(&account, &row.id), row.private.as_bytes())
-                .map_err(|_| Failure::Internal("a signing key does not open with this node's key file"))?;
+                .map_err(|_| Failure::Internal("cannot decrypt a signing key with this node's key file"))?;
             let ends_at = match row.state {
                 key::KeyState::Signing => Timestamp(u64::MAX),
                 key::KeyState::Retiring { until } => until,
@@ -109,7 +109,7 @@ impl App {
             .keyring
             .sealer()
             .seal(&associated_data(&account, &id), private.expose())
-            .map_err(|_| Failure::Internal("no randomness"))?;
+            .map_err(|_| Failure::Internal("the random number generator failed"))?;
         let pair = SigningKey::new(&id, KeyAlgorithm::EdDsa, private)
             .map_err(|_| Failure::Internal("a new signing key is malformed"))?;
         let public = pair.verifying().public().map(|bytes| bytes.to_vec()).unwrap_or_default();

@@ -61,8 +61,8 @@ struct NewPasskey {
 /// The maximum time for a browser to create a passkey.
 const MADE_WITHIN: Lifetime = Lifetime::from_secs(300);
 
-const NO_HOST: &str = "passkeys need an address of the cluster with HTTPS and a host name: an operator sets it with `conclave \
-                       openid base`";
+const NO_HOST: &str = "passkeys require a cluster URL with HTTPS and a host name: an operator sets it with \
+    `conclave openid base`";
 
 impl App {
     /// Whether browsers can use passkeys for this cluster: its address has a host name, and all nodes support passkeys.
@@ -309,7 +309,7 @@ impl App {
 
 /// A request for a passkey is valid for a limited time, and only once.
 fn over() -> Rejection {
-    Rejection::invalid("flow", "it is over, or another user's: ask for new options")
+    Rejection::invalid("flow", "it has expired, or belongs to another user: request new options")
 }
 
 /// Refuses to require a second factor if users may add only passkeys, and browsers can use none: no user could sign in.

@@ -219,12 +219,12 @@ impl App {
             Ok(Err(error)) => {
                 tracing::error!(
                     %error,
-                    "a new password is refused: the breached ones cannot be read. Copy the file again beside this one, `mv` \
-                     it into place, and send SIGHUP"
+                    "rejected a new password: the breached password file cannot be read. Copy it again beside \
+                     this one, `mv` it into place, and send SIGHUP"
                 );
-                Err(Failure::Internal("the file of breached passwords cannot be read"))
+                Err(Failure::Internal("cannot read the breached password file"))
             }
-            Err(_) => Err(Failure::Internal("a look at the breached passwords panicked")),
+            Err(_) => Err(Failure::Internal("the breached password lookup panicked")),
         }
     }
 

@@ -53,7 +53,7 @@ pub enum NotReloaded {
     #[error(transparent)]
     Unreadable(#[from] KekError),
     /// A necessary key is missing.
-    #[error("the new keys lack {id}, which still encrypts {what}")]
+    #[error("the new key file lacks {id}, which still encrypts {what}")]
     StillNeeded {
         /// The id of the key.
         id: String,
@@ -154,11 +154,12 @@ impl App {
             }
         };
         let Ok(opened) = sealer.open(&associated_data, sealed.as_bytes()) else {
-            tracing::error!(%account, ?secret, "a secret in a row is damaged");
+            tracing::error!(%account, ?secret, "a stored secret is damaged");
             return Ok(false);
         };
-        let now =
-            sealer.seal(&associated_data, opened.expose()).map_err(|_| Failure::Internal("no randomness"))?;
+        let now = sealer
+            .seal(&associated_data, opened.expose())
+            .map_err(|_| Failure::Internal("the random number generator failed"))?;
         let action = Action::Reseal(Resealed { secret, was: sealed, now: Sealed::new(now) });
         let done =
             self.execute_as_system_for(account, action, &Request::once(deadline, Origin::default())).await?;
@@ -189,7 +190,7 @@ async fn in_rows(view: View) -> Result<Vec<InRow>, Failure> {
         Ok(found)
     };
     let found = tokio::task::spawn_blocking(walk).await;
-    Ok(found.map_err(|_| Failure::Internal("a walk over the accounts panicked"))??)
+    Ok(found.map_err(|_| Failure::Internal("a scan of the accounts panicked"))??)
 }
 
 /// Checks that these keys decrypt everything.
@@ -207,8 +208,8 @@ impl std::fmt::Display for InRow {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.secret {
             SealedSecret::MintKey => f.write_str("the cluster's mint key"),
-            SealedSecret::NodeAuthority => f.write_str("the key of the nodes' authority"),
-            SealedSecret::MailPassword => f.write_str("the password of the mail server"),
+            SealedSecret::NodeAuthority => f.write_str("the key of the cluster's CA"),
+            SealedSecret::MailPassword => f.write_str("the password of the SMTP server"),
             SealedSecret::SigningKey(id) | SealedSecret::OpenIdKey(id) => {
                 write!(f, "signing key {id} of account {}", self.account)
             }

@@ -29,7 +29,7 @@ impl App {
     pub async fn offer_setup(&self, request: &Request) -> Result<(Secret<String>, Done), Failure> {
         if !self.wants_first_admin(request).await? {
             return Err(Failure::Endangers(
-                "this cluster has been set up: make further administrators with `conclave admin create`"
+                "this cluster is already set up: create more administrators with `conclave admin create`"
                     .to_owned(),
             ));
         }

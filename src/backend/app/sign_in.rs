@@ -372,7 +372,7 @@ impl App {
             let expect = vec![Expectation { resource: Resource::Password(id), revision }];
             let command = Command { expect, ..by_system(account, action, &request) };
             if let Err(failure) = app.execute(&command, &request).await {
-                tracing::debug!(%account, %failure, "a password keeps its old parameters for now");
+                tracing::debug!(%account, %failure, "a password hash keeps its old parameters for now");
             }
         });
     }

@@ -51,7 +51,7 @@ impl App {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let place = self.openid_place(&view, account)?;
         let Some(place) = place.filter(|place| place.endpoints.starts_with("http://")) else {
-            let rule = "links that sign somebody in are for development, at an address such as http://localhost:8080";
+            let rule = "sign-in links are only for development, at a URL such as http://localhost:8080";
             return Err(Rejection::Misplaced(rule.to_owned()).into());
         };
         let root = account::find(&view, account)?.and_then(|row| row.value.root());

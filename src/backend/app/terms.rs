@@ -218,7 +218,7 @@ pub(super) fn grant(
             return Err(Failure::NothingGranted);
         }
         if serde_json::to_vec(&grant.audience).is_ok_and(|json| json.len() > MAX_AUDIENCE_BYTES) {
-            let rule = "the names of all audiences are too long for one token: ask for fewer of them";
+            let rule = "the audiences are too long for one token: request fewer";
             return Err(Rejection::invalid("audience", rule).into());
         }
     }

@@ -332,7 +332,7 @@ pub(super) fn opened(done: &Done, account: AccountId) -> Result<session::Session
         Reply::SignInRefused { .. } => Err(Rejection::BadCredentials.into()),
         Reply::SignInLocked { until } => Err(Failure::Locked { until }),
         Reply::Done | Reply::Changed(_) | Reply::FactorNeeded { .. } => {
-            Err(Failure::Internal("a reply of another command"))
+            Err(Failure::Internal("unexpected result of a command"))
         }
     }
 }

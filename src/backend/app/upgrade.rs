@@ -51,7 +51,7 @@ impl std::fmt::Display for Program {
         match (release, level) {
             (Some(release), _) => write!(f, "node {node} runs {release}"),
             (None, Some(_)) => write!(f, "node {node} runs an earlier release"),
-            (None, None) => write!(f, "node {node} does not say what it runs"),
+            (None, None) => write!(f, "node {node} does not report its version"),
         }
     }
 }
@@ -169,7 +169,7 @@ impl App {
         join_all(members.iter().map(|node| self.ask_promise(*node, to, until))).await;
         // A node that joined in the meantime has not promised either.
         if !self.programs.have_all_promised(&self.member_ids(), to) {
-            return Ok(Some("not every node has promised to stay with its program".to_owned()));
+            return Ok(Some("not every node has confirmed the new feature level".to_owned()));
         }
         let request = Request::once(deadline, Origin::default());
         self.execute_as_system_for(AccountId::CLUSTER, Action::RaiseLevel { to }, &request).await?;
@@ -219,7 +219,7 @@ impl App {
                 tracing::error!(%error, "cannot store the promised feature level");
                 Err(Failure::Internal("cannot store the promised feature level"))
             }
-            Err(_) => Err(Failure::Internal("a promise panicked")),
+            Err(_) => Err(Failure::Internal("confirming the feature level panicked")),
         }
     }
 
@@ -233,16 +233,16 @@ impl App {
             Ok(NodeResponse::Refused { .. }) | Err(Failure::Unavailable(Unavailable::Overloaded)) => {
                 self.programs.described(node, None, FIRST);
             }
-            Ok(other) => tracing::debug!(%node, ?other, "a node did not say what it runs"),
-            Err(failure) => tracing::debug!(%node, %failure, "a node did not say what it runs"),
+            Ok(other) => tracing::debug!(%node, ?other, "a node did not report its version"),
+            Err(failure) => tracing::debug!(%node, %failure, "a node did not report its version"),
         }
     }
 
     async fn ask_promise(&self, node: NodeId, level: u32, deadline: Instant) {
         match self.ask_node(Some(node), &NodeRequest::Promise { level }, deadline).await {
             Ok(NodeResponse::Promised { level }) => self.programs.promised(node, level),
-            Ok(other) => tracing::warn!(%node, ?other, "a node does not promise the feature level"),
-            Err(failure) => tracing::debug!(%node, %failure, "a node does not promise the feature level"),
+            Ok(other) => tracing::warn!(%node, ?other, "a node did not confirm the feature level"),
+            Err(failure) => tracing::debug!(%node, %failure, "a node did not confirm the feature level"),
         }
     }
 
@@ -305,10 +305,10 @@ mod tests {
         programs.described(NodeId(2), None, 1);
         let all: Vec<Program> = ids(&[1, 2, 3]).into_iter().map(|node| programs.of(node)).collect();
         assert_eq!(in_the_way(&all[..1], 2), None);
-        let behind = "node 2 runs an earlier release, node 3 does not say what it runs";
+        let behind = "node 2 runs an earlier release, node 3 does not report its version";
         assert_eq!(in_the_way(&all, 2).as_deref(), Some(behind));
         assert_eq!(in_the_way(&all[..1], 3).as_deref(), Some("node 1 runs 0.2.0"));
         // An unknown program counts like an old one.
-        assert_eq!(in_the_way(&all[2..], 1).as_deref(), Some("node 3 does not say what it runs"));
+        assert_eq!(in_the_way(&all[2..], 1).as_deref(), Some("node 3 does not report its version"));
     }
 }

@@ -33,7 +33,7 @@ impl App {
                 && self.cluster.is_leader()
                 && let Err(failure) = self.delete_due_users().await
             {
-                tracing::debug!(%failure, "users whose deletion is due are deleted later");
+                tracing::debug!(%failure, "scheduled user deletions are postponed");
             }
             if self.is_open()
                 && self.level().is_ok_and(|level| level >= HISTORY)
@@ -78,12 +78,12 @@ impl App {
                 match upkeep::find(&rows, account, now) {
                     Ok(Some(leftovers)) => return Some(Untidy { after, account, leftovers }),
                     Ok(None) => {}
-                    Err(rejection) => tracing::debug!(%rejection, %account, "what ended in an account"),
+                    Err(rejection) => tracing::debug!(%rejection, %account, "expired data of an account"),
                 }
                 after = Some(account);
             }
         };
-        spawn_blocking(look).await.map_err(|_| Failure::Internal("a look at the accounts panicked"))
+        spawn_blocking(look).await.map_err(|_| Failure::Internal("a scan of the accounts panicked"))
     }
 }
 

@@ -86,7 +86,7 @@ impl App {
         let last = audit::head(rows, account, Trail::Acts)?.sequence;
         let record = audit::get(rows, account, Trail::Acts, last)?;
         let record = record.filter(|record| record.revision == done.revision);
-        let record = record.ok_or(Failure::Internal("a command has left no record"))?;
+        let record = record.ok_or(Failure::Internal("a command wrote no audit record"))?;
         let event = Event::of_record(account, record);
         let message = self.webhook_message(rows, account, &found.value, &event)?;
         let within = request.deadline.saturating_duration_since(Instant::now() + REST).min(ANSWER_TIMEOUT);
@@ -151,7 +151,7 @@ impl App {
     ) -> Result<(Secret<String>, Sealed), Failure> {
         let (secret, name) = (mint.webhook_secret()?, webhook.to_string());
         let sealed = self.keyring.sealer().seal(&associated_data(&account, &name), secret.expose());
-        let sealed = sealed.map_err(|_| Failure::Internal("no randomness"))?;
+        let sealed = sealed.map_err(|_| Failure::Internal("the random number generator failed"))?;
         Ok((event::shown(&secret), Sealed::new(sealed)))
     }
 }

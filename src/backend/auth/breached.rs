@@ -109,7 +109,7 @@ impl Index {
         let mut header = Vec::new();
         (&file).take(HEADER_BYTES).read_to_end(&mut header)?;
         let summary = Summary::read(&header)
-            .ok_or_else(|| io::Error::other("this is no file of `conclave passwords index`"))?;
+            .ok_or_else(|| io::Error::other("this file was not created by `conclave passwords index`"))?;
         let bytes = file.metadata()?.len();
         let expected = summary.count.saturating_mul(PREFIX_BYTES).saturating_add(HEADER_BYTES);
         if bytes != expected {
@@ -243,9 +243,9 @@ mod tests {
         fs::remove_file(&path).unwrap();
         assert!(file.reload().unwrap_err().to_string().contains("breached: No such file"));
         for (bytes, problem) in [
-            (Vec::new(), "this is no file"),
-            (b"5BAA61E4C9B93F3F0682250B6CF8331B7EE68FD8:3\n".to_vec(), "this is no file"),
-            (good[..15].to_vec(), "this is no file"),
+            (Vec::new(), "this file was not created"),
+            (b"5BAA61E4C9B93F3F0682250B6CF8331B7EE68FD8:3\n".to_vec(), "this file was not created"),
+            (good[..15].to_vec(), "this file was not created"),
             (good[..24].to_vec(), "24 bytes instead of 32"),
             ([good.as_slice(), b"\n"].concat(), "33 bytes instead of 32"),
             ([b"cpw1".as_slice(), &[255; 12]].concat(), "copy it again"),

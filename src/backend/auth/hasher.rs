@@ -64,16 +64,16 @@ pub enum Checked {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HashError {
     /// The queue is full; nothing was computed.
-    #[error("too many passwords wait to be hashed")]
+    #[error("too many passwords are queued for hashing")]
     Busy {
         /// When a place in the queue is likely to be free: whole seconds, at least one.
         retry_after: Duration,
     },
     /// The stored hash is damaged, in another format, or requires an absurd amount of work.
-    #[error("the stored password hash is not one of ours")]
+    #[error("the stored password hash has an unknown format")]
     Malformed,
     /// There was no memory or no randomness, or the pool is stopping.
-    #[error("the password hasher cannot work")]
+    #[error("the password hasher failed")]
     Unavailable,
 }
 
@@ -206,7 +206,7 @@ impl fmt::Debug for Hasher {
 fn give_way() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICE) {
-        tracing::warn!(%error, "passwords are hashed at the priority of everything else");
+        tracing::warn!(%error, "cannot lower the priority of password hashing");
     }
 }
 

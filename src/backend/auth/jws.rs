@@ -38,7 +38,7 @@ enum Pair {
 
 /// The key is invalid for its algorithm, or the token is not signed with it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a key of its kind, or not signed with it")]
+#[error("invalid key or signature")]
 pub struct BadJws;
 
 /// A new key pair: the private key as PKCS #8, to be sealed, and the public key. A key for registrations is 32 random

@@ -75,10 +75,10 @@ pub enum KekError {
         reason: &'static str,
     },
     /// The setting does not contain keys.
-    #[error("encryption_key: expected 1 to {max} keys, 32 bytes in base64 each, with commas between", max = Kek::MAX_KEYS)]
+    #[error("encryption_key: expected 1 to {max} comma-separated keys, each 32 bytes in base64", max = Kek::MAX_KEYS)]
     Setting,
     /// Other users than the owner have permissions on the file.
-    #[error("key file {path} has mode {mode:03o}: others may use it; run `chmod 600 {path}`")]
+    #[error("key file {path} has mode {mode:03o}: other users can access it; run `chmod 600 {path}`")]
     Exposed {
         /// The file.
         path: PathBuf,
@@ -264,7 +264,7 @@ fn own_user() -> Option<u32> {
 
 fn random_key() -> io::Result<Secret<[u8; 32]>> {
     let mut key = Zeroizing::new([0; 32]);
-    aws_lc_rs::rand::fill(&mut *key).map_err(|_| io::Error::other("no randomness"))?;
+    aws_lc_rs::rand::fill(&mut *key).map_err(|_| io::Error::other("the random number generator failed"))?;
     Ok(Secret::new(*key))
 }
 

@@ -59,7 +59,7 @@ pub enum KeyError {
     #[error("an HS256 secret needs at least {} bytes", VerifyingKey::MIN_SECRET_BYTES)]
     SecretTooShort,
     /// A key id is 1 to 64 characters of `A-Z a-z 0-9 . _ -`.
-    #[error("a key id is 1 to 64 characters of A-Z a-z 0-9 . _ -")]
+    #[error("a key ID is 1 to 64 characters of A-Z a-z 0-9 . _ -")]
     BadKid,
 }
 

@@ -76,7 +76,7 @@ pub struct RequestName<'r> {
 
 /// The source of randomness failed. Answer 503 and change nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("no randomness")]
+#[error("the random number generator failed")]
 pub struct NoRandomness;
 
 /// The format of an API key.

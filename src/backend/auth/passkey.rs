@@ -73,17 +73,17 @@ pub struct CeremonyOptions {
 /// An error in the answer of a browser.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PasskeyError {
-    #[error("this is not what `toJSON()` gives for a passkey")]
+    #[error("this is not the `toJSON()` output of a WebAuthn credential")]
     Unreadable,
-    #[error("it is the answer to another request: ask for new options, and use them once")]
+    #[error("the WebAuthn challenge does not match: request new options, and use them once")]
     OtherRequest,
-    #[error("the page that asked for it is not at the address of this cluster")]
+    #[error("the origin of the page is not the cluster's URL")]
     OtherOrigin,
-    #[error("the passkey is for another host than that of this cluster")]
+    #[error("the passkey is for another relying party ID than this cluster's")]
     OtherHost,
-    #[error("the device has not verified its user, by a fingerprint, a face or a PIN")]
+    #[error("the authenticator did not verify the user by biometrics or PIN")]
     NotVerified,
-    #[error("the signature is not that of the passkey")]
+    #[error("the passkey signature is invalid")]
     BadSignature,
     #[error("the passkey belongs to another user")]
     OtherUser,

@@ -77,7 +77,7 @@ pub(crate) struct StoredHash {
 
 /// A stored hash that is not in this program's format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the stored password hash is not one of ours")]
+#[error("the stored password hash has an unknown format")]
 pub(crate) struct Malformed;
 
 pub(super) const SALT_BYTES: usize = 16;
@@ -124,8 +124,8 @@ impl StoredHash {
 /// The hash is not one from another system that a sign-in here can check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "takes an Argon2id hash of version 19, with a salt of {SALT_BYTES} and an output of {OUTPUT_BYTES} bytes, of at most \
-     {MAX_IMPORTED_MEMORY_KIB} KiB and {MAX_IMPORTED_PASSES} passes"
+    "must be an Argon2id hash of version 19, with a salt of {SALT_BYTES} and an output of {OUTPUT_BYTES} bytes, \
+     of at most {MAX_IMPORTED_MEMORY_KIB} KiB and {MAX_IMPORTED_PASSES} passes"
 )]
 pub struct NotImportable;
 

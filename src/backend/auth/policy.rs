@@ -84,25 +84,25 @@ impl Breach {
 impl fmt::Display for Breach {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::TooShort(least) => write!(f, "A password has at least {least} characters."),
-            Self::TooLong(most) => write!(f, "A password has at most {most} characters."),
-            Self::NoUpper => f.write_str("A password has at least one upper-case letter."),
-            Self::NoLower => f.write_str("A password has at least one lower-case letter."),
-            Self::NoDigit => f.write_str("A password has at least one digit."),
-            Self::NoSpecial => write!(f, "A password has at least one of: {SPECIAL_CHARACTERS}"),
+            Self::TooShort(least) => write!(f, "The password must have at least {least} characters."),
+            Self::TooLong(most) => write!(f, "The password must have at most {most} characters."),
+            Self::NoUpper => f.write_str("The password must contain an uppercase letter."),
+            Self::NoLower => f.write_str("The password must contain a lowercase letter."),
+            Self::NoDigit => f.write_str("The password must contain a digit."),
+            Self::NoSpecial => write!(f, "The password must contain one of: {SPECIAL_CHARACTERS}"),
             Self::ContainsName => {
-                f.write_str("A password contains no name of its user and no name of this service.")
+                f.write_str("The password must not contain the name of the user or of this service.")
             }
-            Self::Common => f.write_str("This password is among those that are guessed first."),
+            Self::Common => f.write_str("This password is too easy to guess."),
             Self::ForbiddenBeginning => {
-                write!(f, "A password does not start with: {}", FORBIDDEN_BEGINNINGS.join(", "))
+                write!(f, "The password must not start with: {}", FORBIDDEN_BEGINNINGS.join(", "))
             }
             Self::KeyboardRow => {
-                f.write_str("A password contains no row of the keyboard, in either direction.")
+                f.write_str("The password must not contain a keyboard row, in either direction.")
             }
             Self::Known => f.write_str("This password is known from a data breach."),
-            Self::Reused(1) => f.write_str("A new password differs from the present one."),
-            Self::Reused(last) => write!(f, "A new password differs from the last {last}."),
+            Self::Reused(1) => f.write_str("The new password must differ from the current one."),
+            Self::Reused(last) => write!(f, "The new password must differ from the last {last}."),
         }
     }
 }

@@ -214,20 +214,20 @@ fn codes_stay_as_clients_know_them() {
     assert_eq!(
         told,
         [
-            "too_short: A password has at least 8 characters.",
-            "too_long: A password has at most 128 characters.",
-            "no_upper_case: A password has at least one upper-case letter.",
-            "no_lower_case: A password has at least one lower-case letter.",
-            "no_digit: A password has at least one digit.",
-            "no_special_character: A password has at least one of: !@#$%^&*(),.?\":{}|<>",
-            "contains_name: A password contains no name of its user and no name of this service.",
-            "common: This password is among those that are guessed first.",
-            "forbidden_beginning: A password does not start with: password, 123456, qwerty, admin, letmein, \
+            "too_short: The password must have at least 8 characters.",
+            "too_long: The password must have at most 128 characters.",
+            "no_upper_case: The password must contain an uppercase letter.",
+            "no_lower_case: The password must contain a lowercase letter.",
+            "no_digit: The password must contain a digit.",
+            "no_special_character: The password must contain one of: !@#$%^&*(),.?\":{}|<>",
+            "contains_name: The password must not contain the name of the user or of this service.",
+            "common: This password is too easy to guess.",
+            "forbidden_beginning: The password must not start with: password, 123456, qwerty, admin, letmein, \
              welcome, monkey, dragon",
-            "keyboard_row: A password contains no row of the keyboard, in either direction.",
+            "keyboard_row: The password must not contain a keyboard row, in either direction.",
             "breached: This password is known from a data breach.",
-            "reused: A new password differs from the present one.",
-            "reused: A new password differs from the last 5.",
+            "reused: The new password must differ from the current one.",
+            "reused: The new password must differ from the last 5.",
         ]
     );
 }

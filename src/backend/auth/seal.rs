@@ -40,7 +40,7 @@ pub enum SealError {
     #[error("an encrypted secret is damaged or does not belong here")]
     Damaged,
     /// There is no randomness for the encryption.
-    #[error("no randomness to encrypt with")]
+    #[error("the random number generator failed")]
     NoRandomness,
 }
 

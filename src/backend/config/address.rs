@@ -21,7 +21,7 @@ pub fn host_of(text: &str) -> Option<String> {
 }
 
 pub(super) fn listening(text: &str) -> Result<SocketAddr, String> {
-    text.parse().map_err(|_| format!("`{text}` is not an address with a port, like 127.0.0.1:8080"))
+    text.parse().map_err(|_| format!("`{text}` is not an IP address with a port, like 127.0.0.1:8080"))
 }
 
 /// Parses the host and port where a node listens for peers.
@@ -39,7 +39,7 @@ pub(super) fn advertised(text: &str) -> Result<String, String> {
     let peer = peer(text)?;
     if is_everywhere(&peer) {
         return Err(format!(
-            "`{text}` leads the other nodes nowhere: give a name or an address of this machine"
+            "the other nodes cannot reach `{text}`: use a host name or IP address of this machine"
         ));
     }
     Ok(peer)
@@ -67,7 +67,7 @@ pub(super) fn localhost_for(url: &str) -> Option<String> {
 pub(super) fn allowed_host(text: &str) -> Result<String, String> {
     if text == "*" {
         return Err(
-            "`*` would let any web site speak to this node through a browser; list the names".to_owned()
+            "`*` would let any website reach this node through a browser; list the host names".to_owned()
         );
     }
     match host_of(text.strip_prefix("*.").unwrap_or(text)) {
@@ -119,8 +119,8 @@ mod tests {
             ("a b:1", "not host:port"),
             ("u@host:1", "not host:port"),
             ("host:1/x", "not host:port"),
-            ("0.0.0.0:9080", "leads the other nodes nowhere"),
-            ("[::]:9080", "leads the other nodes nowhere"),
+            ("0.0.0.0:9080", "the other nodes cannot reach"),
+            ("[::]:9080", "the other nodes cannot reach"),
         ] {
             assert!(advertised(bad).is_err_and(|said| said.contains(says)), "{bad}");
         }

@@ -358,7 +358,8 @@ pub enum ConfigError {
     },
     /// Two variables of older systems set one setting to different values.
     #[error(
-        "setting `{name}` has one value {one} and another {other}; keep one, or use our own name, which is stronger"
+        "setting `{name}` has one value {one} and another {other}; keep one, or use the CONCLAVE_ variable, which \
+         takes precedence"
     )]
     Conflict {
         /// The setting.

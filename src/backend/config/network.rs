@@ -12,7 +12,7 @@ pub struct Network {
 
 /// The text is not a network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("is not an address like 10.1.2.3 or a network like 10.0.0.0/8")]
+#[error("is not an IP address like 10.1.2.3 or a network like 10.0.0.0/8")]
 pub struct BadNetwork;
 
 impl Network {
@@ -68,7 +68,7 @@ impl FromStr for Destination {
         match super::host_of(text).filter(|host| is_name(host)) {
             Some(host) => Ok(Self::Host(host)),
             None => Err(format!(
-                "`{text}` is not a host name in small letters, an address or a network like 10.0.0.0/8"
+                "`{text}` is not a lowercase host name, an IP address or a network like 10.0.0.0/8"
             )),
         }
     }

@@ -41,7 +41,7 @@ enum Meaning {
 use Meaning::{Algorithm, Cors, Host, Is, Port, Unused, UnusedIfOff, UnusedIfOn};
 
 const NO_DATABASE: &str =
-    "there is no database: the nodes store and replicate all data themselves, in the folder `data_dir`";
+    "there is no database: the nodes store and replicate all data themselves, in the directory `data_dir`";
 const NO_STORE: &str =
     "there is no external store: the nodes replicate its data, and the leader counts rate limits";
 
@@ -220,7 +220,7 @@ impl Older {
                 )));
             }
             (Some("EdDSA"), true) => {
-                "with a jwt_secret tokens are signed with HS256; take one of the two away".to_owned()
+                "with a jwt_secret tokens are signed with HS256; remove one of the two".to_owned()
             }
             (Some(other), _) => {
                 format!("`{other}` is neither HS256, with a jwt_secret, nor EdDSA, without one")
@@ -283,10 +283,11 @@ fn host(text: &str) -> Result<IpAddr, String> {
     if text == "localhost" {
         return Ok(Ipv4Addr::LOCALHOST.into());
     }
-    text.parse()
-        .map_err(|_| format!("`{text}` is not an address like 127.0.0.1 or 0.0.0.0; http_listen is stronger"))
+    text.parse().map_err(|_| {
+        format!("`{text}` is not an IP address like 127.0.0.1 or 0.0.0.0; http_listen takes precedence")
+    })
 }
 
 fn port(text: &str) -> Result<u16, String> {
-    text.parse().map_err(|_| format!("`{text}` is not a port; http_listen is stronger"))
+    text.parse().map_err(|_| format!("`{text}` is not a port; http_listen takes precedence"))
 }

@@ -97,8 +97,8 @@ fn advertise_address(read: &mut Reader, peer_listen: SocketAddr) -> Result<Strin
     // A node that stays alone needs no such address.
     if given.is_none() && peer_listen.ip().is_unspecified() {
         read.notices.push(format!(
-            "advertise_address is not set, and nobody reaches this node at {peer_listen}: before another node joins, \
-             set it to host:port of this machine"
+            "advertise_address is not set, and other machines cannot reach this node at {peer_listen}: before \
+             another node joins, set it to host:port of this machine"
         ));
     }
     Ok(given.unwrap_or_else(|| peer_listen.to_string()))
@@ -111,8 +111,8 @@ fn public_url(read: &mut Reader) -> Result<Option<String>, ConfigError> {
         && let Some(instead) = localhost_for(url)
     {
         read.notices.push(format!(
-            "public_url is {url}, where no client gets to: links begin with {instead} until you set it to a name or an \
-             address of this machine"
+            "public_url is {url}, which clients cannot reach: links begin with {instead} until you set it to a \
+             host name or IP address of this machine"
         ));
     }
     Ok(given)
@@ -206,7 +206,7 @@ impl Reader {
         let secret = self.optional(name, parse)?;
         if secret.as_ref().is_some_and(|secret| text::unquoted(secret.expose()).is_some()) {
             self.notices.push(format!(
-                "the quotes around {name} are part of it: take them away if they shall not be"
+                "the quotes around {name} are part of its value: remove them if that is not intended"
             ));
         }
         Ok(secret)
@@ -246,14 +246,14 @@ impl Reader {
 }
 
 fn parse<T: FromStr>(text: &str) -> Result<T, String> {
-    text.parse().map_err(|_| format!("`{text}` is not acceptable"))
+    text.parse().map_err(|_| format!("`{text}` is not valid"))
 }
 
 /// Parses a path, and refuses `~`, which only shells replace. Taken literally, it would create a folder called `~`.
 /// Replaced by the home folder, it would lose the data of a node that already runs with such a folder.
 fn path(text: &str) -> Result<PathBuf, String> {
     if text == "~" || text.starts_with("~/") {
-        return Err(format!("`{text}` begins with ~, which only a shell understands: write the whole path"));
+        return Err(format!("`{text}` begins with ~, which only a shell expands: write the full path"));
     }
     Ok(PathBuf::from(text))
 }
@@ -273,9 +273,10 @@ fn switch(text: &str) -> Result<bool, String> {
 
 fn number<T: FromStr + PartialOrd + Display>(range: RangeInclusive<T>) -> impl Fn(&str) -> Result<T, String> {
     move |text| {
-        text.parse().ok().filter(|value| range.contains(value)).ok_or_else(|| {
-            format!("`{text}` is not a whole number from {} to {}", range.start(), range.end())
-        })
+        text.parse()
+            .ok()
+            .filter(|value| range.contains(value))
+            .ok_or_else(|| format!("`{text}` is not an integer from {} to {}", range.start(), range.end()))
     }
 }
 
@@ -298,11 +299,11 @@ fn jwt_secret(text: &str) -> Result<Secret<String>, String> {
     let secret = Secret::new(text.to_owned());
     let length = secret.expose().len();
     if length < 32 {
-        return Err(format!("has {length} bytes and needs 32; make one with `openssl rand -base64 48`"));
+        return Err(format!("has {length} bytes and needs 32; generate one with `openssl rand -base64 48`"));
     }
     let lower = Secret::new(secret.expose().to_ascii_lowercase());
     if PLACEHOLDERS.iter().any(|placeholder| lower.expose().contains(placeholder)) {
-        return Err("is a placeholder that others know; make one with `openssl rand -base64 48`".to_owned());
+        return Err("is a publicly known placeholder; generate one with `openssl rand -base64 48`".to_owned());
     }
     Ok(secret)
 }
@@ -316,7 +317,7 @@ fn encryption_key(text: &str) -> Result<Secret<String>, String> {
     if text.split(',').all(is_key) {
         Ok(Secret::new(text.to_owned()))
     } else {
-        Err("is not base64 of 32 bytes; make a key with `openssl rand -base64 32`".to_owned())
+        Err("is not 32 bytes in base64; generate a key with `openssl rand -base64 32`".to_owned())
     }
 }
 
@@ -344,24 +345,19 @@ fn keystone(read: &mut Reader) -> Result<Keystone, ConfigError> {
     let username = read.optional("bootstrap_admin_username", parse::<String>)?;
     let password = read.secret("bootstrap_admin_password", |text| Ok(Secret::new(text.to_owned())))?;
     let email = read.optional("bootstrap_admin_email", parse::<String>)?;
-    let admin =
-        match (username, password, email) {
-            (Some(username), Some(password), email) => Some(FirstAdmin { username, password, email }),
-            (None, None, None) => None,
-            (Some(_), None, _) => {
-                return Err(read
-                    .bad("bootstrap_admin_username", "needs bootstrap_admin_password beside it".to_owned()));
-            }
-            (None, Some(_), _) => {
-                return Err(read
-                    .bad("bootstrap_admin_password", "needs bootstrap_admin_username beside it".to_owned()));
-            }
-            (None, None, Some(_)) => {
-                return Err(
-                    read.bad("bootstrap_admin_email", "needs bootstrap_admin_username beside it".to_owned())
-                );
-            }
-        };
+    let admin = match (username, password, email) {
+        (Some(username), Some(password), email) => Some(FirstAdmin { username, password, email }),
+        (None, None, None) => None,
+        (Some(_), None, _) => {
+            return Err(read.bad("bootstrap_admin_username", "requires bootstrap_admin_password".to_owned()));
+        }
+        (None, Some(_), _) => {
+            return Err(read.bad("bootstrap_admin_password", "requires bootstrap_admin_username".to_owned()));
+        }
+        (None, None, Some(_)) => {
+            return Err(read.bad("bootstrap_admin_email", "requires bootstrap_admin_username".to_owned()));
+        }
+    };
     Ok(Keystone {
         access_token_lifetime: read.required("keystone_access_token_lifetime", duration(MINUTE..=DAY))?,
         refresh_token_lifetime: read.required("keystone_refresh_token_lifetime", duration(MINUTE..=YEAR))?,
@@ -376,8 +372,8 @@ fn tls(read: &mut Reader) -> Result<Option<TlsFiles>, ConfigError> {
     match (certificate, key) {
         (Some(certificate), Some(key)) => Ok(Some(TlsFiles { certificate, key })),
         (None, None) => Ok(None),
-        (Some(_), None) => Err(read.bad("tls_certificate", "needs tls_key beside it".to_owned())),
-        (None, Some(_)) => Err(read.bad("tls_key", "needs tls_certificate beside it".to_owned())),
+        (Some(_), None) => Err(read.bad("tls_certificate", "requires tls_key".to_owned())),
+        (None, Some(_)) => Err(read.bad("tls_key", "requires tls_certificate".to_owned())),
     }
 }
 
@@ -388,10 +384,12 @@ fn discovery(read: &mut Reader) -> Result<Option<Discovery>, ConfigError> {
     let learner = read.required("learner", switch)?;
     match authority {
         None if addresses.is_empty() => Ok(None),
-        None => Err(read
-            .bad("discover", "needs authority_file beside it; `conclave init-secrets` makes one".to_owned())),
+        None => {
+            Err(read
+                .bad("discover", "requires authority_file; `conclave init-secrets` creates one".to_owned()))
+        }
         Some(_) if addresses.is_empty() => {
-            Err(read.bad("authority_file", "needs discover beside it: where the other nodes are".to_owned()))
+            Err(read.bad("authority_file", "requires discover, which lists the other nodes".to_owned()))
         }
         Some(authority) => {
             let expect = expect.unwrap_or(addresses.len());
@@ -408,11 +406,11 @@ fn otlp(read: &mut Reader) -> Result<Option<Otlp>, ConfigError> {
 
 /// Returns the address for traces of a collector, as OTLP defines it.
 fn collector(text: &str) -> Result<Uri, String> {
-    let bad = || format!("`{text}` is not the address of a collector, like http://127.0.0.1:4318");
+    let bad = || format!("`{text}` is not a collector URL, like http://127.0.0.1:4318");
     let uri: Uri = text.parse().map_err(|_| bad())?;
     if uri.scheme_str() == Some("https") {
         return Err(
-            "is https, which is not supported: run a collector beside the node, and let that send on"
+            "is https, which is not supported: run a collector beside the node, and let it forward the traces"
                 .to_owned(),
         );
     }
@@ -446,14 +444,16 @@ fn nodes(read: &mut Reader) -> Result<Nodes, ConfigError> {
 fn key_file(read: &mut Reader, data_dir: &Path, has_key: bool) -> Result<PathBuf, ConfigError> {
     let given = read.path("key_file")?;
     if given.is_some() && has_key {
-        return Err(read.bad("key_file", "and encryption_key exclude each other; give one".to_owned()));
+        return Err(
+            read.bad("key_file", "and encryption_key are mutually exclusive; set only one".to_owned())
+        );
     }
     let real_data = real(data_dir).map_err(|error| read.bad("data_dir", error.to_string()))?;
     let path = if let Some(path) = given {
         path
     } else {
         let Some(name) = real_data.file_name() else {
-            return Err(read.bad("data_dir", "cannot be the root folder".to_owned()));
+            return Err(read.bad("data_dir", "cannot be the root directory".to_owned()));
         };
         let mut name = name.to_owned();
         name.push(".kek");
@@ -461,8 +461,10 @@ fn key_file(read: &mut Reader, data_dir: &Path, has_key: bool) -> Result<PathBuf
     };
     let real_path = real(&path).map_err(|error| read.bad("key_file", error.to_string()))?;
     if real_path.starts_with(&real_data) {
-        let problem =
-            format!("{} is inside the data folder; keep the key apart from what it locks", path.display());
+        let problem = format!(
+            "{} is inside the data directory; keep the key apart from the data that it encrypts",
+            path.display()
+        );
         return Err(read.bad("key_file", problem));
     }
     Ok(path)

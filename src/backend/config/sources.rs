@@ -106,7 +106,7 @@ pub(super) fn from_text(path: &Path, text: &str, values: &mut Values) -> Result<
         let is_typeset = |c: &char| matches!(c, '“' | '”' | '„' | '‘' | '’' | '\u{a0}' | '\u{200b}');
         let problem = match text.lines().nth(line - 1).unwrap_or_default().chars().find(is_typeset) {
             Some(c) => format!(
-                "a quote or blank of a word processor (U+{:04X}): type plain ones, \" and the space bar",
+                "a typographic quote or space (U+{:04X}): use plain quotes (\") and spaces",
                 u32::from(c)
             ),
             // The error itself would show the line.

@@ -62,13 +62,13 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 
 /// All settings.
 pub const SETTINGS: [Setting; 66] = [
-    setting("data_dir", "conclave-data", "data folder"),
+    setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
         "127.0.0.1:8080",
-        "address and port of the HTTP API; by default, only programs on this machine can reach it",
+        "IP address and port of the HTTP API; the default accepts only connections from this machine",
     ),
-    setting("peer_listen", "127.0.0.1:9080", "address and port for connections from the other nodes"),
+    setting("peer_listen", "127.0.0.1:9080", "IP address and port for Raft connections from the other nodes"),
     setting(
         "advertise_address",
         "",
@@ -94,7 +94,7 @@ pub const SETTINGS: [Setting; 66] = [
     setting(
         "authority_file",
         "",
-        "PEM file with the cluster's certificate authority and its key, see `conclave init-secrets`",
+        "PEM file with the cluster's certificate authority (CA) and its key, see `conclave init-secrets`",
     ),
     setting(
         "learner",
@@ -107,7 +107,7 @@ pub const SETTINGS: [Setting; 66] = [
         "",
         "how long a member must be unreachable before the cluster removes it automatically; default: never",
     ),
-    setting("min_voters", "3", "number of voters that automatic removal always leaves"),
+    setting("min_voters", "3", "minimum number of voters that automatic removal leaves"),
     setting(
         "node_certificate_lifetime",
         "90d",
@@ -129,27 +129,25 @@ pub const SETTINGS: [Setting; 66] = [
     setting(
         "trusted_proxies",
         "",
-        "addresses or networks (10.0.0.0/8, ...) of proxies; X-Forwarded-For is ignored in requests from \
-         all others",
+        "IP addresses or networks (10.0.0.0/8, ...) of reverse proxies; X-Forwarded-For is ignored in requests \
+         from all others",
     ),
     setting(
         "outbound_allow",
         "",
-        "internal hosts, addresses or networks (app.internal, 10.0.0.0/8, ...) that may be told of sign-outs and \
-         events; public addresses need no entry; default: none",
+        "internal hosts, IP addresses or networks (app.internal, 10.0.0.0/8, ...) that may receive back-channel \
+         logout requests and webhooks; public IP addresses need no entry; default: none",
     ),
-    setting("tls_certificate", "", "PEM file with the certificate chain of the HTTP port"),
-    setting("tls_key", "", "PEM file with the private key of that certificate"),
+    setting("tls_certificate", "", "PEM file with the TLS certificate chain of the HTTP port"),
+    setting("tls_key", "", "PEM file with the private key of tls_certificate"),
     setting(
         "key_file",
         "",
-        "file with the keys that encrypt the data; default: beside the data folder, and it must not be \
-         inside",
+        "file with the keys that encrypt data at rest; must not be inside the data directory; default: beside it",
     ),
     secret(
         "encryption_key",
-        "keys to use instead of key_file: 32 bytes each, in base64, with commas between; the first one \
-         encrypts",
+        "keys to use instead of key_file: comma-separated, each 32 bytes in base64; the first one encrypts",
     ),
     secret(
         "jwt_secret",
@@ -158,15 +156,16 @@ pub const SETTINGS: [Setting; 66] = [
     setting(
         "access_token_lifetime",
         "1h",
-        "how long an access token is valid; the default of JWT_ACCESS_TOKEN_EXPIRE_MINUTES was 1440",
+        "how long an access token of /v1 and /iam is valid; the older JWT_ACCESS_TOKEN_EXPIRE_MINUTES defaults to \
+         1440 in its own system",
     ),
-    setting("refresh_token_lifetime", "7d", "how long a refresh token is valid"),
-    setting("api_key_lifetime", "30d", "how long an API key is valid"),
+    setting("refresh_token_lifetime", "7d", "how long a refresh token of /v1 and /iam is valid"),
+    setting("api_key_lifetime", "30d", "how long a new API key is valid"),
     setting(
         "breached_passwords",
         "",
-        "file of passwords that are known from breaches, which users cannot choose as new passwords, see \
-         `conclave passwords index`; default: none",
+        "file of breached passwords, which users cannot choose as new passwords, see `conclave passwords index`; \
+         default: none",
     ),
     setting("keystone_access_token_lifetime", "15m", "how long an access token of /api/v1 is valid"),
     setting("keystone_refresh_token_lifetime", "30d", "how long a refresh token of /api/v1 is valid"),
@@ -192,55 +191,58 @@ pub const SETTINGS: [Setting; 66] = [
         "",
         "name of the first administrator of /api/v1, who is created if the cluster is empty",
     ),
-    secret("bootstrap_admin_password", "password of that administrator"),
-    setting("bootstrap_admin_email", "", "e-mail address of that administrator"),
+    secret("bootstrap_admin_password", "password of bootstrap_admin_username"),
+    setting("bootstrap_admin_email", "", "email address of bootstrap_admin_username"),
     setting(
         "rate_limit_login",
         "5/minute",
-        "limit of sign-ins from one IP address, counted across all nodes, or off",
+        "rate limit for sign-ins per IP address, counted across all nodes, or off",
     ),
     setting(
         "rate_limit_refresh",
         "10/minute",
-        "limit of uses of refresh tokens from one IP address, counted across all nodes, or off",
+        "rate limit for token refreshes per IP address, counted across all nodes, or off",
     ),
     setting(
         "rate_limit_service",
         "20/minute",
-        "limit of sign-ins with an API key or a client secret from one IP address, counted across all \
-         nodes, or off",
+        "rate limit for sign-ins with an API key or client secret per IP address, counted across all nodes, or off",
     ),
     setting(
         "rate_limit_register",
         "3/hour",
-        "limit of sign-ups and registrations from one IP address, counted across all nodes, or off",
+        "rate limit for sign-ups and registrations per IP address, counted across all nodes, or off",
     ),
     setting(
         "rate_limit_native",
         "off",
-        "limit of requests to /v1 and /iam with one token, or from one IP address without a token, and to \
-         the console from one browser session, counted by each node, or off",
+        "rate limit for requests to /v1 and /iam per token (without a token: per IP address), and to the console \
+         per browser session, counted by each node, or off",
     ),
-    setting("rate_limit_api", "100/minute", "the same for requests to /api/v1"),
+    setting("rate_limit_api", "100/minute", "like rate_limit_native, for requests to /api/v1"),
     setting(
         "rate_limit_default",
         "off",
-        "the same for requests to /api; RODMENA auth documents 1000 per hour, but never enforced it, and \
-         its own client exceeds it",
+        "like rate_limit_native, for requests to /api; RODMENA auth documents 1000 per hour but does not enforce \
+         it, and its own client exceeds it",
     ),
-    setting("argon2_memory_kib", "19456", "memory for a password hash (Argon2id), in KiB"),
-    setting("argon2_iterations", "2", "passes of a password hash"),
-    setting("argon2_parallelism", "1", "lanes of a password hash"),
+    setting("argon2_memory_kib", "19456", "Argon2id memory cost of a password hash, in KiB"),
+    setting("argon2_iterations", "2", "Argon2id iterations (time cost) of a password hash"),
+    setting("argon2_parallelism", "1", "Argon2id parallelism (lanes) of a password hash"),
     setting("hash_threads", "", "number of threads that hash passwords; default: one for each core"),
     setting("hash_queue", "256", "number of password hashes that may wait for a thread"),
-    setting("max_in_flight", "4096", "number of writes that the leader handles at the same time"),
-    setting("max_in_flight_per_account", "512", "the same for one account"),
-    setting("snapshot_every", "10000", "number of log entries between two snapshots, while these are small"),
+    setting("max_in_flight", "4096", "maximum number of concurrent writes on the leader"),
+    setting("max_in_flight_per_account", "512", "maximum number of concurrent writes for one account"),
+    setting(
+        "snapshot_every",
+        "10000",
+        "number of Raft log entries between two snapshots, while snapshots are small",
+    ),
     setting(
         "backup_folder",
         "",
-        "folder for scheduled backups of the whole cluster; without it, there are none. Set it on one node, \
-         or on several, each with its own folder",
+        "directory for scheduled backups of the whole cluster; without it, there are none. Set it on one node, or \
+         on several, each with its own directory",
     ),
     setting("backup_every", "1d", "time between two scheduled backups, 1m to 366d"),
     setting(
@@ -248,33 +250,34 @@ pub const SETTINGS: [Setting; 66] = [
         "7",
         "number of scheduled backups to keep; older ones are deleted once a newer one is verified",
     ),
-    setting("heartbeat", "50ms", "time between two heartbeats of the leader"),
+    setting("heartbeat", "50ms", "interval of the leader's Raft heartbeats"),
     setting(
         "election_min",
         "150ms",
-        "shortest time without a heartbeat after which a node starts an election",
+        "minimum Raft election timeout: the time without a heartbeat after which a node starts an election",
     ),
-    setting(
-        "election_max",
-        "300ms",
-        "longest time without a heartbeat after which a node starts an election",
-    ),
-    setting("log_level", "info", "what is logged: error, warn, info, debug, trace, or module=level, ..."),
-    setting("log_format", "text", "format of the log: text or json"),
+    setting("election_max", "300ms", "maximum Raft election timeout"),
+    setting("log_level", "info", "log level: error, warn, info, debug, trace, or module=level, ..."),
+    setting("log_format", "text", "log format: text or json"),
     setting(
         "otlp_endpoint",
         "",
-        "collector that receives traces as OTLP over HTTP, like http://127.0.0.1:4318; default: none",
+        "URL of the OpenTelemetry collector that receives traces as OTLP over HTTP, like http://127.0.0.1:4318; \
+         default: none",
     ),
     setting(
         "otlp_sample_ratio",
         "0.01",
-        "share of the traces that is sent, 0 to 1, unless the caller's traceparent header decides",
+        "fraction of traces that is sampled, 0 to 1, unless the caller's traceparent header decides",
     ),
-    setting("max_connections", "4096", "number of HTTP connections that may be open at the same time"),
-    setting("max_connections_per_address", "2048", "the same for one IP address"),
-    setting("max_feeds", "2000", "number of event feeds that may be open at the same time"),
-    setting("request_timeout", "5s", "time after which every request is answered, finished or not"),
+    setting("max_connections", "4096", "maximum number of open HTTP connections"),
+    setting(
+        "max_connections_per_address",
+        "2048",
+        "maximum number of open HTTP connections from one IP address",
+    ),
+    setting("max_feeds", "2000", "maximum number of open event feeds"),
+    setting("request_timeout", "5s", "time after which a request gets a response, finished or not"),
     setting(
         "shutdown_grace",
         "0s",

@@ -21,7 +21,7 @@ pub enum BadText {
 
 /// The text is not a valid value of a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("holds a control character (U+{:04X}), which no value has: type it again", u32::from(*.0))]
+#[error("contains a control character (U+{:04X}): type the value again", u32::from(*.0))]
 pub struct ControlCharacter(char);
 
 const MARK: char = '\u{feff}';
@@ -214,7 +214,7 @@ mod tests {
         }
         assert_eq!(
             value("a\rb").unwrap_err().to_string().split(',').next().unwrap(),
-            "holds a control character (U+000D)"
+            "contains a control character (U+000D)"
         );
         for (text, read) in [
             ("secret\n", "secret"),

@@ -59,8 +59,8 @@ async fn answer(
             let outcome = proposing.instrument(tracing::debug_span!("propose", %account)).await;
             let ms = begun.elapsed().as_secs_f64() * 1000.0;
             match &outcome {
-                Ok(_) => tracing::debug!(%account, ms, "the command was decided"),
-                Err(refused) => tracing::debug!(%account, ms, %refused, "the command was not decided"),
+                Ok(_) => tracing::debug!(%account, ms, "the command was committed"),
+                Err(refused) => tracing::debug!(%account, ms, %refused, "the command was not committed"),
             }
             outcome.map(LeaderResponse::Applied)
         }

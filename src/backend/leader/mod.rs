@@ -72,16 +72,16 @@ pub enum LeaderError {
     #[error(transparent)]
     Rejected(#[from] Rejection),
     /// The request id was already used for another request.
-    #[error("the request id was used for another request")]
+    #[error("the request ID was used for another request")]
     Mismatch,
     /// Too many requests wait at the leader. Nothing was done.
-    #[error("too much is waiting")]
+    #[error("the leader is overloaded")]
     Busy { retry_after: Duration },
     /// The leader gave no result in time; see [`Unavailable`] for whether the command may have been applied.
     #[error(transparent)]
     Unavailable(#[from] Unavailable),
     /// The answer of a node cannot be decoded.
-    #[error("a node answered what cannot be read")]
+    #[error("malformed response from a node")]
     InvalidResponse,
 }
 

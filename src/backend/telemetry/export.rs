@@ -235,11 +235,12 @@ impl Collector {
             match (is_reached, sent) {
                 (true, Err(error)) => {
                     is_reached = false;
-                    tracing::warn!(collector = %self.url, %error, "spans are lost: the collector does not take them");
+                    tracing::warn!(collector = %self.url, %error, "dropping spans: the collector does not accept \
+                        them");
                 }
                 (false, Ok(_)) => {
                     is_reached = true;
-                    tracing::info!(collector = %self.url, "the collector takes spans again");
+                    tracing::info!(collector = %self.url, "the collector accepts spans again");
                 }
                 (true, Ok(_)) | (false, Err(_)) => {}
             }
@@ -295,7 +296,7 @@ impl Collector {
                 let body = body.map(Collected::to_bytes).unwrap_or_default();
                 return Ok(rejected(&body));
             }
-            let error = io::Error::other(format!("it answers {status}"));
+            let error = io::Error::other(format!("it responded with {status}"));
             if !AGAIN.contains(&status) {
                 return Err(Refused::ForGood(error));
             }

@@ -93,7 +93,7 @@ impl Default for Limits {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
     /// Too many proposals are in progress, of this account or in total. Nothing happened.
-    #[error("too many requests are under way")]
+    #[error("too many requests are in progress")]
     Busy {
         /// When to try again.
         retry_after: Duration,
@@ -102,13 +102,13 @@ pub enum Refused {
     #[error("the command is too long")]
     TooLong,
     /// The deadline passed while the proposal waited. Nothing happened.
-    #[error("the deadline passed before the request's turn came")]
+    #[error("the request timed out in the queue")]
     TooLate,
     /// This node does not lead, or no longer does. Nothing happened; ask the leader.
-    #[error("this node does not lead")]
+    #[error("this node is not the leader")]
     NotLeader,
     /// The proposal was dropped before it reached the log, or the node is stopping. Nothing happened.
-    #[error("the request was not carried out")]
+    #[error("the request was not executed")]
     NotDone,
     /// The proposal may have happened or may still happen. Send it again with the same request id to find out.
     #[error("the outcome of the request is unknown")]

@@ -29,7 +29,7 @@ impl Actor for Supervisor {
     ) -> Result<(), ActorProcessingErr> {
         match event {
             SupervisionEvent::ActorFailed(actor, error) => {
-                tracing::error!(%error, "the actor of an account crashed; a fresh one takes its place");
+                tracing::error!(%error, "the actor of an account crashed and was restarted");
                 if let Some(registry) = self.registry.upgrade() {
                     registry.replace(&self.shared, &myself, actor.get_id());
                 }

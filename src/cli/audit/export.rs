@@ -59,7 +59,7 @@ pub(super) async fn export(args: &ExportArgs, config: &Config) -> Result<(), Fai
 /// because it contains users' addresses.
 fn create(path: &Path) -> Result<File, Failure> {
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    file.map_err(|error| format!("cannot make {}: {error}", path.display()).into())
+    file.map_err(|error| format!("cannot create {}: {error}", path.display()).into())
 }
 
 /// Returns the access token from the file, or from the variable. An empty variable counts as not set.
@@ -82,7 +82,7 @@ impl<'c> Source<'c> {
             && (account.is_empty()
                 || !account.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-'))
         {
-            return Err("--account: an account's number has 12 digits".into());
+            return Err("--account: an account ID has 12 digits".into());
         }
         let given = given_token(args.token_file.as_deref(), std::env::var_os(TOKEN_VARIABLE))?;
         let trail = &args.trail;
@@ -90,7 +90,7 @@ impl<'c> Source<'c> {
             (Some(token), Some(account)) => {
                 (format!("/v1/accounts/{account}/audit"), format!("?trail={trail}"), token)
             }
-            (Some(_), None) => return Err("a token is of an account: name it with --account".into()),
+            (Some(_), None) => return Err("a token belongs to an account: specify it with --account".into()),
             (None, account) => {
                 let account = account.as_ref().map_or_else(String::new, |id| format!("&account={id}"));
                 let token = operator::keys(config)?.operator_token();
@@ -117,7 +117,9 @@ impl<'c> Source<'c> {
             match part {
                 Part::Records(records) => {
                     if records.first().is_some_and(|record| record.sequence != reached + 1) {
-                        return Err("old records have ended meanwhile: export the audit log again".into());
+                        return Err(
+                            "old records expired during the export: export the audit log again".into()
+                        );
                     }
                     for record in records.iter().filter(|record| record.sequence <= last) {
                         line(out, record)?;
@@ -136,7 +138,7 @@ impl<'c> Source<'c> {
                 return Ok(out.flush()?);
             }
             if reached == before {
-                return Err(format!("the node gives nothing behind record {reached} of {last}").into());
+                return Err(format!("the node returns nothing after record {reached} of {last}").into());
             }
             part = self.part(reached).await?;
         }
@@ -155,10 +157,12 @@ impl<'c> Source<'c> {
     fn read<T: DeserializeOwned>(&self, answer: &Answer) -> Result<T, Failure> {
         let node = self.config.http_listen;
         if answer.status != 200 {
-            return Err(format!("the node at {node} answered {}: {}", answer.status, answer.body).into());
+            return Err(
+                format!("the node at {node} responded with {}: {}", answer.status, answer.body).into()
+            );
         }
         serde_json::from_str(&answer.body)
-            .map_err(|error| format!("the node at {node} answered something else: {error}").into())
+            .map_err(|error| format!("unexpected response from the node at {node}: {error}").into())
     }
 
     /// Requests `rest`, which follows the path of the audit log. Repeats the request while the node is overloaded.

@@ -33,21 +33,26 @@ pub(crate) struct Unbroken {
 pub(crate) enum Broken {
     #[error("the first line is not that of an exported audit log: {0}")]
     NoTrail(String),
-    #[error("line {line} is no record: {problem}")]
+    #[error("line {line} is not a record: {problem}")]
     NoRecord { line: u64, problem: String },
     /// The record's members or its hash differ from the hashed data.
     #[error("record {0} was changed")]
     Changed(u64),
     /// A record is missing or was moved, or does not contain the hash of the previous record.
-    #[error("the chain breaks at record {found}: record {expected} has to follow, with the hash before it")]
+    #[error(
+        "the hash chain breaks at record {found}: expected record {expected}, with the hash of its predecessor"
+    )]
     Gap { found: u64, expected: u64 },
-    #[error("lost records {first} to {last} do not fit in: {expected} has to follow, and {end} is the last")]
+    #[error(
+        "the range of lost records {first} to {last} is inconsistent: expected {expected} next, and {end} is \
+        the last"
+    )]
     NotLost { first: u64, last: u64, expected: u64, end: u64 },
     #[error("record {0} is older than the one before it")]
     Backwards(u64),
     #[error("the audit log ends with record {found} and not with {expected}, or with another hash")]
     WrongEnd { found: u64, expected: u64 },
-    #[error("the ends in the first line contradict each other")]
+    #[error("the first and last record in the header line contradict each other")]
     WrongBeginning,
     #[error("no record has the hash {0}")]
     UnknownHash(String),
@@ -194,7 +199,7 @@ impl fmt::Display for Unbroken {
         if head.first > 1 {
             writeln!(
                 f,
-                "records before {} are kept no longer; the hash before is {}",
+                "records before {} are no longer retained; the previous hash is {}",
                 head.first, head.anchor
             )?;
         }

@@ -83,7 +83,7 @@ fn a_whole_trail_is_told_of() {
         {
             assert!(told.contains(part), "{part}: {told}");
         }
-        assert_eq!(told.contains("kept no longer"), first > 1);
+        assert_eq!(told.contains("no longer retained"), first > 1);
     }
     let empty = json!({"format": FORMAT, "head": {
         "account": ACCOUNT, "trail": "checks", "sequence": 0, "hash": ZEROS, "first": 0, "anchor": ZEROS}});

@@ -30,11 +30,11 @@ use crate::replica::Rules;
 enum Unusable {
     #[error(transparent)]
     Backup(#[from] ArchiveError),
-    #[error("the old audit records cannot be written: {0}")]
+    #[error("the archived audit records cannot be written: {0}")]
     Files(#[from] io::Error),
     #[error("the rows of the backup: {0}")]
     Rows(#[from] Rejection),
-    #[error("{what} is encrypted with key {id}: put that key into the key file too")]
+    #[error("{what} is encrypted with key {id}: add that key to the key file")]
     SealedOtherwise { what: String, id: String },
 }
 
@@ -46,7 +46,7 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
             println!("{}", json!({"finished": true, "data": folder}));
         } else {
             println!(
-                "A restore or recovery that had been interrupted is finished: {folder} is a node's data folder now."
+                "An interrupted restore or recovery is now complete: {folder} is a node's data directory."
             );
         }
         return Ok(());
@@ -128,7 +128,9 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
             ahead_ms / 1_000
         );
     }
-    println!("Start it with the same settings; other nodes join it anew, with empty folders.");
+    println!(
+        "Start it with the same configuration; other nodes join as new nodes, with empty data directories."
+    );
     Ok(())
 }
 
@@ -181,7 +183,7 @@ fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
 /// Lists the backups in a folder, newest first.
 pub(super) fn list(config: &Config, folder: Option<PathBuf>, as_json: bool) -> Result<(), Failure> {
     let folder = folder.or_else(|| config.backup.as_ref().map(|backup| backup.folder.clone()));
-    let folder = folder.ok_or("name a folder, or set backup_folder")?;
+    let folder = folder.ok_or("specify a directory, or set backup_folder")?;
     let keys = KeyRing::given(KeySource::of(config))?;
     let failed = |error: std::io::Error| format!("{}: {error}", folder.display());
     let mut found = Vec::new();

@@ -20,7 +20,8 @@ pub(super) async fn run(config: &Config, file: &Path, account: Option<&str>) -> 
     let mut progress = Progress::default();
     while let Some(part) = transfer::next_part(&mut body).await.map_err(|error| {
         format!(
-            "the node broke off: {error}. Nothing is left of {}, an earlier one is as it was",
+            "the transfer was interrupted: {error}. The partial file for {} was deleted; an existing backup is \
+             unchanged",
             file.display()
         )
     })? {

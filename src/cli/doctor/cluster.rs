@@ -46,15 +46,15 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
     let reports = match reports(config).await {
         Ok(reports) => reports,
         Err(error) => {
-            let remedy = "only this machine was looked at; start the node for the rest";
+            let remedy = "only this machine was checked; start the node for the other checks";
             return (false, vec![Check::is("node", Health::Unknown, error.to_string(), remedy)]);
         }
     };
-    let mut checks = vec![Check::ok("node", format!("node {} answers", reports.node))];
+    let mut checks = vec![Check::ok("node", format!("node {} responds", reports.node))];
     match members(config).await {
         Ok(members) => checks.extend(membership(&members)),
         Err(error) => {
-            checks.push(Check::is("membership", Health::Fail, error.to_string(), "look at the node's log"));
+            checks.push(Check::is("membership", Health::Fail, error.to_string(), "check the node's log"));
         }
     }
     checks.extend([reached(&reports), clocks(&reports), versions(&reports)]);
@@ -84,15 +84,15 @@ fn membership(members: &Members) -> Vec<Check> {
     let summary = members.summary();
     let mut checks = Vec::new();
     if let Some(reason) = &members.refused {
-        let remedy = "this node is no member: empty its data folder and join again, under a new id";
+        let remedy = "this node is not a member: empty its data directory and join as a new node";
         checks.push(Check::is(NAME, Health::Fail, reason.clone(), remedy));
     }
     let (health, remedy) = match (members.leader, members.tolerance) {
         (None, _) => {
-            (Health::Fail, "bring back the voters that do not answer; see docs/operate/disaster-recovery.md")
+            (Health::Fail, "bring back the unreachable voters; see docs/operate/disaster-recovery.md")
         }
         (Some(_), None) => {
-            (Health::Warn, "the leader does not answer this node: look at the network between them")
+            (Health::Warn, "this node cannot reach the leader: check the network between them")
         }
         (Some(_), Some(0)) => {
             (Health::Warn, "add nodes (`conclave token create`), or bring back those that are down")
@@ -103,16 +103,17 @@ fn membership(members: &Members) -> Vec<Check> {
     for member in &members.all {
         let lag = member.lag.unwrap_or_default();
         let (health, figure, remedy) = if member.is_leaving {
-            let remedy = "it goes once the others can do without it: see `conclave members`";
+            let remedy = "it is removed once the quorum allows it: see `conclave members`";
             (Health::Warn, format!("node {} is leaving", member.node), remedy)
         } else if member.is_healthy == Some(false) {
-            let remedy = "bring it back, or put another in its place: `conclave replace`";
-            (Health::Warn, format!("node {} does not answer, or not fast enough", member.node), remedy)
+            let remedy = "bring it back, or replace it: `conclave replace`";
+            (Health::Warn, format!("node {} is unreachable or slow", member.node), remedy)
         } else if lag > WARN_LAG {
-            let remedy = "if it does not go down, its disk or its network is too slow";
-            (Health::Warn, format!("node {} has {lag} log entries to catch up", member.node), remedy)
+            let remedy = "if the lag does not shrink, its disk or its network is too slow";
+            (Health::Warn, format!("node {} is {lag} log entries behind", member.node), remedy)
         } else if let Some(files @ 1..) = member.missing_files {
-            let remedy = "it copies them from the others: remove none of these until it has all";
+            let remedy =
+                "it is copying them from the other nodes: remove none of those until it has finished";
             (Health::Warn, format!("node {} lacks {}", member.node, members::old_files(files)), remedy)
         } else {
             continue;
@@ -121,8 +122,8 @@ fn membership(members: &Members) -> Vec<Check> {
     }
     if let files @ 1.. = members.lost_files() {
         let figure = format!("no node has {} any more", members::old_files(files));
-        let remedy = "start a node that has them, or put its disk back: the others copy them. If there is none, restore a \
-                      backup into a new cluster. All other records can still be read";
+        let remedy = "start a node that has them, or reattach its disk: the others then copy them. If there is \
+            none, restore a backup into a new cluster. All other records can still be read";
         checks.push(Check::is("audit log", Health::Warn, figure, remedy));
     }
     checks
@@ -137,10 +138,10 @@ fn reached(reports: &Reports) -> Check {
         .collect();
     if silent.is_empty() {
         let slowest = reports.reports.iter().map(|report| report.round_trip_ms).max().unwrap_or_default();
-        let figure = format!("all {} nodes answer, within {slowest} ms", reports.reports.len());
+        let figure = format!("all {} nodes respond within {slowest} ms", reports.reports.len());
         return Check::ok("nodes", figure);
     }
-    let remedy = "see whether it runs, and whether its peers' port can be reached from here";
+    let remedy = "check that it is running, and that its peer port is reachable from here";
     Check::is("nodes", Health::Fail, silent.join(", "), remedy)
 }
 
@@ -148,12 +149,12 @@ fn reached(reports: &Reports) -> Check {
 /// it is subtracted.
 fn clocks(reports: &Reports) -> Check {
     const NAME: &str = "clocks";
-    const REMEDY: &str = "have all machines take the time from a server (chrony, systemd-timesyncd)";
+    const REMEDY: &str = "synchronize all clocks with NTP (chrony, systemd-timesyncd)";
     let mut clocks: Vec<(i64, &Report)> =
         reports.reports.iter().filter_map(|report| Some((report.clock_ahead_ms?, report))).collect();
     clocks.sort_unstable_by_key(|(ahead_ms, _)| *ahead_ms);
     let Some((middle_ms, middle)) = clocks.get(clocks.len().saturating_sub(1) / 2).copied() else {
-        return Check::is(NAME, Health::Unknown, "no node has said its time", "see `nodes`");
+        return Check::is(NAME, Health::Unknown, "no node reported its time", "see `nodes`");
     };
     let from_middle = |(ahead_ms, report): &(i64, &Report)| {
         let unsure_ms = report.round_trip_ms.saturating_add(middle.round_trip_ms) / 2;
@@ -185,7 +186,7 @@ fn cluster_time(reports: &Reports) -> Option<Check> {
     let ahead_ms = reports.time_ahead_ms?;
     let ms = ahead_ms.unsigned_abs();
     Some(if ms <= FAIL_CLOCK_MS {
-        Check::ok(NAME, "as the clocks show")
+        Check::ok(NAME, "matches the clocks")
     } else if ahead_ms < 0 {
         let figure = format!("{} behind the clocks of the nodes", span(ms));
         Check::is(NAME, Health::Warn, figure, "it follows them within two minutes, once a majority agrees")
@@ -194,12 +195,14 @@ fn cluster_time(reports: &Reports) -> Option<Check> {
         // The cluster's time then runs 1 % slower.
         let days = ms / (DAY_MS / 100);
         if days <= MAX_DAYS {
-            let remedy =
-                format!("set the clocks right; it runs slower until then, and is right in {} days", days + 1);
+            let remedy = format!(
+                "correct the clocks; cluster time runs slower until it matches them, in {} days",
+                days + 1
+            );
             return Some(Check::is(NAME, Health::Warn, figure, remedy));
         }
-        let remedy = "save a backup and make a new cluster from it: see \"A cluster whose time is ahead\" in \
-                      docs/operate/backups.md";
+        let remedy = "save a backup and restore it as a new cluster: see \"A cluster whose time is ahead\" in \
+            docs/operate/backups.md";
         Check::is(NAME, Health::Fail, figure, remedy)
     })
 }
@@ -240,7 +243,8 @@ async fn digests(config: &Config, first: Vec<Report>) -> Check {
         if let Some((revision, digests)) = seen.iter().find(|(_, digests)| digests.len() > 1) {
             let sides: Vec<String> =
                 digests.iter().map(|(digest, nodes)| format!("{digest} on {nodes:?}")).collect();
-            let remedy = "stop using the node that stands alone, keep its data folder and logs, and report it as a fault";
+            let remedy =
+                "stop using the node that differs, keep its data directory and logs, and report a bug";
             let figure = format!("differ at revision {revision}: {}", sides.join(", "));
             return Check::is(NAME, Health::Fail, figure, remedy);
         }
@@ -253,8 +257,8 @@ async fn digests(config: &Config, first: Vec<Report>) -> Check {
             reports = self::reports(config).await.map(|all| all.reports).unwrap_or_default();
         }
     }
-    let figure = "not comparable now: the nodes were never all at one revision";
-    Check::is(NAME, Health::Unknown, figure, "ask again when less is written")
+    let figure = "not comparable now: the nodes were never all at the same revision";
+    Check::is(NAME, Health::Unknown, figure, "run it again when there are fewer writes")
 }
 
 /// Checks the disks and certificates of the other nodes; `local` checks those of this one.
@@ -310,11 +314,11 @@ async fn backup(config: &Config) -> Option<Check> {
     let age = figures.lines().find_map(|line| line.strip_prefix("conclave_backup_age_seconds "));
     let Some(age_s) = age.and_then(|age| age.trim().parse::<u64>().ok()) else {
         let figure = "none since the node was started";
-        return Some(Check::is(NAME, Health::Warn, figure, "look for its reason in the node's log"));
+        return Some(Check::is(NAME, Health::Warn, figure, "check the node's log for the cause"));
     };
     let health = if age_s > every_s.saturating_mul(2) { Health::Warn } else { Health::Ok };
     let figure = format!("the newest is {age_s} s old, one is due every {every_s} s");
-    Some(Check::is(NAME, health, figure, "look for the reason in the node's log"))
+    Some(Check::is(NAME, health, figure, "check the node's log for the cause"))
 }
 
 const WARN_LAG: u64 = 1000;
@@ -401,7 +405,7 @@ mod tests {
         let checks = membership(&serde_json::from_value(members).unwrap());
         let figures: Vec<&str> = checks.iter().map(|check| check.figure.as_str()).collect();
         // The first check shows the number of voters.
-        assert_eq!(figures[1..], ["node 2 lacks 5 files of old audit records"]);
+        assert_eq!(figures[1..], ["node 2 lacks 5 files of archived audit records"]);
     }
 
     #[test]

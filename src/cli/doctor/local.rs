@@ -36,14 +36,16 @@ pub(super) async fn look(config: &Config) -> Vec<Check> {
         checks
     });
     looking.await.unwrap_or_else(|_| {
-        vec![Check::is("this machine", Health::Fail, "looking panicked", "run it with RUST_BACKTRACE=1")]
+        vec![Check::is("this machine", Health::Fail, "the check panicked", "run it with RUST_BACKTRACE=1")]
     })
 }
 
 fn settings(config: &Config) -> Check {
     match config.notices.as_slice() {
         [] => Check::ok("settings", format!("loaded, data in {}", config.data_dir.display())),
-        notices => Check::is("settings", Health::Warn, notices.join("; "), "change what each of them names"),
+        notices => {
+            Check::is("settings", Health::Warn, notices.join("; "), "change the settings that they name")
+        }
     }
 }
 
@@ -58,7 +60,7 @@ fn folder(data: &Path) -> Check {
                 NAME,
                 Health::Unknown,
                 figure,
-                "`conclave start` or `conclave join TOKEN` makes it one's",
+                "initialize it with `conclave start` or `conclave join TOKEN`",
             )
         }
         Err(error @ FolderError::File(_)) => Check::is(
@@ -68,7 +70,7 @@ fn folder(data: &Path) -> Check {
             "run this command as the user that the node runs as",
         ),
         Err(error) => {
-            let remedy = "start the release that wrote it, or name another folder with --data-dir";
+            let remedy = "start the release that wrote it, or specify another directory with --data-dir";
             Check::is(NAME, Health::Fail, error.to_string(), remedy)
         }
     }
@@ -89,14 +91,18 @@ fn rights(data: &Path) -> Check {
     }
     let of_others = mode & 0o077;
     let health = if of_others == 0 { Health::Ok } else { Health::Warn };
-    Check::is(NAME, health, figure, format!("chmod 700 {path}: nobody else has business there"))
+    Check::is(NAME, health, figure, format!("chmod 700 {path}: no other user needs access"))
 }
 
 fn room(data: &Path) -> Check {
     const NAME: &str = "disk room";
     match rustix::fs::statvfs(data) {
-        Ok(found) => free(NAME, found.f_bavail.saturating_mul(found.f_frsize), "the disk of the data folder"),
-        Err(error) => Check::is(NAME, Health::Fail, error.to_string(), "look at the disk's own messages"),
+        Ok(found) => {
+            free(NAME, found.f_bavail.saturating_mul(found.f_frsize), "the disk of the data directory")
+        }
+        Err(error) => {
+            Check::is(NAME, Health::Fail, error.to_string(), "check the kernel log for disk errors")
+        }
     }
 }
 
@@ -108,7 +114,7 @@ pub(super) fn free(name: &'static str, bytes: u64, whose: &str) -> Check {
         WARN_FREE_BYTES.. => Health::Ok,
     };
     let figure = format!("{} MB free on {whose}", bytes / 1_000_000);
-    Check::is(name, health, figure, "make room: a node whose disk is full stops, and loses nothing")
+    Check::is(name, health, figure, "free up disk space: a node with a full disk stops, but loses no data")
 }
 
 /// Checks how fast the disk syncs, because every write waits for it.
@@ -136,13 +142,8 @@ fn judge_sync(name: &'static str, median: Duration, slowest: Duration) -> Check 
         Health::Ok
     };
     let ms = |time: Duration| time.as_secs_f64() * 1000.0;
-    let figure = format!("{:.1} ms in the middle, {:.1} ms at worst, of {SYNCS}", ms(median), ms(slowest));
-    Check::is(
-        name,
-        health,
-        figure,
-        "put the data folder on a disk of its own, on flash: every write waits for it",
-    )
+    let figure = format!("median {:.1} ms, maximum {:.1} ms, of {SYNCS}", ms(median), ms(slowest));
+    Check::is(name, health, figure, "put the data directory on a dedicated SSD: every write waits for it")
 }
 
 /// Returns the sorted times of some syncs after a small write.
@@ -187,8 +188,9 @@ fn keys(config: &Config) -> Check {
     let (Some(owner), Ok(true)) = (owner, Vault::holds_anything(&config.data_dir)) else {
         return match source.missing() {
             Ok(Some(path)) => {
-                let figure = format!("{} is not there, and nothing is encrypted with it yet", path.display());
-                Check::is(NAME, Health::Unknown, figure, "the first start makes it")
+                let figure =
+                    format!("{} does not exist, and nothing is encrypted with it yet", path.display());
+                Check::is(NAME, Health::Unknown, figure, "the first start creates it")
             }
             Ok(None) | Err(_) => match source.read() {
                 Ok(_) => {
@@ -200,12 +202,12 @@ fn keys(config: &Config) -> Check {
     };
     let ring = match KeyRing::open(source, &config.data_dir, false) {
         Ok(ring) => ring,
-        Err(error) => return fail(error.to_string(), "put back the key file that the node was started with"),
+        Err(error) => return fail(error.to_string(), "restore the key file that the node was started with"),
     };
     let vault = Vault::new(&config.data_dir, owner, Arc::new(ring));
     match vault.check().and_then(|()| vault.status()) {
-        Ok(keys) => Check::ok(NAME, format!("{place} opens all {} data keys", keys.len())),
-        Err(error) => fail(error.to_string(), "put back the key file that the node was started with"),
+        Ok(keys) => Check::ok(NAME, format!("{place} decrypts all {} data keys", keys.len())),
+        Err(error) => fail(error.to_string(), "restore the key file that the node was started with"),
     }
 }
 
@@ -225,9 +227,12 @@ fn certificates(config: &Config) -> Vec<Check> {
         let facts = opened
             .and_then(|tls| CertificateFacts::of_pem(&tls.certificates()).map_err(|error| error.to_string()));
         checks.push(match facts {
-            Ok(facts) => {
-                expiry(NAME, facts.not_after, now, "put another into the files; no restart is needed")
-            }
+            Ok(facts) => expiry(
+                NAME,
+                facts.not_after,
+                now,
+                "replace the certificate and key files; no restart is needed",
+            ),
             Err(error) => {
                 Check::is(NAME, Health::Fail, error, "put a certificate and its key into the files")
             }
@@ -242,8 +247,8 @@ fn breached_passwords(path: &Path) -> Check {
     match BreachedPasswords::open(path) {
         Ok(file) => Check::ok(NAME, format!("{} in {}", file.summary(), path.display())),
         Err(error) => {
-            let remedy = "copy the file from another node beside this one, `mv` it into place, then `systemctl reload \
-                          conclave` (SIGHUP); or make it with `conclave passwords index`";
+            let remedy = "copy the file from another node beside this one, `mv` it into place, then `systemctl \
+                reload conclave` (SIGHUP); or create it with `conclave passwords index`";
             Check::is(NAME, Health::Fail, error.to_string(), remedy)
         }
     }

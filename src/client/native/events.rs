@@ -215,7 +215,8 @@ impl Events {
 
 fn opened((raw, response): (Raw, Option<Response>)) -> Result<Response, Error> {
     let status = success(raw)?.status.as_u16();
-    response.ok_or_else(|| Error::BadAnswer { status, reason: "it is no feed".to_owned() })
+    response
+        .ok_or_else(|| Error::BadAnswer { status, reason: "the response is not an event stream".to_owned() })
 }
 
 fn parsed<T: DeserializeOwned>(data: &str) -> Result<T, Error> {

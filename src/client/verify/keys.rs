@@ -148,7 +148,7 @@ impl Keys {
                 state.failure = None;
             }
             Err(error) => {
-                tracing::warn!(%error, "the keys that check tokens were not fetched");
+                tracing::warn!(%error, "cannot fetch the JWKS");
                 state.failure = Some(error);
             }
         }

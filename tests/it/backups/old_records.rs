@@ -62,7 +62,7 @@ async fn old_records_come_back_in_a_new_cluster_and_in_one_that_gets_the_account
     for obstacle in &obstacles {
         fs::create_dir_all(obstacle).unwrap();
     }
-    refused(&restore, "look for full disks");
+    refused(&restore, "check for full disks");
     for obstacle in &obstacles {
         fs::remove_dir(obstacle).unwrap();
     }

@@ -147,7 +147,7 @@ async fn who_is_refused_is_named_and_the_others_are_changed() {
     // Whoever may do more than ben is not his to enable.
     let preview = preview.says("You cannot undo this for 1 user");
     let done = finish(&mut visitor, preview).await.says("1 user disabled").says("<h2>Refused</h2>");
-    done.says("administers this account");
+    done.says("last administrator");
     assert_eq!(status(&own, &account, "carl").await, "disabled");
     assert_eq!(status(&own, &account, &account.root).await, "active");
 }

@@ -81,7 +81,7 @@ async fn no_role_makes_an_operator_and_some_may_only_look() {
     world.put(0, &own).by(&operator).json(&json!({"rights": "operate"})).await.is(204);
     visitor.send("GET", HOME, &[]).await.says("Add a node");
     let page = visitor.send("POST", &add, &[("reason", "more")]).await;
-    assert!(page.status == 403 && page.text.contains("a second factor"), "{}", page.text);
+    assert!(page.status == 403 && page.text.contains("an MFA factor"), "{}", page.text);
     visitor.send("GET", &add, &[]).await.says("you have none yet");
 }
 
@@ -166,7 +166,7 @@ async fn operators_make_others_and_take_it_back() {
     let (mut visitor, _) = enter(&world, &boss, None).await;
     let (set, remove) = (format!("{HOME}/operators/set"), format!("{HOME}/operators/remove"));
     visitor.send("GET", &format!("{HOME}/operators"), &[]).await.says("you have none yet");
-    visitor.send("POST", &set, &[("user", &other.email)]).await.answers(403, "a second factor");
+    visitor.send("POST", &set, &[("user", &other.email)]).await.answers(403, "an MFA factor");
     let phone = Phone::enrol(&world, &boss, &boss.token).await;
     let (mut visitor, _) = enter(&world, &boss, Some(&phone)).await;
     let unknown = visitor.send("POST", &set, &[("user", "nobody-at-all")]).await;
@@ -211,7 +211,7 @@ async fn without_a_leader_a_node_shows_what_it_knows() {
     }
     let page = eventually("a cluster without a leader", async || {
         let page = visitor.send("GET", HOME, &[]).await;
-        let is_seen = ["There is no leader", "does not answer"].iter().all(|text| page.text.contains(text));
+        let is_seen = ["There is no leader", "does not respond"].iter().all(|text| page.text.contains(text));
         is_seen.then_some(page)
     });
     let page = page.await.says("Changes are not possible");

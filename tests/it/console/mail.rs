@@ -66,7 +66,7 @@ async fn a_text_is_looked_at_saved_and_taken_back() {
     assert!(html.contains("See you") && !html.contains("<b>"), "{html}");
     // A text goes to a confirmed address only.
     let refused = ada.post(&format!("{INVITATION}/try"), &good).await;
-    refused.answers(422, "confirm yours first").answers(422, "See you</textarea>");
+    refused.answers(422, "verify yours first").answers(422, "See you</textarea>");
 
     let saved = ada.post(INVITATION, &good).await.says("Mails say that from now on");
     let own = account.ask(&client, 1, "GET", INVITATION).await.is(200).json;

@@ -27,7 +27,7 @@ async fn a_second_factor_is_demanded_of_everybody_and_taken_back() {
     assert_eq!(demanded(2).await["second_factor"]["required"], false);
 
     let nobody = ada.post("/settings/second-factor", &[("who", "everybody")]).await;
-    nobody.answers(422, "at least one kind must be allowed");
+    nobody.answers(422, "at least one kind of factor must be allowed");
     let many = ada.post("/settings/lockout", &[("failures", "101")]).await;
     many.answers(422, "Enter a number from 0 to 100.").answers(422, "value=\"101\"");
     let unknown = [("registration", "open"), ("new_roles", "clrek"), ("domains", "stories.test")];

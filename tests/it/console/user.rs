@@ -83,7 +83,7 @@ async fn roles_are_given_one_by_one_or_as_a_colleague_has_them() {
     let asked = format!("{page}?permission=orders:read");
 
     let unknown = admin.post(&format!("{page}/add-role"), &[("role", "clrk")]).await;
-    assert!(unknown.status == 422 && unknown.text.contains("meant?"), "{}", unknown.text);
+    assert!(unknown.status == 422 && unknown.text.contains("Did you mean"), "{}", unknown.text);
     let added = admin.post(&format!("{page}/add-role"), &[("role", "clerk")]).await.says("clerk was added");
     undo(&mut admin, &added).await.says("clerk was removed");
     admin.get(&asked).await.says("No: none of the roles gives it");

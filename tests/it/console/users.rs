@@ -148,7 +148,7 @@ async fn a_new_user_is_made_once_nothing_is_wrong_with_the_form() {
     taken.answers(422, "Another user has this name.");
     visitor.post("/new-user", &typed("bob", "anm", PASSWORD)).await.answers(422, "Is “");
     let short = visitor.post("/new-user", &typed("bob", "ann", "short")).await;
-    let short = short.answers(422, "A password has at least");
+    let short = short.answers(422, "The password must have at least");
     assert!(short.text.contains("value=\"bob\"") && !short.text.contains("value=\"short\""));
     for _ in 0..2 {
         visitor.post("/new-user", &typed("bob", "ann", PASSWORD)).await.says("Bob can sign in now.");
@@ -171,7 +171,7 @@ async fn people_are_invited_as_their_addresses_are_pasted() {
     let wrong = visitor.post("/invitations/send", &typed("ann@x.example, bob")).await;
     wrong.answers(422, "Not an email address: bob.").answers(422, "ann@x.example, bob</textarea>");
     let taken = visitor.post("/invitations/send", &typed(&account.email)).await;
-    taken.answers(422, "These belong to users already");
+    taken.answers(422, "These already belong to users");
 
     let people = "Ann Lee <ann@x.example>;\r\n\"Bob\" <bob@x.example>";
     let page = visitor.post("/invitations/send", &typed(people)).await.says("Hand on these links");

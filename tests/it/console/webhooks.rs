@@ -32,7 +32,7 @@ async fn a_webhook_takes_an_address_and_says_how_it_is() {
         .answers(422, "bakery.example/hooks\"");
     let url = receiver("hooks");
     let misspelt = [("url", url.as_str()), ("others", "user create!")];
-    ada.post("/new-webhook", &misspelt).await.answers(422, "is no action");
+    ada.post("/new-webhook", &misspelt).await.answers(422, "is not an event type");
 
     let new = [("url", url.as_str()), ("kind", "user.*"), ("kind", "role.*"), ("others", "consent.give")];
     let page = ada.post("/new-webhook", &new).await.says("whsec_");

@@ -40,7 +40,7 @@ async fn three_nodes_that_propose_an_administrator_make_one() {
     let body = json!({"username": "short", "email": "short@example.com", "password": SECRET});
     let short = own.post(0, format!("{AT}/admin/users")).by(&token).json(&body).await;
     let short = refused(short, 400, "validation_failed");
-    assert_eq!(details(&short), ["A password has at least 20 characters."]);
+    assert_eq!(details(&short), ["The password must have at least 20 characters."]);
     for node in own.nodes {
         node.stop().await;
     }

@@ -112,7 +112,7 @@ async fn an_administrator_verifies_one_address_in_the_console() {
     let mut root = Visitor::sign_in(&world, &account, &account.email).await;
     root.get(&page).await.says("not confirmed").says("Mark as verified");
     let verify = format!("{page}/verify-email");
-    root.post(&verify, &[("email", "old@stories.test")]).await.answers(400, "current address");
+    root.post(&verify, &[("email", "old@stories.test")]).await.answers(400, "current email address");
     let done = root.post(&verify, &[("email", &email)]).await.says("verified by an administrator");
     assert!(!done.says("Email address marked as verified").text.contains("Mark as verified"));
     assert_eq!(account.ask(&world, 2, "GET", "/users/ann").await.is(200).json["email_verified"], true);

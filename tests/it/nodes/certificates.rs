@@ -97,7 +97,7 @@ async fn certificates_are_rotated_while_requests_go_on_and_a_stolen_one_is_refus
     // Everything that node 2 ever had is refused, but what it has just been given: it goes on, the thief does not.
     let began = Instant::now();
     let said = crew.must(2, &["certs", "revoke", "2"]);
-    assert!(said.contains("it goes on"), "{said}");
+    assert!(said.contains("the node keeps running"), "{said}");
     assert_eq!(good(&crew, 0).iter().filter(|(node, _)| *node == 2).count(), 1);
     crew.start(thief);
     let status = crew.ends(thief).await;
@@ -115,7 +115,7 @@ async fn certificates_are_rotated_while_requests_go_on_and_a_stolen_one_is_refus
     // One that does not answer is shut out, and comes back under a new id.
     crew.kill(2);
     let said = crew.must(0, &["certs", "revoke", "3"]);
-    assert!(said.contains("shut out"), "{said}");
+    assert!(said.contains("cannot connect"), "{said}");
     crew.start(2);
     crew.ends(2).await;
     assert!(crew.log(2).contains("was revoked"), "{}", crew.log(2));

@@ -18,7 +18,7 @@ async fn a_read_replica_serves_and_never_votes_until_it_is_promoted() {
     let token = crew.token(1, &["--learner"]);
     crew.join(third, &token);
     crew.ready(third).await;
-    crew.says(third, "is a learner for good").await;
+    crew.says(third, "is a permanent learner").await;
     let client = crew.client();
     let account = Account::open(&client).await;
     write(&client, &account, third, "through-the-replica").await;
@@ -96,7 +96,7 @@ async fn commands_that_name_nobody_or_nonsense_say_so() {
     crew.refuses(0, &["demote", "1"], 1, "last");
     crew.refuses(0, &["replace", "9"], 1, "");
     crew.refuses(0, &["replace", "9", "--with", "1"], 1, "node 9 is not a member");
-    crew.refuses(0, &["replace", "1", "--with", "1"], 1, "a node cannot take its own place");
+    crew.refuses(0, &["replace", "1", "--with", "1"], 1, "a node cannot replace itself");
     crew.refuses(0, &["replace", "1", "--with", "9"], 1, "node 9 is not a member");
     crew.refuses(0, &["token", "create", "--replaces", "9"], 1, "");
     crew.refuses(0, &["certs", "rotate", "9"], 1, "");
@@ -117,7 +117,7 @@ async fn commands_that_name_nobody_or_nonsense_say_so() {
     std::fs::write(crew.settings(stranger), text.replace(&theirs, &own)).unwrap();
     crew.refuses(stranger, &["members"], 1, "own.kek");
     drop(conclave::auth::kek::Kek::read_or_create_file(&crew.settings(stranger).with_file_name("own.kek")));
-    crew.refuses(stranger, &["members"], 1, "401");
+    crew.refuses(stranger, &["members"], 1, "(not_operator)");
 
     // Nobody is there to ask.
     crew.kill(0);
@@ -146,7 +146,7 @@ async fn without_a_majority_every_change_is_refused_in_time_and_members_still_an
     crew.kill(1);
     crew.kill(2);
     eventually("it says that it can do nothing", async || {
-        crew.must(0, &["members"]).contains("nothing is written or read").then_some(())
+        crew.must(0, &["members"]).contains("no reads or writes").then_some(())
     })
     .await;
     for command in [

@@ -88,7 +88,7 @@ async fn three_that_start_at_once_form_one_cluster_and_one_that_was_emptied_come
         crew.start(machine);
     }
     for machine in 0..3 {
-        crew.says(machine, "No new cluster is founded in its place").await;
+        crew.says(machine, "No new cluster is created in its place").await;
         assert!(!crew.data(machine).exists());
     }
 }
@@ -99,7 +99,7 @@ async fn fewer_than_all_found_nothing_also_when_one_is_killed_while_it_looks() {
     crew.start(1);
     crew.start(0);
     for machine in [0, 1] {
-        crew.says(machine, "looking for the other nodes").await;
+        crew.says(machine, "discovering the other nodes").await;
     }
     // They know of each other, and wait for the third: a cluster may be running there.
     for machine in [0, 1] {
@@ -110,11 +110,11 @@ async fn fewer_than_all_found_nothing_also_when_one_is_killed_while_it_looks() {
     }
     crew.kill(1);
     crew.start(2);
-    crew.says(2, "looking for the other nodes").await;
+    crew.says(2, "discovering the other nodes").await;
     crew.start(1);
     // Killed while they may be promising each other who founds it.
     eventually("all three look", async || {
-        crew.log(1).matches("looking for the other nodes").nth(1).map(drop)
+        crew.log(1).matches("discovering the other nodes").nth(1).map(drop)
     })
     .await;
     crew.kill(0);

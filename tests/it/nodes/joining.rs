@@ -144,7 +144,7 @@ async fn a_token_that_is_not_good_lets_nobody_in_and_changes_nothing() {
     let key = crew.settings(2).with_file_name("own.kek");
     fs::copy(other.settings(0).with_file_name("own.kek"), &key).unwrap();
     let (code, text) = try_join(&crew, 2, &good);
-    assert!(code == Some(1) && text.contains("key-encryption key of its own"), "{text}");
+    assert!(code == Some(1) && text.contains("its own key-encryption key"), "{text}");
     fs::remove_file(&key).unwrap();
 
     // An address that leads nowhere among others does no harm; the token was not used by all this.
@@ -211,7 +211,7 @@ async fn an_address_where_nobody_answers_never_touches_the_quorum() {
     let token = crew.token(0, &[]);
     crew.spawn(1, &["join", "--advertise-address", "127.0.0.1:1"], Some(&token));
     crew.says(1, "cannot be reached at 127.0.0.1:1 from node 1").await;
-    assert!(crew.log(1).contains("is --advertise-address right?"));
+    assert!(crew.log(1).contains("is --advertise-address correct?"));
     let before = crew.members(0).unwrap();
     assert_eq!((&before["voters"], &before["members"].as_array().unwrap().len()), (&json!(1), &1));
     let client = crew.client();

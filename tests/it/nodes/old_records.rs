@@ -76,7 +76,7 @@ async fn all_nodes_are_replaced_in_a_row_and_no_old_record_is_lost() {
     replace(&crew, 1).await;
     eventually("the next one is refused", async || {
         let output = crew.run(3, &["replace", "2", "--with", "5"]);
-        said(&output).contains("node 2 has old audit records that node").then_some(())
+        said(&output).contains("node 2 has archived audit records that node").then_some(())
     })
     .await;
     for obstacle in &obstacles {

@@ -42,7 +42,7 @@ async fn a_dead_node_is_replaced_and_never_comes_back() {
     let status = crew.ends(dead).await;
     let log = crew.log(dead);
     assert_eq!(status.code(), Some(1), "{log}");
-    assert!(log.contains("its id is never used again"), "{log}");
+    assert!(log.contains("node IDs are never reused"), "{log}");
     // With its disk emptied it comes under a new id.
     fs::remove_dir_all(crew.data(dead)).unwrap();
     let token = crew.token(new, &[]);
@@ -101,7 +101,7 @@ async fn what_would_endanger_the_quorum_is_refused() {
     // Down to the last, which leads then, and cannot go.
     crew.insist(other, &["remove", &number(leader)]).await;
     let status = crew.ends(leader).await;
-    assert!(!status.success() && crew.log(leader).contains("never used again"), "{}", crew.log(leader));
+    assert!(!status.success() && crew.log(leader).contains("never reused"), "{}", crew.log(leader));
     crew.voters(other, 1).await;
     for last in ["remove", "demote"] {
         crew.refuses(other, &[last, &number(other)], 1, "last");

@@ -94,62 +94,62 @@ fn what_is_refused_and_why() {
         (
             "1",
             "remove 1",
-            "node 1 is the last voter: without it the cluster would be gone. Let another node join first",
+            "node 1 is the last voter, and the cluster cannot exist without one. Add another node first",
         ),
         (
             "1 l2",
             "demote 1",
-            "node 1 is the last voter: without it the cluster would be gone. Let another node join first",
+            "node 1 is the last voter, and the cluster cannot exist without one. Add another node first",
         ),
         (
             "1 2 3!",
             "remove 2",
-            "the voters would be 1, 3, 2 of them are needed, and node 3 has not answered for 12 s. Bring that back \
-             first, or remove what will not come back",
+            "the voters would be 1, 3, the quorum is 2, and node 3 has not responded for 12 s. Bring those nodes \
+             back first, or remove the ones that are permanently lost",
         ),
         (
             "1 2!",
             "remove 1",
-            "the voters would be 2, 1 of them are needed, and node 2 has not answered for 12 s. Bring that back \
-             first, or remove what will not come back",
+            "the voters would be 2, the quorum is 1, and node 2 has not responded for 12 s. Bring those nodes \
+             back first, or remove the ones that are permanently lost",
         ),
         (
             "1 2 3 4!",
             "remove 3",
-            "node 3 works, and node 4 has not answered for 12 s: without node 3 not one voter more could fail. Remove \
-             what will not come back first, or bring it back",
+            "node 3 is healthy, and node 4 has not responded for 12 s: without node 3 the cluster could not \
+             tolerate another failure. First remove the failed nodes, or bring them back",
         ),
         (
             "1 2 3 4 5?",
             "demote 3",
-            "node 3 works, and node 5 lacks 5000 entries of the log: without node 3 not one voter more could fail. \
-             Remove what will not come back first, or bring it back",
+            "node 3 is healthy, and node 5 is 5000 log entries behind: without node 3 the cluster could not \
+             tolerate another failure. First remove the failed nodes, or bring them back",
         ),
         (
             "1 2 x3",
             "remove 2",
-            "the voters would be 1, 3, 2 of them are needed, and node 3 has been given up. Bring that back first, or \
-             remove what will not come back",
+            "the voters would be 1, 3, the quorum is 2, and node 3 is marked for removal. Bring those nodes back \
+             first, or remove the ones that are permanently lost",
         ),
-        ("1 2 3", "promote 7", "node 7 is not a member; those are 1, 2, 3"),
-        ("1 2 3", "demote 7", "node 7 is not a member; those are 1, 2, 3"),
+        ("1 2 3", "promote 7", "node 7 is not a member; the members are 1, 2, 3"),
+        ("1 2 3", "demote 7", "node 7 is not a member; the members are 1, 2, 3"),
         (
             "1 2 3 l4!",
             "promote 4",
-            "node 4 has not answered for 12 s: as a voter it would hold up the others. See to it that it runs and \
-             catches up, and try again",
+            "node 4 has not responded for 12 s: as a voter it would delay commits. Make sure that it is running \
+             and has caught up, then try again",
         ),
         (
             "1 2 3 l4~",
             "promote 4",
-            "node 4 lacks 500 entries of the log: as a voter it would hold up the others. See to it that it runs and \
-             catches up, and try again",
+            "node 4 is 500 log entries behind: as a voter it would delay commits. Make sure that it is running \
+             and has caught up, then try again",
         ),
         (
             "1 2! 3! l4",
             "promote 4",
-            "the voters would be 1, 2, 3, 4, 3 of them are needed, and node 2 has not answered for 12 s, node 3 has \
-             not answered for 12 s. Bring that back first, or remove what will not come back",
+            "the voters would be 1, 2, 3, 4, the quorum is 3, and node 2 has not responded for 12 s, node 3 has \
+             not responded for 12 s. Bring those nodes back first, or remove the ones that are permanently lost",
         ),
     ];
     for (members, wanted, expected) in table {
@@ -158,11 +158,11 @@ fn what_is_refused_and_why() {
     let mut given_up = situation("1 2 3 l4");
     given_up.gone.insert(NodeId(4));
     let refusal = given_up.check(change("promote 4")).unwrap_err();
-    assert!(refusal.contains("never used again"), "{refusal}");
+    assert!(refusal.contains("never reused"), "{refusal}");
     let mut unheard = situation("1 2 l3");
     unheard.members.insert(NodeId(3), Standing { is_voter: false, silence: None, lag: None });
     let refusal = unheard.check(change("promote 3")).unwrap_err();
-    assert!(refusal.starts_with("node 3 has not answered node 1, which leads"), "{refusal}");
+    assert!(refusal.starts_with("node 3 has not responded to node 1, the leader"), "{refusal}");
 }
 
 /// Whether `voters` have a majority while only `working` work.

@@ -238,7 +238,7 @@ fn open_knowing(disk: &MemoryDisk, level: u32) -> Store {
     Store::open(&Disk::Memory(disk.clone()), Arc::new(Levelled(level)), Limits::default()).unwrap().0
 }
 
-const TOO_NEW: &str = "this data was written by a newer release (feature level 3; this program knows 2)";
+const TOO_NEW: &str = "this data was written by a newer release (feature level 3; this binary supports 2)";
 
 #[test]
 fn an_entry_that_leads_to_an_unknown_level_stops_the_store() {

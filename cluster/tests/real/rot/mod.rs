@@ -110,7 +110,7 @@ impl Image {
         let said = ended.said.first().unwrap_or_else(|| panic!("{}", context()));
         let outcome = if let Some(why) = said.strip_prefix("refused ") {
             let is_clear =
-                why.contains("has lost its log or state") || why.contains(&copy.display().to_string());
+                why.contains("has lost its Raft log or state") || why.contains(&copy.display().to_string());
             assert!(is_clear, "it does not say which file or what to do: {}", context());
             // Once the refused file is restored, nothing must be lost.
             std::fs::copy(self.root.path().join("node").join(&damage.file), copy.join(&damage.file)).unwrap();

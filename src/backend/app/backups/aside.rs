@@ -21,7 +21,7 @@ impl Aside {
     /// # Errors
     /// If the file cannot be created.
     pub fn create(to: &Path) -> io::Result<Self> {
-        let no_file = || io::Error::new(io::ErrorKind::InvalidInput, "the path names no file");
+        let no_file = || io::Error::new(io::ErrorKind::InvalidInput, "the path has no file name");
         let mut aside = to.file_name().ok_or_else(no_file)?.to_os_string();
         aside.push(format!(".{}{PART}", std::process::id()));
         let path = to.with_file_name(aside);

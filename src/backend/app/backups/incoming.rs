@@ -76,7 +76,7 @@ pub(super) fn read_account<R: Read>(
 
 fn send(to: &mpsc::Sender<Chunk>, chunk: Chunk) -> Result<(), NotRestored> {
     // The receiver reports the cause.
-    to.blocking_send(chunk).map_err(|_| Failure::Internal("a restore was given up").into())
+    to.blocking_send(chunk).map_err(|_| Failure::Internal("a restore was abandoned").into())
 }
 
 /// Reads the parts of an upload as one stream.

@@ -66,7 +66,7 @@ impl App {
             }
             match self.save_backup(schedule).await {
                 Ok((file, saved)) => {
-                    tracing::info!(file = %file.display(), "a backup is saved");
+                    tracing::info!(file = %file.display(), "saved a backup");
                     // This record tells all nodes about the backup.
                     self.observe(AccountId::CLUSTER, saved.observation());
                     self.backups.stats.change(|stats| {
@@ -75,7 +75,7 @@ impl App {
                     });
                 }
                 Err(error) => {
-                    tracing::error!(folder = %schedule.folder.display(), error, "no backup was saved");
+                    tracing::error!(folder = %schedule.folder.display(), error, "the scheduled backup failed");
                     self.backups.stats.change(|stats| stats.failed += 1);
                     sleep(schedule.every.min(AGAIN)).await;
                 }

@@ -114,7 +114,7 @@ impl App {
             let deadline = deadline.min(Instant::now() + READ_TIMEOUT);
             match self.newest_acts(log, wanted, deadline).await {
                 Ok(found) => records = found,
-                Err(error) => tracing::info!(%error, "what the audit log says of a user is left out"),
+                Err(error) => tracing::info!(%error, "the user's audit records are omitted"),
             }
         }
         Ok(facts.obstacle(&records, now))

@@ -250,7 +250,7 @@ impl App {
         let lag = seen.and_then(|seen| seen.lag);
         let behind = memory.behind_for(node, lag.is_some_and(|lag| lag > BEHIND));
         let report = reported.map(|reported| reported.report.clone());
-        let report = report.unwrap_or_else(|| Err("has not been asked yet".to_owned()));
+        let report = report.unwrap_or_else(|| Err("has not been contacted yet".to_owned()));
         // A member that neither the leader nor this node has ever reached counts as silent for a long time.
         let silent = match seen.and_then(|seen| seen.contact_ms) {
             Some(ms) => Duration::from_millis(ms),
@@ -362,7 +362,7 @@ impl App {
             return Err(Rejection::Forbidden("an operator".to_owned()).into());
         }
         if browser.within_reach == Assurance::Password {
-            return Err(Rejection::Forbidden("a second factor".to_owned()).into());
+            return Err(Rejection::Forbidden("an MFA factor".to_owned()).into());
         }
         if !factor::has_verified_factor(&view, caller.account(), caller.session(), self.now(&view))? {
             return Err(Rejection::ProofTooOld.into());

@@ -334,7 +334,7 @@ impl NewTotp {
         secret: &TotpSecret,
     ) -> Result<Self, Failure> {
         let uri = totp::uri(secret, &issuer(view, account)?, login);
-        let qr = qr_code::svg(uri.expose()).ok_or(Failure::Internal("an address too long for a QR code"))?;
+        let qr = qr_code::svg(uri.expose()).ok_or(Failure::Internal("the URI is too long for a QR code"))?;
         Ok(Self { id, secret: totp::shown(secret), uri, qr })
     }
 }

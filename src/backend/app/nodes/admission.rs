@@ -43,7 +43,7 @@ impl EnrolHandler for EnrolmentHandler {
                     EnrolmentResponse::NotNow { reason: "the node is starting or stopping".to_owned() }
                 }
                 (_, None) => {
-                    refused("unknown_release", "this node runs another release and cannot read that")
+                    refused("unknown_release", "this node runs another release and cannot decode the request")
                 }
             };
             messages::encode(&reply).into()
@@ -98,7 +98,7 @@ impl App {
             JoinProof::Authority { .. } => {
                 return Err(NotLetIn::refused(
                     "not_candidate",
-                    "a node that brings no token must show the authority's certificate".to_owned(),
+                    "a node without a join token must present a certificate from the cluster's CA".to_owned(),
                 ));
             }
         };
@@ -107,7 +107,7 @@ impl App {
         let (number, row) =
             node::find_by_key(&done.view, &print)?.ok_or(Failure::Internal("an admitted node has no row"))?;
         let signed = self.sign_certificate(number, &join.certificate_request, &request.step(1)).await?;
-        tracing::info!(node = number.0, version = join.version, "let a node in");
+        tracing::info!(node = number.0, version = join.version, "admitted a node");
         Ok(Admitted {
             cluster: self.cluster_id().0,
             node: number.0,
@@ -144,8 +144,8 @@ impl App {
         }
         let JoinRequest { version, level, .. } = join;
         let reason = format!(
-            "the new node runs release {version} (feature level {level}), and this cluster is at feature \
-             level {now}: install {RELEASE} there and try again. The token is still good"
+            "the new node runs release {version} (feature level {level}), and this cluster is at feature level \
+             {now}: install {RELEASE} there and try again. The token is still valid"
         );
         Err(NotLetIn::refused("older_release", reason))
     }
@@ -160,8 +160,8 @@ impl App {
         }
         if !theirs.is_empty() {
             let reason = format!(
-                "the new node has a key-encryption key of its own, and this cluster's is {current}: give it the \
-                 cluster's key file, or none, and it is given to it"
+                "the new node has its own key-encryption key, but this cluster uses {current}: start it with the \
+                 cluster's key file, or with none, and it receives the key when it joins"
             );
             return Err(NotLetIn::refused("foreign_key_file", reason));
         }
@@ -169,8 +169,8 @@ impl App {
             Some(text) => Ok(Some(KeyFileText(text))),
             None => Err(NotLetIn::refused(
                 "no_key",
-                "the members have their key-encryption key from the setting encryption_key: give the new node the \
-                 same"
+                "the members get their key-encryption key from the setting encryption_key: set the same value on \
+                 the new node"
                     .to_owned(),
             )),
         }
@@ -211,7 +211,7 @@ fn refused(code: &str, reason: &str) -> EnrolmentResponse {
 
 fn advice(rejection: &Rejection) -> String {
     if matches!(rejection, Rejection::JoinToken(_)) {
-        return format!("{rejection}; make another one with `conclave token create`");
+        return format!("{rejection}; create a new one with `conclave token create`");
     }
     rejection.to_string()
 }

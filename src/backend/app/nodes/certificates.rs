@@ -51,14 +51,15 @@ impl App {
     /// # Errors
     /// If the leader cannot sign it; then the node keeps the old certificate.
     pub(super) async fn rotate_certificate(&self, deadline: Instant) -> Result<CertificateFacts, Failure> {
-        let made = CertificateRequest::create().map_err(|_| Failure::Internal("no randomness"))?;
+        let made = CertificateRequest::create()
+            .map_err(|_| Failure::Internal("the random number generator failed"))?;
         let asked = NodeRequest::Sign { certificate_request: made.request.clone() };
         let answer = self.ask_node(None, &asked, deadline).await?;
         let NodeResponse::Signed { certificate, authority, .. } = answer else {
             return Err(super::requests::refusal(answer));
         };
         let facts = CertificateFacts::of_pem(&certificate)
-            .map_err(|_| Failure::Internal("the leader gave something that is no certificate"))?;
+            .map_err(|_| Failure::Internal("the leader returned an invalid certificate"))?;
         let cluster = self.cluster.clone();
         let complete = made.complete(certificate, authority);
         let installed = tokio::task::spawn_blocking(move || cluster.install_certificate(&complete)).await;
@@ -67,7 +68,7 @@ impl App {
             tracing::error!(%error, "the new certificate is not used");
             Failure::Internal("the new certificate cannot be used")
         })?;
-        tracing::info!(serial = facts.serial, "this node shows a new certificate");
+        tracing::info!(serial = facts.serial, "this node uses a new certificate");
         Ok(facts)
     }
 
@@ -150,8 +151,9 @@ impl App {
             return Ok(());
         }
         Err(Failure::Endangers(format!(
-            "node {node} did not take a new certificate, so revoking would shut it out, and of {voters} voters only \
-             {others} others are healthy: that is no majority. See to it that it answers, or that the others do"
+            "node {node} did not install a new certificate, so revoking would disconnect it, and only {others} \
+             others of {voters} voters are healthy, which is not a quorum. Make sure that it responds, or that \
+             the others do"
         )))
     }
 

@@ -23,14 +23,15 @@ pub struct KeptToken {
 /// Why a transfer of the leadership to a certain node has failed, if another node leads now.
 fn another_leads(change: Change, changed: Changed) -> Option<String> {
     let Change::StepDown { to: Some(to) } = change else { return None };
-    (changed.leader != to).then(|| format!("node {} leads now, and not node {to}: try again", changed.leader))
+    (changed.leader != to)
+        .then(|| format!("node {} is the leader now, not node {to}: try again", changed.leader))
 }
 
 /// The failure of a change that an earlier try may have begun: it must not say that nothing was done.
 fn after_a_try(failure: Failure) -> Failure {
     if let Failure::Endangers(reason) = failure {
         return Failure::Endangers(format!(
-            "{reason}. An earlier try may have changed something: look at the members"
+            "{reason}. An earlier attempt may have changed something: check the members"
         ));
     }
     failure.after_the_fact()
@@ -267,7 +268,7 @@ impl App {
                 self.must_be_member(old)?;
                 self.must_be_member(new)?;
                 if old == new {
-                    return Err(Failure::Endangers("a node cannot take its own place".to_owned()));
+                    return Err(Failure::Endangers("a node cannot replace itself".to_owned()));
                 }
                 self.must_not_take_files(old, Some(new), false, request.deadline).await?;
                 if !self.is_voter(new) {
@@ -346,7 +347,7 @@ impl App {
             return Ok(());
         }
         let ids: Vec<String> = status.members.iter().map(|member| member.node.to_string()).collect();
-        Err(Failure::Endangers(format!("node {node} is not a member; those are {}", ids.join(", "))))
+        Err(Failure::Endangers(format!("node {node} is not a member; the members are {}", ids.join(", "))))
     }
 
     pub(super) fn is_voter(&self, node: u64) -> bool {
@@ -394,6 +395,6 @@ mod tests {
         }
         assert_eq!(after_a_try(Failure::Busy { retry_after: PAUSE }), unknown);
         let refused = after_a_try(Failure::Endangers("node 3 is not a member".to_owned())).to_string();
-        assert!(refused.starts_with("node 3 is not a member. An earlier try may have"), "{refused}");
+        assert!(refused.starts_with("node 3 is not a member. An earlier attempt may have"), "{refused}");
     }
 }

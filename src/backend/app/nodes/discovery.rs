@@ -58,14 +58,14 @@ pub struct Search<'a> {
 pub enum NotDiscovered {
     #[error("{}: {source}", path.display())]
     File { path: PathBuf, source: io::Error },
-    #[error("{}: not what a search for other nodes has written; remove it if the data folder is new", .0.display())]
+    #[error("{}: not a valid discovery file; delete it if the data directory is new", .0.display())]
     Damaged(PathBuf),
     #[error("cannot listen on {address}: {reason}")]
     Listen { address: SocketAddr, reason: String },
-    #[error("no randomness from the operating system")]
+    #[error("the random number generator failed")]
     Randomness,
     #[error(
-        "{seen} nodes look for each other, and bootstrap_expect says {expect}: with all settings equal, start those only"
+        "discovered {seen} nodes, but bootstrap_expect is {expect}: start only that many, all with the same settings"
     )]
     TooMany { seen: usize, expect: usize },
 }
@@ -152,7 +152,7 @@ pub async fn find_members(search: Search<'_>, authority: &Authority, reason: &dy
         }
         if said.is_none_or(|last| last.elapsed() >= SAY_EVERY) {
             said = Some(Instant::now());
-            tracing::warn!("{reason}. Meanwhile it looks for members that let it in as a new node");
+            tracing::warn!("{reason}. In the meantime it tries to join as a new node");
         }
         tokio::time::sleep(PAUSE).await;
     }
@@ -189,7 +189,7 @@ async fn ask_all(addresses: &[String], authority: &Authority, asked: &EnrolmentR
         let reply = asked.and_then(|answer| {
             messages::decode(&answer).ok_or_else(|| EnrolError::NotPeerPort {
                 address: address.clone(),
-                reason: "an answer that cannot be read: it may run another release".to_owned(),
+                reason: "malformed response: it may run another release".to_owned(),
             })
         });
         (address, reply)
@@ -203,17 +203,17 @@ fn tell(said: &mut Option<Instant>, seen: usize, expect: usize, answers: &Answer
         return;
     }
     *said = Some(Instant::now());
-    tracing::info!(seen, expect, "looking for the other nodes");
+    tracing::info!(seen, expect, "discovering the other nodes");
     if let Some(path) = promised {
         tracing::warn!(
             path = %path.display(),
-            "all nodes look for each other, and this one has promised to let one found the cluster that is gone, as one \
-             is whose disk was emptied: if no cluster ever came of it, stop all nodes, remove this file on each, and \
+            "bootstrap is stuck: this node agreed that another node bootstraps the cluster, but that node is gone \
+             or its disk was wiped. If no cluster was ever created, stop all nodes, delete this file on each, and \
              start them again"
         );
     }
     for error in answers.iter().filter_map(|(_, answer)| answer.as_ref().err()) {
-        tracing::info!(%error, "looking for the other nodes");
+        tracing::info!(%error, "discovering the other nodes");
     }
 }
 
@@ -260,20 +260,20 @@ impl Seeker {
             reason: reason.to_owned(),
         };
         let Some(asked) = messages::decode::<EnrolmentRequest>(request) else {
-            return refused("this node runs another release and cannot read that");
+            return refused("this node runs another release and cannot decode the request");
         };
         if !is_candidate {
-            return EnrolmentResponse::NotNow { reason: "this node is no member yet".to_owned() };
+            return EnrolmentResponse::NotNow { reason: "this node is not a member yet".to_owned() };
         }
         match asked {
             EnrolmentRequest::Join(_) => {
-                EnrolmentResponse::NotNow { reason: "this node is no member yet".to_owned() }
+                EnrolmentResponse::NotNow { reason: "this node is not a member yet".to_owned() }
             }
             EnrolmentRequest::Look { .. } => self.seeking(),
             EnrolmentRequest::Yield { to } => {
                 if let Err(error) = self.yield_to(to) {
-                    tracing::error!(%error, "cannot keep a promise");
-                    return EnrolmentResponse::NotNow { reason: "its disk fails".to_owned() };
+                    tracing::error!(%error, "cannot store the bootstrap vote");
+                    return EnrolmentResponse::NotNow { reason: "its disk is failing".to_owned() };
                 }
                 self.seeking()
             }

@@ -46,13 +46,14 @@ pub enum Ticket<'a> {
 /// Why a node could not join. Each text says what to do; nothing was changed unless the text says so.
 #[derive(Debug, thiserror::Error)]
 pub enum NotEnrolled {
-    #[error("{} belongs to node {} of cluster {} already: start it with `conclave start`, or take an empty folder", data.display(), owner.node, owner.cluster)]
+    #[error("{} already belongs to node {} of cluster {}: start it with `conclave start`, or use an empty data \
+        directory", data.display(), owner.node, owner.cluster)]
     Member { data: PathBuf, owner: Identity },
-    #[error("the cluster refuses: {reason}")]
+    #[error("the cluster rejected the request: {reason}")]
     Refused { code: String, reason: String },
-    #[error("no member could let this node in: {0}")]
+    #[error("no member could admit this node: {0}")]
     Nobody(String),
-    #[error("no member could let this node in: {0}")]
+    #[error("no member could admit this node: {0}")]
     Unmet(EnrolError),
     #[error(transparent)]
     Keys(#[from] KekError),
@@ -60,10 +61,11 @@ pub enum NotEnrolled {
     Folder(#[from] FolderError),
     #[error("{}: {source}", path.display())]
     File { path: PathBuf, source: io::Error },
-    #[error("cannot make a key: {0}")]
+    #[error("cannot generate a key: {0}")]
     Key(String),
     #[error(
-        "the certificate in the answer is not for this node: {0}. See who listens at the addresses of the members"
+        "the certificate in the response is not for this node: {0}. Check what is listening at the members' \
+         addresses"
     )]
     Foreign(String),
 }
@@ -131,7 +133,7 @@ async fn ask_in_turn(
     request: &Bytes,
     deadline: Instant,
 ) -> Result<Box<Admitted>, NotEnrolled> {
-    let mut last = NotEnrolled::Nobody("the token names no address".to_owned());
+    let mut last = NotEnrolled::Nobody("the join token contains no address".to_owned());
     let mut is_first = true;
     while is_first || Instant::now() < deadline {
         for address in addresses {
@@ -142,10 +144,10 @@ async fn ask_in_turn(
                     return Err(NotEnrolled::Refused { code, reason });
                 }
                 Ok(Some(EnrolmentResponse::NotNow { reason })) => {
-                    last = NotEnrolled::Nobody(format!("{address} says: {reason}"));
+                    last = NotEnrolled::Nobody(format!("{address} reports: {reason}"));
                 }
                 Ok(Some(EnrolmentResponse::Member { .. } | EnrolmentResponse::Seeking { .. }) | None) => {
-                    last = NotEnrolled::Nobody(format!("{address} answered what cannot be read"));
+                    last = NotEnrolled::Nobody(format!("malformed response from {address}"));
                 }
                 Err(error) => {
                     let is_final =
@@ -175,7 +177,7 @@ fn settle(
     let Admitted { cluster: named, node, certificate, authority, peers, key_file, .. } = admitted;
     let identity = Identity { cluster: trust.cluster(), node: NodeId(node) };
     if ClusterId(named) != identity.cluster {
-        return Err(NotEnrolled::Foreign(format!("it is of cluster {named}")));
+        return Err(NotEnrolled::Foreign(format!("it belongs to cluster {named}")));
     }
     let given = made.complete(certificate, authority);
     trust.check(&given, identity.node).map_err(NotEnrolled::Foreign)?;

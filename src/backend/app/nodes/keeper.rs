@@ -152,7 +152,7 @@ impl App {
         tracing::info!(
             node = member.node.0,
             old = old.0,
-            "the new node votes, and the node that it replaces is removed"
+            "the new node is a voter, and the node that it replaces is removed"
         );
         Ok(true)
     }
@@ -172,14 +172,14 @@ impl App {
                     node = member.node.0,
                     voters,
                     tolerance,
-                    "the node has caught up and votes now"
+                    "the node has caught up and is now a voter"
                 );
                 Ok(true)
             }
             (MemberRole::Learner, true) => {
                 let _only_one = self.changing.lock().await;
                 self.cluster.demote(member.node).await?;
-                tracing::info!(node = member.node.0, "the node votes no longer");
+                tracing::info!(node = member.node.0, "the node is no longer a voter");
                 Ok(true)
             }
             (MemberRole::Voter, true) | (MemberRole::Learner, false) => Ok(false),
@@ -199,7 +199,7 @@ impl App {
             tracing::warn!(
                 node = member.node.0,
                 ?remove_dead_after,
-                "the node was silent for too long: taking it out"
+                "the node was unreachable for too long: removing it"
             );
             return self.remove_by_itself(member.node.0, false, &Self::own_request(STEP_TIMEOUT)).await;
         }

@@ -53,20 +53,17 @@ impl App {
     /// The authority that issues the nodes' certificates: from the rows, or from the disk of the founder, which keeps it until
     /// it is in the rows.
     fn authority_in(&self, rows: &dyn Read) -> Result<Authority, Failure> {
-        let unusable = |_| Failure::Internal("the nodes' authority is damaged");
+        let unusable = |_| Failure::Internal("the cluster's CA is damaged");
         let cluster = self.cluster.identity().cluster;
         if let Some(stored) = node::authority(rows)? {
             let NodeAuthority { certificate, key } = stored.value;
             let opened = self.keyring.sealer().open(&AUTHORITY_KEY, key.as_bytes());
-            let opened = opened.map_err(|_| Failure::Internal("the nodes' authority does not open"))?;
+            let opened = opened.map_err(|_| Failure::Internal("cannot decrypt the cluster's CA"))?;
             let key = std::str::from_utf8(opened.expose());
-            let key = key.map_err(|_| Failure::Internal("the nodes' authority is damaged"))?;
+            let key = key.map_err(|_| Failure::Internal("the cluster's CA is damaged"))?;
             return Authority::from_pem(cluster, &certificate, key).map_err(unusable);
         }
-        let own = self
-            .cluster
-            .authority()
-            .map_err(|_| Failure::Internal("the authority on the disk is damaged"))?;
+        let own = self.cluster.authority().map_err(|_| Failure::Internal("the CA on disk is damaged"))?;
         own.ok_or(Failure::NotReady)
     }
 
@@ -82,11 +79,12 @@ impl App {
     /// Stores the authority in the rows if this node still has it on its disk, and removes it from the disk.
     async fn install_authority(&self, request: &Request) -> Result<(), Failure> {
         let view = self.view(crate::replica::Consistency::Linearizable, request.deadline).await?;
-        let damaged = |_| Failure::Internal("the authority on the disk is damaged");
+        let damaged = |_| Failure::Internal("the CA on disk is damaged");
         let Some(own) = self.cluster.authority().map_err(damaged)? else { return Ok(()) };
         if node::authority(&view)?.is_none() {
             let sealed = self.keyring.sealer().seal(&AUTHORITY_KEY, own.key_pem().as_bytes());
-            let key = Sealed::new(sealed.map_err(|_| Failure::Internal("no randomness"))?);
+            let key =
+                Sealed::new(sealed.map_err(|_| Failure::Internal("the random number generator failed"))?);
             let new = NodeAuthority { certificate: own.certificate_pem().to_owned(), key };
             self.execute_node_command(NodeCommand::InstallAuthority(new), request).await?;
         }
@@ -95,9 +93,9 @@ impl App {
         let view = self.view(crate::replica::Consistency::Linearizable, request.deadline).await?;
         if self.authority_in(&view)?.fingerprint() == own.fingerprint() && node::authority(&view)?.is_some() {
             let forgotten = self.cluster.forget_authority_key();
-            forgotten.map_err(|_| Failure::Internal("the authority's key is still on the disk"))?;
+            forgotten.map_err(|_| Failure::Internal("the CA key is still on disk"))?;
             tracing::info!(
-                "the authority's key is in the rows now, encrypted, and no longer in the data folder"
+                "the CA key is now stored encrypted in the replicated state, and was deleted from the data directory"
             );
         }
         Ok(())

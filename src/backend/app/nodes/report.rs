@@ -75,7 +75,7 @@ impl App {
                 Ok(NodeResponse::Report(report)) => Ok(*report),
                 Ok(NodeResponse::NotNow { reason }) => Err(reason),
                 Ok(other) => Err(said(&super::requests::refusal(other))),
-                Err(Failure::Unavailable(_)) => Err("does not answer".to_owned()),
+                Err(Failure::Unavailable(_)) => Err("does not respond".to_owned()),
                 Err(failure) => Err(said(&failure)),
             };
             let round_trip = begun.elapsed();

@@ -24,7 +24,7 @@ impl NodeHandler for NodeRequestHandler {
                 (Some(app), Some(asked)) => app.answer_node(from, asked, deadline).await,
                 (None, _) => NodeResponse::NotNow { reason: "the node is starting or stopping".to_owned() },
                 (_, None) => NodeResponse::Refused {
-                    reason: "the node runs another release and does not know how".to_owned(),
+                    reason: "the node runs another release, which does not support this".to_owned(),
                 },
             };
             messages::encode(&answer)
@@ -53,7 +53,7 @@ impl App {
         let (answer, may_have_acted_before) =
             self.leader.ask_node(node, messages::encode(asked), deadline).await?;
         let answer = messages::decode(&answer);
-        let answer = answer.ok_or(Failure::Internal("a node answered what cannot be read"))?;
+        let answer = answer.ok_or(Failure::Internal("malformed response from a node"))?;
         Ok((answer, may_have_acted_before))
     }
 
@@ -126,7 +126,7 @@ pub(super) fn refusal(answer: NodeResponse) -> Failure {
     match answer {
         NodeResponse::Refused { reason } => Failure::Endangers(reason),
         NodeResponse::NotNow { reason } => {
-            tracing::info!(reason, "another node could not do what it was asked");
+            tracing::info!(reason, "a request to another node failed");
             // The other node does not say how far it came.
             Failure::Unavailable(Unavailable::Timeout { outcome_unknown: true })
         }
@@ -142,7 +142,7 @@ pub(super) fn refusal(answer: NodeResponse) -> Failure {
         | NodeResponse::Block(_)
         | NodeResponse::TrailStatus(_)
         | NodeResponse::LackedBlocks(_)
-        | NodeResponse::BreachedPasswords { .. } => Failure::Internal("a node answered something else"),
+        | NodeResponse::BreachedPasswords { .. } => Failure::Internal("unexpected response from a node"),
     }
 }
 

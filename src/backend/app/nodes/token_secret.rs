@@ -40,8 +40,8 @@ impl App {
                     Ok(NodeResponse::TokenSecret { hash }) if !is_same(hash, self.token_secret()) => {
                         tracing::error!(
                             other = node.0,
-                            "another node has another jwt_secret, or one of the two has none: each refuses the tokens \
-                             of the other. Give all nodes the same"
+                            "jwt_secret differs from that of another node, or is set on only one of them: each \
+                             rejects the other's tokens. Use the same on all nodes"
                         );
                     }
                     // The member does not respond, or not yet.

@@ -279,7 +279,8 @@ fn loss(trail: Trail, count: u32) -> Observation {
         action: "audit.lose".to_owned(),
         target: String::new(),
         success: false,
-        detail: "too many audit records of permission checks waited, so some were dropped".to_owned(),
+        detail: "the queue of audit records for permission checks overflowed, so some were dropped"
+            .to_owned(),
         count,
         used: None,
     }

@@ -133,7 +133,7 @@ impl App {
             let may_see_name = !client.is_self_made() || scope.split(' ').any(|scope| scope == "profile");
             let claims = AccessClaims { scope, scopes_omitted: false, ..(*good.claims).clone() };
             let told = serde_json::to_value(&claims);
-            let mut told = told.map_err(|_| Failure::Internal("claims that are no JSON"))?;
+            let mut told = told.map_err(|_| Failure::Internal("the claims are not valid JSON"))?;
             if let Some(members) = told.as_object_mut() {
                 let kind = if good.claims.cnf.is_some() { "DPoP" } else { "Bearer" };
                 members.insert("active".to_owned(), true.into());

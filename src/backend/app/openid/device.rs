@@ -103,7 +103,7 @@ impl App {
             let device = sealed_value::seal(self.sealing_key()?, Purpose::Device, account.as_str(), &value)?;
             return Ok(Ok(DeviceCodes { device, user: shown, expires_in: DEVICE_LIFETIME.seconds() }));
         }
-        Err(Failure::Internal("no code for a device is free"))
+        Err(Failure::Internal("cannot generate an unused user code"))
     }
 
     /// The device that shows this code, even if its user has answered. Codes are short, so attempts are counted like passwords.
@@ -163,10 +163,10 @@ impl App {
         let opened =
             sealed_value::open::<DeviceCode>(self.sealing_key()?, Purpose::Device, account.as_str(), code);
         let Some(code) = opened.ok().filter(|code| code.client == client.row.id) else {
-            return no("invalid_grant", "`device_code` is none that this client was given.");
+            return no("invalid_grant", "`device_code` was not issued to this client.");
         };
         let Some(device) = device::find(view, account, &token::hash(&code.user_code), self.now(view))? else {
-            return no("expired_token", "Nobody answered in time: ask for a new code.");
+            return no("expired_token", "The device code has expired: request a new one.");
         };
         match device.answer {
             DeviceAnswer::Awaited => {
@@ -174,12 +174,12 @@ impl App {
                 // A little less than the interval that devices are told, for devices whose clock runs fast. It does not grow:
                 // the device itself adds five seconds each time (RFC 8628, section 3.5).
                 if self.openid.polls.is_new(account, &[&id], now.plus(Lifetime::from_secs(4)), now) {
-                    no("authorization_pending", "The user has not answered yet.")
+                    no("authorization_pending", "The user has not approved the request yet.")
                 } else {
-                    no("slow_down", "Ask less often: wait five seconds more each time.")
+                    no("slow_down", "Polling too fast: increase the interval by 5 seconds.")
                 }
             }
-            DeviceAnswer::Refused => no("access_denied", "The user did not let the device in."),
+            DeviceAnswer::Refused => no("access_denied", "The user denied the request."),
             DeviceAnswer::Allowed { browser } => Ok(Polled::Allowed(Allowed {
                 session: code.session,
                 browser,
@@ -195,7 +195,8 @@ fn draw_code() -> Result<String, Failure> {
     let mut code = String::with_capacity(CODE_LENGTH);
     while code.len() < CODE_LENGTH {
         let mut random = [0_u8; 16];
-        aws_lc_rs::rand::fill(&mut random).map_err(|_| Failure::Internal("no randomness"))?;
+        aws_lc_rs::rand::fill(&mut random)
+            .map_err(|_| Failure::Internal("the random number generator failed"))?;
         // 240 is a multiple of 20, so all letters are equally likely.
         let letters = random.iter().filter(|byte| **byte < 240);
         let letters = letters.filter_map(|byte| LETTERS.get(usize::from(*byte) % LETTERS.len()));

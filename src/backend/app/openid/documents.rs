@@ -61,7 +61,7 @@ impl Document {
     /// What is wrong with the document at that address.
     fn fault(&self, address: &str) -> Option<&'static str> {
         if self.client_id != address {
-            return Some("its `client_id` is not its own address");
+            return Some("its `client_id` does not match its URL");
         }
         match self.token_endpoint_auth_method.as_deref() {
             None | Some("none") => None,
@@ -86,7 +86,7 @@ impl Document {
 
 const UNREADABLE: OAuthError = OAuthError(
     "temporarily_unavailable",
-    "The document of this client, which has its keys, cannot be read just now. Try again in a minute.",
+    "The client's metadata document, which contains its keys, cannot be fetched right now. Try again in a minute.",
 );
 
 /// The maximum number of documents that are cached, and of addresses that are requested in a minute: for one account, and for
@@ -208,7 +208,7 @@ impl App {
             if self.openid.documents.awaited(&place).await.is_some() {
                 return Ok(Ok(()));
             }
-            return Ok(Err("it was asked for a moment ago, and is read once a minute".to_owned()));
+            return Ok(Err("it was requested a moment ago, and is fetched at most once a minute".to_owned()));
         }
         let by = if is_listed { NamedBy::Administrator } else { NamedBy::Stranger };
         let read = self.read_as(&place, by).await;
@@ -241,7 +241,7 @@ impl App {
         if let Err(why) = self.read_document(view, account, id).await?
             && self.openid.documents.lately(&(account, id.to_owned())).is_none()
         {
-            tracing::info!(%account, client = id, why, "the document of a client cannot be read");
+            tracing::info!(%account, client = id, why, "cannot fetch a client metadata document");
             return Ok(Err(UNREADABLE));
         }
         Ok(Ok(()))
@@ -269,12 +269,12 @@ impl App {
         let (_, id) = place;
         let answer = match self.outbound.get(id, by, MAX_DOCUMENT_BYTES).await {
             Ok(answer) if answer.status == 200 => answer,
-            Ok(answer) => return Err(format!("it answers {}", answer.status)),
+            Ok(answer) => return Err(format!("it responded with {}", answer.status)),
             Err(failure) => return Err(failure.to_string()),
         };
         let text = String::from_utf8_lossy(&answer.body).into_owned();
         let document = serde_json::from_str::<Document>(&text);
-        let document = document.map_err(|error| format!("it is no client document: {error}"))?;
+        let document = document.map_err(|error| format!("it is not a client metadata document: {error}"))?;
         if let Some(fault) = document.fault(id) {
             return Err(fault.to_owned());
         }
@@ -326,11 +326,11 @@ impl App {
                 sets.keep(place.clone(), String::from_utf8_lossy(&answer.body).into_owned(), answer.max_age);
                 None
             }
-            Ok(answer) => Some(format!("it answers {}", answer.status)),
+            Ok(answer) => Some(format!("it responded with {}", answer.status)),
             Err(error) => Some(error.to_string()),
         };
         if let Some(why) = why {
-            tracing::warn!(url, why, "the keys of a client cannot be read");
+            tracing::warn!(url, why, "cannot fetch a client's JWKS");
         }
         sets.has_answered(&place);
         sets.lately(&place)

@@ -80,19 +80,20 @@ pub(super) type Narrower = (Vec<Label>, Vec<Label>);
 
 pub(super) type Outcome = Result<Result<OpenIdTokens, OAuthError>, Failure>;
 
-const BAD_CODE: OAuthError =
-    OAuthError("invalid_grant", "The code is expired, was used before, or is of another client.");
-const NO_PROOF: OAuthError = OAuthError(
-    "invalid_dpop_proof",
-    "The tokens of this client are good only with a key: send a proof in the header DPoP.",
+const BAD_CODE: OAuthError = OAuthError(
+    "invalid_grant",
+    "The authorization code has expired, was already used, or was issued to another client.",
 );
+const NO_PROOF: OAuthError =
+    OAuthError("invalid_dpop_proof", "This client requires DPoP: send a proof in the DPoP header.");
 const BAD_ACTOR: OAuthError = OAuthError(
     "invalid_request",
-    "`actor_token` is expired or revoked, or is not an access token of this client. It can be left out: the client is the actor.",
+    "`actor_token` is expired or revoked, or is not an access token of this client. You can omit it: the client \
+     is the actor.",
 );
 const BAD_REFRESH: OAuthError = OAuthError(
     "invalid_grant",
-    "The refresh token is expired or revoked, was used before, or is of another client.",
+    "The refresh token is expired or revoked, was already used, or was issued to another client.",
 );
 
 impl App {
@@ -197,7 +198,7 @@ impl App {
             None => code.challenge.is_some(),
         };
         if !is_back {
-            let description = "`redirect_uri` is not that of the authorization request.";
+            let description = "`redirect_uri` does not match the authorization request.";
             return Ok(Err(OAuthError("invalid_grant", description)));
         }
         match (&code.challenge, shown.verifier) {
@@ -208,7 +209,8 @@ impl App {
                 return Ok(Err(OAuthError("invalid_request", "`code_verifier` is missing.")));
             }
             (Some(_) | None, Some(_)) => {
-                let description = "`code_verifier` does not belong to the request's `code_challenge`.";
+                let description =
+                    "`code_verifier` does not match the `code_challenge` of the authorization request.";
                 return Ok(Err(OAuthError("invalid_grant", description)));
             }
         }
@@ -219,7 +221,7 @@ impl App {
         if code.key.is_some() && code.key != sought.key {
             return Ok(Err(OAuthError(
                 "invalid_grant",
-                "The code is for another key than the request proves.",
+                "The authorization code is bound to another DPoP key.",
             )));
         }
         let allowed = Allowed {
@@ -420,7 +422,7 @@ pub(super) fn narrower(
         None => scopes.to_vec(),
     };
     if fewer.is_empty() {
-        return Err(OAuthError("invalid_scope", "None of these scopes was granted at the sign-in."));
+        return Err(OAuthError("invalid_scope", "None of these scopes was granted at sign-in."));
     }
     if sought.resources.is_empty() {
         return Ok(Some((fewer, resources.to_vec())));
@@ -430,7 +432,7 @@ pub(super) fn narrower(
         let key = resource_key(asked);
         let is_same = |has: &&Label| key.is_some() && resource_key(has.as_str()) == key;
         let found = resources.iter().find(is_same);
-        let missing = OAuthError("invalid_target", "This `resource` was not asked for at the sign-in.");
+        let missing = OAuthError("invalid_target", "This `resource` was not requested at sign-in.");
         let found = found.ok_or(missing)?;
         if !some.contains(found) {
             some.push(found.clone());

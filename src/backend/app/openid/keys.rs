@@ -60,7 +60,7 @@ impl App {
         for row in by_age {
             let private = sealer.open(&associated_data(&account, &row.id), row.private.as_bytes());
             let private = private
-                .map_err(|_| Failure::Internal("a signing key does not open with this node's key file"))?;
+                .map_err(|_| Failure::Internal("cannot decrypt a signing key with this node's key file"))?;
             if row.algorithm == Algorithm::Registration {
                 let secret = <[u8; 32]>::try_from(private.expose().as_slice()).map_err(|_| MALFORMED)?;
                 registration.push((row.id.clone(), MintKey::new(Secret::new(secret))));
@@ -111,10 +111,10 @@ impl App {
         for algorithm in algorithms.iter().copied() {
             let id = crate::auth::mint::Mint::random().uuid()?.simple().to_string();
             let pair = tokio::task::spawn_blocking(move || jws::generate(algorithm)).await;
-            let pair = pair.map_err(|_| Failure::Internal("making a key panicked"))??;
+            let pair = pair.map_err(|_| Failure::Internal("key generation panicked"))??;
             let sealed = sealer
                 .seal(&associated_data(&account, &id), pair.private.expose())
-                .map_err(|_| Failure::Internal("no randomness"))?;
+                .map_err(|_| Failure::Internal("the random number generator failed"))?;
             keys.push(NewKey { id, algorithm, public: pair.public, private: Sealed::new(sealed) });
         }
         Ok(keys)

@@ -128,7 +128,10 @@ impl App {
                     }
                     Ok(Some((_, BrowserState::Live | BrowserState::Expired))) => {}
                     Ok(None) => notices.push(key),
-                    Err(rejection) => tracing::debug!(%account, %rejection, "a logout notice is unreadable"),
+                    Err(rejection) => {
+                        tracing::debug!(%account, %rejection, "a back-channel logout request is \
+                        unreadable")
+                    }
                 }
             }
             if !due.is_empty() {
@@ -162,11 +165,11 @@ impl App {
             let (account, client) = (due.0, &due.1.target.client);
             if let Some(why) = failure {
                 if let Some(pause) = AGAIN.get(count) {
-                    tracing::info!(%account, %client, why, "a notice of a sign-out failed");
+                    tracing::info!(%account, %client, why, "a back-channel logout request failed");
                     memory.failed.insert(due, Tries { count: count + 1, next: Instant::now() + *pause });
                     continue;
                 }
-                tracing::warn!(%account, %client, why, "a notice of a sign-out is given up");
+                tracing::warn!(%account, %client, why, "giving up on a back-channel logout request");
                 self.observe(account, given_up(&due.1.target, &why));
             }
             settled.entry(account).or_default().push(due.1);
@@ -196,7 +199,7 @@ impl App {
         let response = self.outbound.post_form(uri.as_str(), form, NamedBy::Administrator).await;
         match response.map(|response| response.status) {
             Ok(200 | 204) => Ok(()),
-            Ok(status) => Err(format!("it answers {status}")),
+            Ok(status) => Err(format!("it responded with {status}")),
             Err(error) => Err(errors().entry((account, client.id)).or_insert(error.to_string()).clone()),
         }
     }
@@ -215,7 +218,7 @@ impl App {
         target: &TargetKey,
     ) -> Result<String, Failure> {
         // Also works for a closed account, whose sessions have ended with it.
-        let base = self.openid_base(view)?.ok_or(Failure::Internal("no issuer for a notice"))?;
+        let base = self.openid_base(view)?.ok_or(Failure::Internal("no issuer for a logout token"))?;
         let issuer = IssuerUrls::of(&base, account).issuer;
         let now = self.now(view);
         let date = self.ahead(view).date(now).seconds();
@@ -226,7 +229,7 @@ impl App {
         });
         let keys = self.openid_keys(view, account)?;
         let token = keys.signing(client.algorithm, now)?.sign("logout+jwt", &claims);
-        token.map_err(|_| Failure::Internal("a notice could not be signed"))
+        token.map_err(|_| Failure::Internal("a logout token could not be signed"))
     }
 }
 

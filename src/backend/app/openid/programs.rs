@@ -35,8 +35,7 @@ impl App {
         request: &Request,
     ) -> Outcome {
         let Some(service) = client.row.acts_as else {
-            let description =
-                "This client does not act for itself: an administrator has to give it a service account.";
+            let description = "This client cannot use client credentials: an administrator must link a service account to it.";
             return Ok(Err(OAuthError("unauthorized_client", description)));
         };
         let principal = Principal::Service(service);
@@ -54,7 +53,7 @@ impl App {
         if let Some(asked) = asked {
             let asked: BTreeSet<&str> = asked.split(' ').filter(|scope| !scope.is_empty()).collect();
             if asked.len() > MAX_OWN_SCOPES {
-                let description = "At most 100 scopes may be asked for at once.";
+                let description = "At most 100 scopes can be requested at once.";
                 return Ok(Err(OAuthError("invalid_scope", description)));
             }
             let open = resource::open_scopes(view, account, &resources)?;
@@ -133,13 +132,13 @@ impl App {
         let Some(good) = self.openid_access(view, account, token)? else {
             return refuse(
                 "invalid_request",
-                "`subject_token` is expired or revoked, or no access token of this issuer.",
+                "`subject_token` is expired or revoked, or is not an access token of this issuer.",
             );
         };
         if !good.claims.aud.is_for(&client.row.resources) {
             return refuse(
                 "invalid_request",
-                "`subject_token` was not made for an API that this client answers for.",
+                "`subject_token` was not issued for one of this client's resources.",
             );
         }
         let own = |wanted: &String| {
@@ -155,11 +154,12 @@ impl App {
         let Some(mut resources) = resources.filter(|resources| !resources.is_empty()) else {
             return refuse(
                 "invalid_target",
-                "`resource` is none for which an administrator lets this client exchange tokens.",
+                "This client may not exchange tokens for this `resource`: an administrator can add it to its \
+                 `exchange_to`.",
             );
         };
         if !are_known(view, account, &resources)? && !settings::of(view, account)?.takes_any_resource {
-            return refuse("invalid_target", "No client of this account answers for that `resource`.");
+            return refuse("invalid_target", "No client in this account has registered this `resource`.");
         }
         for one in &mut resources {
             // The next API compares the audience with its own spelling.

@@ -38,13 +38,14 @@ const NONCE_MS: u64 = 300_000;
 
 const BAD_PROOF: OAuthError = OAuthError(
     "invalid_dpop_proof",
-    "The header DPoP must be a new proof for this method and address, signed with ES256 or EdDSA by the public key in its header, without `crit`.",
+    "The DPoP header must be a fresh proof for this method and URL, signed with ES256 or EdDSA by the public key \
+     in its header, without `crit`.",
 );
 
 /// The error for a client that has no nonce yet, or whose nonce is too old.
 pub const NEEDS_NONCE: OAuthError = OAuthError(
     "use_dpop_nonce",
-    "The proof in the header DPoP must have as `nonce` what the header DPoP-Nonce of this reply says.",
+    "The `nonce` of the DPoP proof must be the value of the DPoP-Nonce header of this response.",
 );
 
 impl App {

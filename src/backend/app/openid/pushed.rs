@@ -73,7 +73,10 @@ impl App {
         let client = self.prove_client(view, account, proof, request).await?;
         authorization.client_id = Some(client.name.clone());
         if authorization.request_uri.is_some() {
-            return Ok(Err(OAuthError("invalid_request", "A pushed request has no `request_uri`.")));
+            return Ok(Err(OAuthError(
+                "invalid_request",
+                "A pushed authorization request must not contain `request_uri`.",
+            )));
         }
         authorization.is_pushed = true;
         let authorization = match self.read_request(view, account, authorization, resources)? {
@@ -89,7 +92,7 @@ impl App {
         };
         let uri = address(self.sealing_key()?, account, authorization, Lifetime::from_secs(PUSHED_SECS))?;
         if uri.len() > MAX_URI_BYTES {
-            let description = "The authorization request is too long. Send less, mostly in `state`.";
+            let description = "The authorization request is too long. Shorten it, for example in `state`.";
             return Ok(Err(OAuthError("invalid_request", description)));
         }
         Ok(Ok(uri))

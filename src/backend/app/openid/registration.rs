@@ -58,7 +58,10 @@ impl App {
     ) -> Result<Registered, Failure> {
         self.admit(Gate::Service, None, request).await?;
         if !settings::of(view, account)?.takes_registrations {
-            return Err(Rejection::Forbidden("an account that takes registrations".to_owned()).into());
+            return Err(Rejection::Forbidden(
+                "an account that allows dynamic client registration".to_owned(),
+            )
+            .into());
         }
         let keys = self.openid_keys(view, account)?;
         let (_, key) = keys.registration().last().ok_or(Failure::NotReady)?;
@@ -67,7 +70,7 @@ impl App {
         if id.len() > MAX_ID_BYTES {
             return Err(Rejection::invalid(
                 "redirect_uris",
-                "too much to register: use fewer or shorter redirect URIs",
+                "the client metadata is too large: use fewer or shorter redirect URIs",
             )
             .into());
         }

@@ -137,7 +137,7 @@ const MAX_GRANTED_BYTES: usize = 3 * 1_024;
 
 pub(super) const TOO_LONG: OAuthError = OAuthError(
     "invalid_scope",
-    "The scopes and resources have more than 3072 bytes together, too many for a token: ask for fewer.",
+    "The scopes and resources exceed 3072 bytes in total, which is too large for a token: request fewer.",
 );
 
 const UNSIGNED: OAuthError =
@@ -256,7 +256,7 @@ impl App {
                 Ok(scope) if scopes.len() < MAX_SCOPES => scopes.push(scope),
                 Ok(_) | Err(_) => {
                     let description =
-                        "At most 50 scopes may be asked for at once, each of at most 200 characters.";
+                        "At most 50 scopes can be requested at once, each of at most 200 characters.";
                     return Ok(Err(OAuthError("invalid_scope", description)));
                 }
             }
@@ -264,7 +264,7 @@ impl App {
         if scopes.is_empty() {
             return Ok(Err(OAuthError(
                 "invalid_scope",
-                "None of the scopes is known here; `openid` is the usual one.",
+                "None of the requested scopes is known; the usual one is `openid`.",
             )));
         }
         if !fit_into_token(&scopes, &resources) {
@@ -283,18 +283,19 @@ impl App {
     ) -> Result<Result<Vec<Label>, OAuthError>, Failure> {
         let usual: Vec<String> = client.row.default_resource.iter().map(ToString::to_string).collect();
         let (resources, unknown) = if resources.is_empty() {
-            (usual.as_slice(), "No client of this account answers for the `default_resource` of this client.")
+            (usual.as_slice(), "No client in this account has registered this client's `default_resource`.")
         } else {
             (
                 resources,
-                "No client of this account answers for that `resource`, and the account takes no others.",
+                "No client in this account has registered this `resource`, and the account allows only registered \
+                 resources.",
             )
         };
         if resources.is_empty() {
             return Ok(Ok(Vec::new()));
         }
         if resources.len() > MAX_RESOURCES {
-            return Ok(Err(OAuthError("invalid_target", "At most 10 resources may be asked for at once.")));
+            return Ok(Err(OAuthError("invalid_target", "At most 10 resources can be requested at once.")));
         }
         let settings = settings::of(view, account)?;
         let base = self.openid_base(view)?.map(|base| base.address.to_string()).unwrap_or_default();
@@ -379,20 +380,21 @@ fn read_rest(
 ) -> Result<AuthorizationRequest, OAuthError> {
     let invalid = |description| Err(OAuthError("invalid_request", description));
     if authorization.request.is_some() {
-        let description = "Send the parameters themselves instead of `request`.";
+        let description =
+            "Request objects are not supported: send the parameters themselves instead of `request`.";
         return Err(OAuthError("request_not_supported", description));
     }
     if authorization.request_uri.is_some() {
-        let description = "Only requests that were pushed (RFC 9126) have a `request_uri` here.";
+        let description = "`request_uri` is supported only for pushed authorization requests (RFC 9126).";
         return Err(OAuthError("request_uri_not_supported", description));
     }
     if client.row.is_pushed_only && !authorization.is_pushed {
-        return invalid("This client has to push its authorization requests.");
+        return invalid("This client must use pushed authorization requests (PAR).");
     }
     let key = match authorization.dpop_jkt.as_deref().map(Label::parse) {
         None => None,
         Some(Ok(key)) => Some(key),
-        Some(Err(_)) => return invalid("`dpop_jkt` is the thumbprint of a key."),
+        Some(Err(_)) => return invalid("`dpop_jkt` must be a JWK thumbprint."),
     };
     match authorization.response_type.as_deref() {
         Some("code") => {}
@@ -409,7 +411,7 @@ fn read_rest(
         (None, _) => return invalid(missing_pkce(client)),
     };
     if authorization.nonce.as_ref().is_some_and(|nonce| nonce.len() > MAX_NONCE_BYTES) {
-        return invalid("`nonce` has at most 512 bytes.");
+        return invalid("`nonce` must be at most 512 bytes.");
     }
     let prompts: Vec<&str> = authorization
         .prompt
@@ -419,15 +421,15 @@ fn read_rest(
         .filter(|one| !one.is_empty())
         .collect();
     if prompts.iter().any(|one| !PROMPTS.contains(one)) {
-        return invalid("`prompt` is `none`, or some of `login`, `consent` and `select_account`.");
+        return invalid("`prompt` must be `none`, or any of `login`, `consent` and `select_account`.");
     }
     if prompts.contains(&"none") && prompts.len() > 1 {
-        return invalid("`prompt=none` stands alone.");
+        return invalid("`prompt=none` cannot be combined with other values.");
     }
     let max_age = match authorization.max_age.as_deref().map(str::parse::<u64>) {
         None => None,
         Some(Ok(seconds)) => Some(seconds),
-        Some(Err(_)) => return invalid("`max_age` is a number of seconds."),
+        Some(Err(_)) => return invalid("`max_age` must be a number of seconds."),
     };
     Ok(AuthorizationRequest {
         client: client.name.clone(),

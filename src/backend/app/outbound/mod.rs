@@ -70,15 +70,15 @@ pub(super) struct Fetched {
 /// Why there is no response.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum NotFetched {
-    #[error("`{0}` is no https address")]
+    #[error("`{0}` is not an https URL")]
     BadUrl(String),
     #[error(
-        "{host} has the address {address}, which is not public: an operator can list it in `outbound_allow`"
+        "{host} resolves to {address}, which is not a public IP address: an operator can list it in `outbound_allow`"
     )]
     NotPublic { host: String, address: IpAddr },
     #[error("{0}")]
     Failed(#[from] io::Error),
-    #[error("no answer within {} s", .0.as_secs())]
+    #[error("no response within {} s", .0.as_secs())]
     TooSlow(Duration),
 }
 
@@ -252,7 +252,7 @@ impl Fetched {
 /// Connects to the first address that answers.
 async fn reach(host: &str, addresses: &[SocketAddr]) -> io::Result<TcpStream> {
     let Some((last, others)) = addresses.split_last() else {
-        return Err(io::Error::new(io::ErrorKind::NotFound, format!("{host} has no address")));
+        return Err(io::Error::new(io::ErrorKind::NotFound, format!("{host} does not resolve")));
     };
     for address in others {
         if let Ok(Ok(stream)) = timeout(CONNECT_TIMEOUT, TcpStream::connect(*address)).await {

@@ -83,7 +83,7 @@ impl App {
         bytes: Bytes,
         deadline: Instant,
     ) -> Result<bool, Failure> {
-        let block = block_of(name).ok_or(Failure::Internal("this is no file of audit records"))?;
+        let block = block_of(name).ok_or(Failure::Internal("this is not an audit archive file"))?;
         let (Chain { account, trail }, number) = block;
         let asked = &NodeRequest::KeepBlock { account, trail, number, bytes };
         let members = self.cluster.status().members;
@@ -93,7 +93,7 @@ impl App {
                 let answer = self.ask_node(Some(member.node), asked, deadline).await;
                 let is_kept = matches!(answer, Ok(NodeResponse::TrailStored));
                 if !is_kept {
-                    tracing::warn!(node = %member.node, ?answer, "a node does not keep old audit records");
+                    tracing::warn!(node = %member.node, ?answer, "a node does not store archived audit records");
                 }
                 is_kept && member.is_voter
             })
@@ -131,11 +131,12 @@ impl App {
         on_disk(move || {
             let block = Block::decode(chain, &bytes);
             if block.is_none_or(|block| number_of(block.first().sequence) != number) {
-                return Err(io::Error::other("another node has sent something else than its block"));
+                return Err(io::Error::other("another node sent an unexpected block"));
             }
-            blobs.put(&name_of(account, trail, number), &bytes).inspect_err(
-                |error| tracing::warn!(%error, %account, "old audit records from a backup cannot be written here"),
-            )
+            blobs.put(&name_of(account, trail, number), &bytes).inspect_err(|error| {
+                tracing::warn!(%error, %account, "archived audit records from a backup cannot be written \
+                    here")
+            })
         })
         .await
     }
@@ -144,8 +145,8 @@ impl App {
 /// Why this node writes no backup now, and which node can, according to the status of all nodes.
 fn still_copying(lacks: usize, statuses: &BTreeMap<u64, Option<TrailStatus>>) -> String {
     let whole = statuses.iter().find(|(_, status)| status.is_some_and(|status| status.lacks == 0));
-    let elsewhere = whole.map(|(node, _)| format!("make the backup on node {node}, or ")).unwrap_or_default();
-    format!("this node still copies {lacks} files of old audit records: {elsewhere}try again later")
+    let elsewhere = whole.map(|(node, _)| format!("save the backup on node {node}, or ")).unwrap_or_default();
+    format!("this node is still copying {lacks} audit archive files: {elsewhere}try again later")
 }
 
 /// The files of a trail, without the blocks that are lost.
@@ -160,7 +161,8 @@ fn of_trail(
     }
     if !lost.is_empty() {
         let account = files.chain().account;
-        tracing::warn!(%account, files = lost.len(), "a backup lacks old audit records that no node has which answers");
+        tracing::warn!(%account, files = lost.len(), "a backup lacks archived audit records that no reachable \
+            node has");
     }
     let blocks = number_of(extent.head.first)..=number_of(extent.released.sequence);
     let file = move |number| {

@@ -49,11 +49,11 @@ impl App {
                 if swept.is_none_or(|last| last.elapsed() >= BETWEEN_SWEEPS) {
                     swept = Some(Instant::now());
                     if let Err(failure) = self.forget_unknown().await {
-                        tracing::debug!(%failure, "files of accounts that were not restored stay");
+                        tracing::debug!(%failure, "archive files of accounts that were not restored remain");
                     }
                 }
                 if let Err(failure) = self.look_after_files().await {
-                    tracing::debug!(%failure, "cannot copy files of old audit records yet");
+                    tracing::debug!(%failure, "cannot copy audit archive files yet");
                 }
                 self.trails.has_looked.notify_one();
             }
@@ -66,7 +66,7 @@ impl App {
         loop {
             self.trails.has_looked.notified().await;
             if let Err(failure) = self.copy_missing().await {
-                tracing::debug!(%failure, "cannot copy files of old audit records");
+                tracing::debug!(%failure, "cannot copy audit archive files");
             }
         }
     }
@@ -173,7 +173,8 @@ impl App {
                         Some(_) => lacking += 1,
                         // The member may be behind, and so may this node.
                         None => {
-                            tracing::debug!(%source, account = %chain.account, number, "a file does not fit");
+                            tracing::debug!(%source, account = %chain.account, number, "a file does not match its \
+                                checksum");
                         }
                     }
                 }
@@ -204,10 +205,10 @@ impl App {
         let asked = NodeRequest::ReadBlock { account: chain.account, trail: chain.trail, sequence };
         let failure = match self.ask_node(Some(node), &asked, deadline.min(Instant::now() + ANSWER)).await {
             Ok(NodeResponse::Block(bytes)) => return Ok(bytes),
-            Ok(_) => Failure::Internal("a node answered something else"),
+            Ok(_) => Failure::Internal("unexpected response from a node"),
             Err(failure) => failure,
         };
-        tracing::debug!(%node, %failure, "a node does not say whether it has old audit records");
+        tracing::debug!(%node, %failure, "a node did not report whether it has archived audit records");
         Err(failure)
     }
 
@@ -269,7 +270,7 @@ impl Trails {
         match stored {
             Ok(Stored::All) => self.has_warned.store(false, Ordering::Relaxed),
             Err(error) if !self.has_warned.swap(true, Ordering::Relaxed) => {
-                tracing::warn!(%error, "old audit records cannot be written into files here: they stay in memory");
+                tracing::warn!(%error, "cannot write audit archive files on this node: the records stay in memory");
             }
             Ok(Stored::Lacks(_)) | Err(_) => {}
         }

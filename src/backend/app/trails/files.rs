@@ -182,7 +182,7 @@ impl TrailFiles {
         }
         let row = audit::get(rows, account, trail, upto.sequence).map_err(io::Error::other)?;
         if row.as_ref().map(mark) != Some(*upto) {
-            return Err(io::Error::other("the rows hold another record than the leader's"));
+            return Err(io::Error::other("a stored record differs from the leader's"));
         }
         self.set_short_aside(number_of(next))?;
         while next <= upto.sequence {
@@ -191,7 +191,7 @@ impl TrailFiles {
             let count = usize::try_from(end + 1 - next).map_err(io::Error::other)?;
             let records = audit::list(rows, account, trail, next - 1, count).map_err(io::Error::other)?;
             if records.last().is_none_or(|last| last.sequence != end) {
-                return Err(io::Error::other("the rows lack a record"));
+                return Err(io::Error::other("a stored record is missing"));
             }
             // These rows may be older than those from which the file was written.
             let block = self.joined(number, Block { records })?;

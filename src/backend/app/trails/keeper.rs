@@ -70,7 +70,7 @@ impl App {
                     // After a failure the walk pauses, because each round tries that trail again.
                     Ok(false) => has_more = keeper.next.is_some() && self.waiting_trails() == 0,
                     Err(failure) => {
-                        tracing::debug!(%failure, "cannot move old audit records to files");
+                        tracing::debug!(%failure, "cannot archive audit records");
                         keeper = Keeper::default();
                     }
                 }
@@ -96,7 +96,7 @@ impl App {
                 let now = walked.contains(&chain.account).then_some(now);
                 // The current rows: all trails together may take longer than a view should be held.
                 if let Err(rejection) = look(&cluster.view(), chain, now, &mut to_do) {
-                    tracing::debug!(%rejection, account = %chain.account, "an audit trail");
+                    tracing::debug!(%rejection, account = %chain.account, "an audit log");
                 }
             }
             Ok(to_do)
@@ -107,7 +107,8 @@ impl App {
             match self.release(chain, upto).await {
                 Ok(()) => has_left = true,
                 Err(failure) if self.cluster.is_leader() => {
-                    tracing::debug!(%failure, account = %chain.account, "old audit records stay in memory");
+                    tracing::debug!(%failure, account = %chain.account, "audit records are not archived and stay \
+                        in memory");
                     waiting += 1;
                     keeper.changed.put_back(chain.account);
                 }
@@ -130,7 +131,8 @@ impl App {
         if before == 0 && waiting > 0 {
             tracing::warn!(
                 trails = waiting,
-                "old audit records stay in memory for now: if that lasts, look for full disks and nodes that do not answer"
+                "audit records are not archived for now: if this persists, check for full disks and unreachable \
+                 nodes"
             );
         }
     }
@@ -160,7 +162,7 @@ impl App {
             return Err(Unavailable::NotLeader { leader: None }.into());
         }
         if !is_majority(stored, &self.voters()) {
-            return Err(Failure::Internal("no majority has stored old audit records"));
+            return Err(Failure::Internal("no quorum has stored the archived audit records"));
         }
         let Released { sequence: upto, hash } = upto;
         self.execute_trail_command(chain, TrailCommand::Release { trail: chain.trail, upto, hash, nodes })

@@ -95,7 +95,7 @@ impl Trails {
                 Err(error) => {
                     is_complete = false;
                     changed.put_back(chain.account);
-                    tracing::warn!(%error, account = %chain.account, "cannot look at files of old audit records");
+                    tracing::warn!(%error, account = %chain.account, "cannot inspect audit archive files");
                 }
             }
         }
@@ -229,7 +229,8 @@ impl Trails {
             return false;
         }
         if known.lost.is_empty() {
-            tracing::warn!(account = %chain.account, "no node has some old audit records of this account any more");
+            tracing::warn!(account = %chain.account, "some archived audit records of this account are lost on all \
+                nodes");
         }
         known.nowhere.remove(&number);
         known.missing.remove(&number);

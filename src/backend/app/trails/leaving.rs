@@ -96,8 +96,8 @@ impl App {
         match needing {
             None => Ok(()),
             Some(other) => Err(Failure::Endangers(format!(
-                "node {leaving} has old audit records that node {other} still lacks; try again when `conclave members` \
-                 says no more that it copies files"
+                "node {leaving} has archived audit records that node {other} still lacks; try again when \
+                 `conclave members` no longer reports that it is copying files"
             ))),
         }
     }

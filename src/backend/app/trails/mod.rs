@@ -182,10 +182,10 @@ async fn on_disk<T: Send + 'static>(
     match tokio::task::spawn_blocking(work).await {
         Ok(Ok(done)) => Ok(done),
         Ok(Err(error)) => {
-            tracing::debug!(%error, "a file of old audit records cannot be used");
-            Err(Failure::Internal("the files of old audit records cannot be used"))
+            tracing::debug!(%error, "an audit archive file cannot be used");
+            Err(Failure::Internal("the audit archive files cannot be used"))
         }
-        Err(_) => Err(Failure::Internal("reading files of old audit records panicked")),
+        Err(_) => Err(Failure::Internal("reading audit archive files panicked")),
     }
 }
 

@@ -173,7 +173,7 @@ impl App {
         if lacking == members.len() {
             return Ok(None);
         }
-        tracing::warn!(account = %chain.account, sequence, "no node that answers has this old audit record");
+        tracing::warn!(account = %chain.account, sequence, "no reachable node has this archived audit record");
         Err(Unavailable::Timeout { outcome_unknown: false }.into())
     }
 }
@@ -209,7 +209,7 @@ impl Anywhere {
         match self.files.bytes_with(sequence) {
             Ok(bytes) => bytes.map(Bytes::from),
             Err(error) => {
-                tracing::debug!(%error, sequence, "a file of audit records cannot be read");
+                tracing::debug!(%error, sequence, "an audit archive file cannot be read");
                 None
             }
         }

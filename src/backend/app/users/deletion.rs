@@ -18,7 +18,7 @@ impl App {
             match self.delete_due_users_of(account).await {
                 // An error in one account does not stop the others.
                 Err(Failure::Rejected(rejection)) => {
-                    tracing::error!(%account, %rejection, "users whose deletion is due cannot be deleted");
+                    tracing::error!(%account, %rejection, "scheduled user deletions failed");
                 }
                 done => done?,
             }

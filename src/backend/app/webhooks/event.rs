@@ -59,7 +59,7 @@ impl App {
         let (sealer, name, now) = (self.keyring.sealer(), webhook.id.to_string(), self.now(rows));
         let open = |sealed: &Sealed| {
             let opened = sealer.open(&associated_data(&account, &name), sealed.as_bytes());
-            opened.map_err(|_| Failure::Internal("the secret of a webhook does not open with the key file"))
+            opened.map_err(|_| Failure::Internal("cannot decrypt a webhook secret with the key file"))
         };
         let secrets = webhook.secrets(now).map(open).collect::<Result<Vec<_>, _>>()?;
         // Receivers compare this time with their clocks.

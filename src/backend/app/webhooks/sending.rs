@@ -108,7 +108,7 @@ impl App {
             (webhooks.due(&rows), begun.elapsed())
         });
         looking.await.unwrap_or_else(|error| {
-            tracing::error!(%error, "the look for events of webhooks failed");
+            tracing::error!(%error, "the scan for webhook events failed");
             (Vec::new(), IDLE)
         })
     }
@@ -165,7 +165,7 @@ impl App {
             let goes_on = match Box::pin(self.send_next(&mut run)).await {
                 Ok(goes_on) => goes_on,
                 Err(failure) => {
-                    tracing::info!(%account, %webhook, %failure, "the events of a webhook wait");
+                    tracing::info!(%account, %webhook, %failure, "webhook deliveries are delayed");
                     run.receiver.with(Endpoint::wait);
                     false
                 }
@@ -304,7 +304,7 @@ impl App {
                 .execute_as_system_for(account, action, &Request::once(deadline, Origin::default()))
                 .await;
             if let Err(failure) = &done {
-                tracing::info!(%account, %failure, "how far the webhooks have come is not written down yet");
+                tracing::info!(%account, %failure, "the webhook delivery position is not stored yet");
             }
             self.webhooks.lock().written(account, &progress, done.is_ok());
         });
