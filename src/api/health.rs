@@ -49,38 +49,49 @@ pub(super) fn operations() -> Section {
     }
 }
 
+/// The response of the liveness probe.
 #[derive(Serialize, ToSchema)]
 struct Pong {
+    /// Always `PONG`.
     message: &'static str,
 }
 
+/// The status of the process.
 #[derive(Serialize, ToSchema)]
 struct Health {
+    /// A fixed value: the process responds only while it is running.
     status: &'static str,
+    /// The name of the product.
     service: &'static str,
+    /// The release that this node runs.
     version: &'static str,
+    /// A fixed value, for clients of older systems that expect the field.
     environment: &'static str,
 }
 
 #[derive(Serialize, ToSchema)]
 struct Ready {
+    /// A fixed value: a node that is not ready responds with status 503.
     status: &'static str,
+    /// The revision that this node has applied.
     revision: u64,
 }
 
 #[derive(Serialize, ToSchema)]
 struct ReadyWithPool {
+    /// A fixed value: a node that is not ready responds with status 503.
     status: &'static str,
+    /// The password hashing thread pool.
     pool: Pool,
 }
 
 #[derive(Serialize, ToSchema)]
 struct Pool {
-    /// Threads.
+    /// The number of threads.
     size: usize,
-    /// Those at work.
+    /// The number of busy threads.
     checked_out: usize,
-    /// Callers that wait for one.
+    /// The number of requests that wait for a thread.
     overflow: usize,
 }
 

@@ -146,10 +146,14 @@ fn sign_in_iam_operation(route: Route, id: &'static str) -> Operation {
 #[schema(as = IamNewRoot)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct NewRoot {
+    /// The root user's email address. No other root user may have it.
     email: String,
+    /// The root user's password.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
 }
 
@@ -164,7 +168,9 @@ async fn sign_up_root(api: &Api, call: &Call) -> Answer {
 #[schema(as = IamRootCredentials)]
 #[serde(deny_unknown_fields)]
 struct RootCredentials {
+    /// The root user's email address.
     email: String,
+    /// The user's password.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }
@@ -184,12 +190,18 @@ async fn sign_in_root(api: &Api, call: &Call) -> Answer {
 #[schema(as = IamNewUser)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct NewIamUser {
+    /// The account ID: 12 digits, or `default`.
     account_id: String,
+    /// The new user's email address, unique in the account.
     email: String,
+    /// The new user's password.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
+    /// The root user's access token, instead of the `Authorization` header.
     #[schema(value_type = Option<String>, format = Password)]
     #[expect(dead_code, reason = "who asks was read from it before: see `Root`")]
     root_token: Option<Secret<String>>,
@@ -240,8 +252,11 @@ async fn sign_up_iam(api: &Api, call: &Call, Root(caller): &Root) -> Answer {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct IamCredentials {
+    /// The account ID: 12 digits, or `default`.
     account_id: String,
+    /// The user's email address.
     email: String,
+    /// The user's password.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }
@@ -273,15 +288,19 @@ async fn get_user(_: &Api, _: &Call, signed: &Signed, id: &str) -> Answer {
 #[schema(as = IamUserChanges)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Changes {
+    /// The user's first name: at most 200 characters.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     first_name: Patch<String>,
+    /// The user's last name: at most 200 characters.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     last_name: Patch<String>,
+    /// A new email address, unique in the account.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     email: Patch<String>,
+    /// A new password.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Password)]
     password: Patch<Secret<String>>,
@@ -357,18 +376,24 @@ fn person(
     })
 }
 
-/// What a client gets for its password: members of two styles, as its clients know them.
+/// The result of a sign-in, with fields in both naming styles that its clients use.
 #[derive(Serialize, ToSchema)]
 #[schema(as = IamTokens)]
 struct SignedIn<'t> {
+    /// The access token, a JWT. Send it as `Authorization: Bearer`.
     access_token: &'t str,
+    /// The refresh token, if the session has one.
     refresh_token: Option<&'t str>,
+    /// Always `Bearer`.
     token_type: &'static str,
-    /// Seconds.
+    /// Seconds until the access token expires.
     expires_in: u64,
+    /// The account ID: 12 digits, or `default`.
     #[serde(rename = "accountId")]
     account_id: &'t str,
+    /// A human-readable confirmation.
     message: &'static str,
+    /// Always 0: this API does not support MFA.
     #[serde(rename = "mfaEnabled")]
     mfa_enabled: u8,
 }
@@ -376,6 +401,7 @@ struct SignedIn<'t> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = IamMessage)]
 struct Message {
+    /// A human-readable confirmation.
     message: &'static str,
 }
 
@@ -404,18 +430,29 @@ fn record(status: StatusCode, done: &Done, account: AccountId, id: UserId) -> An
 #[schema(as = IamUser)]
 #[serde(rename_all = "camelCase")]
 struct UserRecord {
+    /// The user's ID, a UUID that never changes.
     #[schema(format = Uuid)]
     uuid: String,
+    /// The account ID: 12 digits, or `default`.
     account_id: String,
+    /// The user's email address, if there is one.
     email: Option<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
+    /// The user's resource name: `krn:iam:ACCOUNT:users:UUID`.
     krn: String,
+    /// `active` or `inactive`.
     status: &'static str,
+    /// Whether the user is deleted.
     is_deleted: bool,
+    /// Whether this is the account's root user, who has all permissions.
     is_root: bool,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
 }

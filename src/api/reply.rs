@@ -105,7 +105,7 @@ pub fn cursor(key: impl std::fmt::Display) -> String {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub struct PageQuery {
-    /// 1 to 200; 50 by default.
+    /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<usize>)]
     pub limit: Option<String>,
     /// `next` from the previous page.
@@ -125,9 +125,10 @@ pub fn limit(text: Option<&str>, most: usize) -> Result<usize, Problem> {
     })
 }
 
-/// A part of a list.
+/// A page of a list.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Page<T> {
+    /// The items on this page.
     pub items: Vec<T>,
     /// The cursor of the next page; missing on the last.
     #[serde(skip_serializing_if = "Option::is_none")]

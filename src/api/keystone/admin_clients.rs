@@ -76,39 +76,49 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = KeystoneClient)]
 #[serde(rename_all = "camelCase")]
 struct ClientView {
+    /// The client's UUID, which is used in paths.
     #[schema(format = Uuid)]
     id: String,
+    /// The client ID with which it authenticates: 3 to 57 ASCII letters, digits and `_ - .`.
     client_id: String,
+    /// The display name.
     name: String,
+    /// Whether the client can get tokens.
     enabled: bool,
-    /// Its own.
+    /// The scopes that the client holds directly.
     scopes: Vec<String>,
+    /// The audiences that its tokens may be issued for.
     audiences: Vec<String>,
-    /// Roles beside its own scopes.
+    /// The client's roles, which grant scopes in addition to its own.
     roles: Vec<String>,
-    /// How long its tokens are good, in seconds, where that is not left to the nodes.
+    /// The lifetime of its tokens, in seconds. If missing, the nodes' default applies.
     token_lifetime: Option<u64>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
 }
 
-/// A client with the secret that it has just been given.
+/// A client with its new secret.
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneClientWithSecret)]
 #[serde(rename_all = "camelCase")]
 struct CreatedView<'s> {
     #[serde(flatten)]
     client: ClientView,
+    /// The client secret. It is shown only once.
     client_secret: &'s str,
 }
 
-/// A part of the list.
+/// A page of clients.
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneClientPage)]
 struct ClientPage {
+    /// The clients on this page.
     content: Vec<ClientView>,
+    /// The position of this page, and the totals.
     pageable: Pageable,
 }
 
@@ -136,13 +146,13 @@ impl ClientView {
     }
 }
 
-/// Which part of the list: all of it, up to 1000, unless it says.
+/// Pagination. By default, the page has all clients, up to 1000.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ClientQuery {
-    /// From 0.
+    /// The page number, from 0 (the default).
     page: Option<usize>,
-    /// 1000 by default, and at most.
+    /// The page size: at most 1000, which is the default.
     #[param(value_type = Option<usize>)]
     size: Option<String>,
 }
@@ -165,24 +175,28 @@ async fn list(_: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminClients>
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 
-/// A client to be made.
+/// A new client.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneNewClient)]
 #[serde(rename_all = "camelCase")]
 struct NewClientBody {
+    /// The client ID with which it authenticates: 3 to 57 ASCII letters, digits and `_ - .`.
     #[serde(alias = "client_id")]
     client_id: String,
-    /// What people call it; the id without it.
+    /// The display name. Default: the client ID.
     name: Option<String>,
+    /// The scopes that the client holds directly.
     #[serde(default, deserialize_with = "or_default")]
     scopes: Vec<String>,
-    /// Whom its tokens may be for; none is this service itself.
+    /// The audiences that its tokens may be issued for. Default: this service.
     #[serde(default, deserialize_with = "or_default")]
     audiences: Vec<String>,
+    /// The client's roles, which grant scopes in addition to its own.
     #[serde(default, deserialize_with = "or_default")]
     roles: Vec<String>,
+    /// Whether the client can get tokens. Default: `true`.
     enabled: Option<bool>,
-    /// Seconds, 60 to 86400.
+    /// The lifetime of its tokens, in seconds: 60 to 86400. Default: that of the nodes.
     #[serde(alias = "token_lifetime")]
     token_lifetime: Option<u64>,
 }
@@ -221,22 +235,26 @@ async fn show(_: &Api, _: &Call, Scoped { signed, .. }: &Scoped<AdminClients>, i
     Ok(reply::tagged(signed.rows.revision(), tag, StatusCode::OK, &body))
 }
 
-/// What to change. Lists are all that the client is to have. `null` changes nothing, except in `tokenLifetime`.
+/// The changes. A list replaces the previous one. `null` changes nothing, except in `tokenLifetime`.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneClientChanges)]
 #[serde(rename_all = "camelCase")]
 struct Changes {
-    /// The display name. An empty one resets it to the id, and so does `null` with `application/merge-patch+json`.
+    /// The display name. An empty one resets it to the ID, and so does `null` with `application/merge-patch+json`.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     name: Patch<String>,
+    /// Replaces the scopes that the client holds directly.
     scopes: Option<Vec<String>>,
+    /// Replaces the audiences that its tokens may be issued for.
     audiences: Option<Vec<String>>,
+    /// Replaces the client's roles.
     roles: Option<Vec<String>>,
+    /// Enables or disables the client.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     enabled: Patch<bool>,
-    /// Seconds, 60 to 86400; null leaves it to the nodes again.
+    /// The lifetime of its tokens, in seconds: 60 to 86400. `null` restores the nodes' default.
     #[serde(alias = "token_lifetime", default)]
     #[schema(value_type = Option<u64>)]
     token_lifetime: Patch<u64>,
@@ -285,11 +303,12 @@ async fn remove(api: &Api, call: &Call, by: &Scoped<AdminClients>, id: &str) -> 
     Ok(reply::empty(api.app.delete_client(caller, id, expect, &request).await?.revision))
 }
 
-/// Whether the secrets before end now.
+/// Options of a secret rotation.
 #[derive(Default, Deserialize, ToSchema)]
 #[schema(as = KeystoneRotation)]
 #[serde(rename_all = "camelCase")]
 struct Rotation {
+    /// Whether the previous secret is revoked at once. By default, it stays valid until the next rotation.
     #[serde(alias = "revoke_old", default, deserialize_with = "or_default")]
     revoke_old: bool,
 }

@@ -81,21 +81,27 @@ async fn list(api: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminUsers>
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 
-/// A user to be made.
+/// A new user.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneNewUser)]
 #[serde(rename_all = "camelCase")]
 struct NewUser {
-    /// 3 to 50 letters, digits, or any of `_ - .`.
+    /// The username: 3 to 50 ASCII letters, digits and `_ - .`.
     username: String,
+    /// The email address, unique in the account.
     email: String,
+    /// The user's password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name")]
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name")]
     last_name: Option<String>,
+    /// The roles to assign. Default: `user`.
     roles: Option<Vec<String>>,
+    /// Whether the user can sign in. Default: `true`.
     enabled: Option<bool>,
 }
 
@@ -144,22 +150,27 @@ async fn show(api: &Api, _: &Call, Scoped { signed, .. }: &Scoped<AdminUsers>, i
     Ok(reply::tagged(signed.rows.revision(), tag, StatusCode::OK, &body))
 }
 
-/// What to change. An empty first or last name removes it. `null` changes nothing; with `application/merge-patch+json` it
-/// removes a name or the email address. `roles` are all that the user is to have.
+/// The changes. An empty first or last name removes it. `null` changes nothing; with `application/merge-patch+json`
+/// it removes a name or the email address.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneUserChanges)]
 #[serde(rename_all = "camelCase")]
 struct Changes {
+    /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name", default)]
     #[schema(value_type = Option<String>)]
     first_name: Patch<String>,
+    /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name", default)]
     #[schema(value_type = Option<String>)]
     last_name: Patch<String>,
+    /// A new email address, unique in the account.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     email: Patch<String>,
+    /// Replaces the user's roles.
     roles: Option<Vec<String>>,
+    /// Enables or disables the user.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     enabled: Patch<bool>,

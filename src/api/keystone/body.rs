@@ -35,7 +35,7 @@ pub(crate) fn joined(scopes: &[Permission]) -> String {
     scopes.iter().map(Permission::as_str).collect::<Vec<_>>().join(" ")
 }
 
-/// Several texts: a list, or one text that separates them by spaces, which is all that a form can say.
+/// A list of strings, or one space-separated string, as a form sends it.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneTexts)]
 #[serde(untagged)]

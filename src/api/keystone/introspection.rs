@@ -37,30 +37,41 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneIntrospection)]
 struct Introspection<'t> {
+    /// Always `true`: the token is valid.
     active: bool,
+    /// The subject: the ID of the user or service account that the token belongs to.
     sub: &'t str,
-    /// Of a user's token.
+    /// The username, for a user's token.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     username: Option<&'t str>,
+    /// The client that the token was issued to.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     client_id: Option<&'t str>,
-    /// What the token may be used for and its owner has at the moment.
+    /// The token's scopes that its owner still holds, separated by spaces.
     scope: String,
+    /// When the token expires, in Unix time (seconds).
     exp: u64,
+    /// When the token was issued, in Unix time (seconds).
     iat: u64,
+    /// When the token becomes valid, in Unix time (seconds).
     nbf: u64,
+    /// The audiences of the token.
     #[schema(value_type = Vec<String>)]
     aud: &'t Audience,
+    /// The issuer of the token.
     iss: &'t str,
+    /// The unique ID of the token.
     jti: &'t str,
+    /// Always `Bearer`.
     token_type: &'static str,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneInactive)]
 struct Inactive {
+    /// Always `false`: the token is invalid, expired or revoked, or the caller may not see it.
     active: bool,
 }
 

@@ -64,18 +64,21 @@ async fn show(_: &Api, _: &Call, by: &Scoped<ReadProfile>) -> Answer {
     shown(&signed.rows, &signed.caller, id, signed.rows.revision())
 }
 
-/// What to change. An empty first or last name removes it. `null` changes nothing; with `application/merge-patch+json` it
-/// removes the value.
+/// The changes. An empty first or last name removes it. `null` changes nothing; with `application/merge-patch+json`
+/// it removes the value.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneProfileChanges)]
 #[serde(rename_all = "camelCase")]
 struct Changes {
+    /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name", default)]
     #[schema(value_type = Option<String>)]
     first_name: Patch<String>,
+    /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name", default)]
     #[schema(value_type = Option<String>)]
     last_name: Patch<String>,
+    /// A new email address, unique in the account.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     email: Patch<String>,
@@ -96,16 +99,19 @@ async fn change(api: &Api, call: &Call, by: &Scoped<WriteProfile>) -> Answer {
     shown(&done.view, caller, id, done.revision)
 }
 
-/// A new password, twice, and the one before.
+/// A password change.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneNewPassword)]
 struct Replacement {
+    /// The current password.
     #[serde(rename = "currentPassword", alias = "current_password")]
     #[schema(value_type = String, format = Password)]
     current: Secret<String>,
+    /// The new password, which must satisfy the password policy.
     #[serde(rename = "newPassword", alias = "new_password")]
     #[schema(value_type = String, format = Password)]
     new: Secret<String>,
+    /// The new password again.
     #[serde(rename = "confirmPassword", alias = "confirm_password")]
     #[schema(value_type = String, format = Password)]
     confirmed: Secret<String>,

@@ -35,18 +35,22 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A person who registers.
+/// A new user.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneRegistration)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Registration {
-    /// 3 to 50 letters, digits, or any of `_ - .`.
+    /// The username: 3 to 50 ASCII letters, digits and `_ - .`.
     pub(super) username: String,
+    /// The email address, unique in the account.
     pub(super) email: String,
+    /// The user's password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     pub(super) password: Secret<String>,
+    /// The user's first name: at most 200 characters.
     #[serde(alias = "first_name")]
     pub(super) first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     #[serde(alias = "last_name")]
     pub(super) last_name: Option<String>,
 }

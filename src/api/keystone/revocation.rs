@@ -40,15 +40,18 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneToken)]
 pub(super) struct TokenForm {
+    /// The token that the request is about.
     #[schema(value_type = String, format = Password)]
     pub(super) token: Secret<String>,
+    /// The kind of token, such as `refresh_token`. It is ignored.
     #[serde(alias = "tokenTypeHint")]
     #[expect(dead_code, reason = "typed all the same; RFC 7009 section 2.1 lets a server look at all kinds")]
     token_type_hint: Option<String>,
-    /// A client that has no access token proves itself by its id and secret.
+    /// The client ID, for a client that authenticates with its secret instead of an access token.
     #[serde(alias = "clientId")]
     #[expect(dead_code, reason = "read where the caller is found")]
     client_id: Option<String>,
+    /// The client secret, unless it is sent by HTTP Basic.
     #[serde(alias = "clientSecret")]
     #[schema(value_type = Option<String>, format = Password)]
     #[expect(dead_code, reason = "read where the caller is found")]
@@ -59,6 +62,7 @@ pub(super) struct TokenForm {
 #[derive(Default, Deserialize, ToSchema)]
 #[schema(as = KeystoneLogoutRequest)]
 struct LogoutRequest {
+    /// The refresh token whose session ends.
     #[serde(alias = "refreshToken", alias = "token")]
     #[schema(value_type = Option<String>, format = Password)]
     refresh_token: Option<Secret<String>>,
@@ -138,13 +142,16 @@ impl Authorized for Leaver {
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneMessage)]
 pub(super) struct Message {
+    /// A human-readable confirmation.
     pub(super) message: &'static str,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneLoggedOut)]
 struct LoggedOut {
+    /// A human-readable confirmation.
     message: &'static str,
+    /// The number of sessions that were ended.
     sessions_terminated: usize,
 }
 

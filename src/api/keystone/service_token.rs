@@ -37,17 +37,19 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneServiceTokenRequest)]
 struct ServiceTokenRequest {
-    /// `client_credentials`.
+    /// Must be `client_credentials`.
     #[serde(alias = "grantType")]
     grant_type: String,
+    /// The client ID, unless it is sent by HTTP Basic.
     #[serde(alias = "clientId")]
     client_id: Option<String>,
+    /// The client secret, unless it is sent by HTTP Basic.
     #[serde(alias = "clientSecret")]
     #[schema(value_type = Option<String>, format = Password)]
     client_secret: Option<Secret<String>>,
-    /// Scopes, separated by spaces.
+    /// The requested scopes, separated by spaces. Default: all that the caller holds.
     scope: Option<String>,
-    /// Whom the token is to be for, among the client's own audiences; none is all of them.
+    /// The audiences of the token, from those of the client. Default: all of them.
     #[schema(value_type = Option<Vec<String>>)]
     audience: Option<Texts>,
 }

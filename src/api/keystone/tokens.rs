@@ -64,31 +64,36 @@ struct TokenRequest {
     /// `/auth/service-token`.
     #[serde(alias = "grantType")]
     grant_type: String,
+    /// The username or email address.
     #[schema(value_type = String)]
     username: Option<String>,
+    /// The user's password.
     #[schema(value_type = String, format = Password)]
     password: Option<Secret<String>>,
-    /// What the application calls itself; the token says it.
+    /// The application's own name for itself, which is copied into the token.
     #[serde(alias = "clientId")]
     client_id: Option<String>,
-    /// Scopes, separated by spaces.
+    /// The requested scopes, separated by spaces. Default: all that the caller holds.
     scope: Option<String>,
 }
 
-/// What a client gets for its proof.
+/// The tokens of a sign-in or a refresh.
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneTokens)]
 pub(super) struct TokenResponse<'t> {
+    /// The access token, a JWT. Send it as `Authorization: Bearer`.
     access_token: &'t str,
+    /// The refresh token, if the session has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     refresh_token: Option<&'t str>,
+    /// Always `Bearer`.
     token_type: &'static str,
-    /// Seconds.
+    /// Seconds until the access token expires.
     expires_in: u64,
-    /// What the token may be used for, separated by spaces.
+    /// The granted scopes, separated by spaces.
     scope: String,
-    /// The name of the access token.
+    /// The unique ID of the access token.
     jti: &'t str,
 }
 
@@ -114,20 +119,21 @@ async fn token(api: &Api, call: &Call) -> Answer {
     Ok(given(&tokens.map_err(|failure| of_sign_in(api, failure))?))
 }
 
-/// What a refresh token is presented with.
+/// A token refresh.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneRefreshRequest)]
 struct RefreshRequest {
+    /// The refresh token from the sign-in or the last refresh.
     #[serde(alias = "refreshToken")]
     #[schema(value_type = String, format = Password)]
     refresh_token: Secret<String>,
-    /// `refresh_token`, if it is given.
+    /// Optional; must be `refresh_token`.
     #[serde(alias = "grantType")]
     grant_type: Option<String>,
-    /// If it is given: the application that the user signed in through.
+    /// Optional; must be the `client_id` of the sign-in.
     #[serde(alias = "clientId")]
     client_id: Option<String>,
-    /// Scopes, separated by spaces.
+    /// A subset of the session's scopes, separated by spaces.
     scope: Option<String>,
 }
 

@@ -15,35 +15,41 @@ use crate::http::problem::Problem;
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(super) struct UserQuery {
-    /// From 0.
+    /// The page number, from 0 (the default).
     page: Option<usize>,
-    /// 20 by default, at most 200.
+    /// The page size: 20 by default, at most 200.
     #[param(value_type = Option<usize>)]
     size: Option<String>,
     /// `createdAt`, `username`, `email` or `lastLogin`, then `,asc` or `,desc`; `createdAt,desc` by default.
     sort: Option<String>,
-    /// A part of the name, the e-mail address, the first or the last name, in any case.
+    /// A substring of the username, email address, first or last name, ignoring case.
     search: Option<String>,
-    /// Only those who have this role.
+    /// Only users who have this role.
     role: Option<String>,
 }
 
-/// A part of a list.
+/// A page of users.
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneUserPage)]
 pub(super) struct UserPage {
+    /// The users on this page.
     content: Vec<ManagedView>,
+    /// The position of this page, and the totals.
     pageable: Pageable,
 }
 
-/// Where the part is, and how much there is in all.
+/// The position of a page, and the totals.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 #[schema(as = KeystonePageable)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Pageable {
+    /// The page number, from 0.
     page: usize,
+    /// The page size.
     size: usize,
+    /// The number of items on all pages.
     total_elements: usize,
+    /// The number of pages.
     total_pages: usize,
 }
 

@@ -15,29 +15,39 @@ use conclave_cluster::state::View;
 #[schema(as = KeystoneUser)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct UserView {
+    /// The user's ID, a UUID that never changes.
     #[schema(format = Uuid)]
     id: String,
+    /// The name that the user signs in with.
     username: String,
+    /// The user's email address, if there is one.
     email: Option<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
+    /// Whether the user can sign in.
     enabled: bool,
+    /// The names of the user's roles.
     roles: Vec<String>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
 }
 
-/// A user as it sees itself.
+/// A user's own profile.
 #[derive(Serialize, ToSchema)]
 #[schema(as = KeystoneProfile)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct ProfileView {
     #[serde(flatten)]
     user: UserView,
-    /// What its tokens may be for.
+    /// The scopes that the user's tokens can have.
     scopes: Vec<String>,
+    /// When the user last signed in (RFC 3339).
     #[schema(format = DateTime)]
     last_login: Option<String>,
 }
@@ -49,9 +59,10 @@ pub(super) struct ProfileView {
 pub(super) struct ManagedView {
     #[serde(flatten)]
     user: UserView,
+    /// When the user last signed in (RFC 3339).
     #[schema(format = DateTime)]
     last_login: Option<String>,
-    /// Until when it is locked out, from some source at least.
+    /// Until when the user is locked out, from at least one IP address (RFC 3339).
     #[schema(format = DateTime)]
     locked_until: Option<String>,
 }

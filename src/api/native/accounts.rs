@@ -73,24 +73,33 @@ fn jwks_schema() -> serde_json::Value {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewAccount {
+    /// The root user's email address. No other root user may have it.
     email: String,
+    /// The root user's password.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// The root user's username.
     name: Option<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Account)]
 struct AccountView {
+    /// The account ID: 12 digits, or `default`.
     id: String,
-    /// The id of the root user. The account `default` has none.
+    /// The ID of the root user. The account `default` has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     root: Option<String>,
+    /// The `iss` claim of the account's tokens from `/v1`.
     issuer: String,
+    /// `open` or `closed`.
     state: &'static str,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
 }
@@ -114,7 +123,9 @@ impl AccountView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = OpenedAccount)]
 struct Opened {
+    /// The new account.
     account: AccountView,
+    /// The root user of the new account.
     root: UserView,
 }
 
@@ -152,11 +163,12 @@ async fn jwks(api: &Api, call: &Call, account: &str) -> Answer {
     Ok(reply)
 }
 
-/// How to replace a signing key.
+/// Options of a signing key rotation.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct KeyRotation {
-    /// Whether the old key has leaked: the new one signs at once, and the old one becomes invalid.
+    /// Set it if the old key has leaked: the new key signs at once, and the old one becomes invalid. Default:
+    /// `false`.
     #[serde(default)]
     immediately: bool,
 }

@@ -30,8 +30,11 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewAdmin {
+    /// The administrator's username.
     username: String,
+    /// The administrator's email address.
     email: Option<String>,
+    /// The administrator's password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }
@@ -40,9 +43,12 @@ struct NewAdmin {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Admin)]
 struct AdminView {
+    /// The administrator's user ID.
     #[schema(format = Uuid)]
     id: String,
+    /// The name that the user signs in with.
     username: String,
+    /// The account ID: 12 digits, or `default`.
     account: String,
 }
 

@@ -60,11 +60,11 @@ struct AuditQuery {
     /// `acts` (the default): changes and sign-ins. `checks`: permission checks.
     #[param(inline)]
     trail: Option<TrailName>,
-    /// An action, such as `user.create`; a `*` at the end stands for any text.
+    /// An event type, such as `user.create`; a trailing `*` is a wildcard.
     action: Option<String>,
-    /// What it was done to, such as `user/<id>`; a `*` at the end stands for any text.
+    /// The target, such as `user/<id>`; a trailing `*` is a wildcard.
     target: Option<String>,
-    /// Who did it: the id, name or e-mail address of a user or service account, or `me`, `anonymous`, `system` or
+    /// The actor: the ID, name or email address of a user or service account, or `me`, `anonymous`, `system` or
     /// `key-holder`. If a user and a service account have the same name, write `user/by-name/NAME` or
     /// `service-account/by-name/NAME`.
     by: Option<String>,
@@ -79,13 +79,13 @@ struct AuditQuery {
     /// `asc` (the default): the oldest first. `desc`: the newest first.
     #[param(inline)]
     order: Option<OrderName>,
-    /// An id that stands anywhere in `target`, such as that of a user, a session or a key.
+    /// An ID that appears anywhere in `target`, such as that of a user, a session or a key.
     about: Option<String>,
-    /// The IP address from which it was asked.
+    /// The IP address that the request came from.
     address: Option<String>,
-    /// Adds to each record the bytes that are hashed.
+    /// Adds `hashed` to each record: the bytes that its hash covers.
     raw: Option<bool>,
-    /// 1 to 200; 50 by default.
+    /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<usize>)]
     limit: Option<String>,
     /// `next` from the previous page.
@@ -107,16 +107,16 @@ enum OrderName {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct OperatorAuditQuery {
-    /// The account. By default, the cluster's own audit log.
+    /// The account ID. Default: the cluster's own audit log.
     account: Option<String>,
     /// `acts` (the default): changes and sign-ins. `checks`: permission checks.
     #[param(inline)]
     trail: Option<TrailName>,
-    /// An action, such as `account.create`; a `*` at the end stands for any text.
+    /// An event type, such as `account.create`; a trailing `*` is a wildcard.
     action: Option<String>,
-    /// What it was done to; a `*` at the end stands for any text.
+    /// The target; a trailing `*` is a wildcard.
     target: Option<String>,
-    /// Who did it, as in the account's own audit log.
+    /// The actor, as in the account's own audit log.
     by: Option<String>,
     /// Whether it succeeded, or for a permission check, whether it is allowed.
     success: Option<bool>,
@@ -129,13 +129,13 @@ struct OperatorAuditQuery {
     /// `asc` (the default): the oldest first. `desc`: the newest first.
     #[param(inline)]
     order: Option<OrderName>,
-    /// An id that stands anywhere in `target`, such as that of a user, a session or a key.
+    /// An ID that appears anywhere in `target`, such as that of a user, a session or a key.
     about: Option<String>,
-    /// The IP address from which it was asked.
+    /// The IP address that the request came from.
     address: Option<String>,
-    /// Adds to each record the bytes that are hashed.
+    /// Adds `hashed` to each record: the bytes that its hash covers.
     raw: Option<bool>,
-    /// 1 to 200; 50 by default.
+    /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<usize>)]
     limit: Option<String>,
     /// `next` from the previous page.
@@ -196,7 +196,7 @@ struct HeadQuery {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct OperatorHeadQuery {
-    /// The account. By default, the cluster's own audit log.
+    /// The account ID. Default: the cluster's own audit log.
     account: Option<String>,
     /// `acts` (the default): changes and sign-ins. `checks`: permission checks.
     #[param(inline)]

@@ -50,20 +50,22 @@ pub(super) fn operations() -> Vec<Operation> {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct BackupQuery {
-    /// Only this account.
+    /// Saves only the account with this ID. Default: the whole cluster.
     account: Option<String>,
 }
 
-/// An account that was put back.
+/// A restored account.
 #[derive(Serialize, ToSchema)]
 #[schema(as = RestoredAccount)]
 struct RestoredView {
+    /// The account ID: 12 digits, or `default`.
     account: String,
-    /// The revision that the backup is of.
+    /// The revision at which the backup was saved.
     backup_revision: u64,
+    /// When the backup was saved (RFC 3339).
     #[schema(format = DateTime)]
     backup_created_at: String,
-    /// Rows of the account in the backup.
+    /// The number of the account's rows in the backup.
     rows: u64,
     /// The revision at which the account changed.
     revision: u64,

@@ -45,23 +45,24 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A permission check. If the principal is missing or `null`, it is the caller, who needs no permission for this. An empty
-/// name belongs to no user, so the answer is always no.
+/// A permission check. If the principal is missing or `null`, it is the caller, who needs no permission for this. An
+/// empty name matches no user, so the check fails.
 #[derive(Debug, Deserialize, IntoParams, ToSchema)]
 #[into_params(parameter_in = Query)]
 #[schema(as = Check)]
 #[serde(deny_unknown_fields)]
 struct Question {
-    /// A user's id, name or e-mail address.
+    /// A user's ID, name or email address.
     user: Option<String>,
-    /// A service account's id or name.
+    /// A service account's ID or name.
     service_account: Option<String>,
-    /// What it is to do, such as `orders:read`.
+    /// The permission, such as `orders:read`.
     permission: String,
 }
 
 #[derive(Serialize, ToSchema)]
 struct Verdict {
+    /// Whether the principal has the permission.
     allowed: bool,
 }
 
@@ -69,11 +70,13 @@ struct Verdict {
 #[schema(as = CheckBatch)]
 #[serde(deny_unknown_fields)]
 struct Batch {
+    /// The checks: at most 200.
     checks: Vec<Question>,
 }
 
 #[derive(Serialize, ToSchema)]
 struct Verdicts {
+    /// One result for each check, in the same order.
     results: Vec<Verdict>,
 }
 
@@ -188,7 +191,7 @@ fn found(principal: Result<Principal, Problem>) -> Result<Option<Principal>, Pro
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct WhoCan {
-    /// What they are to do, such as `orders:read`.
+    /// The permission, such as `orders:read`.
     permission: String,
 }
 
@@ -196,13 +199,14 @@ struct WhoCan {
 struct Holder {
     #[serde(flatten)]
     principal: PrincipalView,
+    /// The role that grants the permission.
     role: String,
 }
 
 #[derive(Serialize, ToSchema)]
 struct Holders {
-    /// Each principal with each role that gives it the permission; the root user, who has every
-    /// permission without a role, is not listed.
+    /// Each principal with each role that grants it the permission. The root user, who has every permission without a
+    /// role, is not listed.
     items: Vec<Holder>,
     /// Whether there are more than are listed.
     truncated: bool,

@@ -81,7 +81,7 @@ enum GroupsClaimRequest {
     Groups,
 }
 
-/// An exchange follows from `exchange_to`.
+/// An OAuth grant type. Token exchange is enabled by `exchange_to` instead.
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 enum GrantRequest {
     #[serde(rename = "authorization_code")]
@@ -113,116 +113,182 @@ enum ConsentRequest {
     Ask,
 }
 
-/// `id` is drawn where it is left out.
+/// A new OIDC client.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = NewClient)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ClientRequest {
+    /// The client ID: 1 to 128 ASCII letters, digits and `_ . -`. Default: a random one.
     pub(super) id: Option<String>,
+    /// The name that users see when they sign in: 1 to 200 characters.
     name: String,
+    /// `confidential` (the default) has a secret. `public` has none: for browser, mobile and command-line
+    /// applications.
     r#type: Option<TypeRequest>,
+    /// The redirect URIs: at most 50, compared exactly. On loopback hosts, any port matches.
     #[serde(default, deserialize_with = "or_default")]
     redirect_uris: Vec<String>,
+    /// The allowed post-logout redirect URIs: at most 50.
     #[serde(default, alias = "post_logout_redirect_uris", deserialize_with = "or_default")]
     logout_uris: Vec<String>,
+    /// The `https` URL that receives back-channel logout tokens. An internal host must be in the node setting
+    /// `outbound_allow`.
     backchannel_logout_uri: Option<String>,
+    /// The application's URL, which hosted pages link back to. Default: the origin of the redirect URI.
     home_page: Option<String>,
+    /// The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
+    /// `client_credentials` requires `service_account`.
     grant_types: Option<Vec<GrantRequest>>,
+    /// `ask` requires the user's consent before the client gets a token. Default: `never`.
     consent: Option<ConsentRequest>,
+    /// `required` (the default), or `optional` for a confidential client whose library does not support PKCE.
     pkce: Option<PkceRequest>,
+    /// Permissions that the client may request as scopes. A token gets those that its user holds.
     #[serde(default, deserialize_with = "or_default")]
     scopes: Vec<String>,
+    /// The resource indicators (RFC 8707) of the APIs that this client represents. It can introspect tokens for them.
     #[serde(default, deserialize_with = "or_default")]
     resources: Vec<String>,
+    /// The resources for which the client may exchange the tokens that it receives (RFC 8693).
     #[serde(default, deserialize_with = "or_default")]
     exchange_to: Vec<String>,
+    /// The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes.
     #[schema(value_type = Option<Object>)]
     jwks: Option<Value>,
+    /// The `https` URL of the client's JWKS, instead of `jwks`.
     jwks_uri: Option<String>,
+    /// What `aud` of a client assertion must be: `issuer` (the default) or `token_endpoint`.
     assertion_audience: Option<AudienceRequest>,
+    /// Whether the client must use pushed authorization requests (PAR, RFC 9126). Default: `false`.
     require_pushed_authorization_requests: Option<bool>,
+    /// Whether the client must use DPoP (RFC 9449). Default: `false`.
     dpop_bound_access_tokens: Option<bool>,
+    /// The ID or name of the service account that the client acts as with client credentials.
     service_account: Option<String>,
+    /// Signs the client's ID tokens, and access tokens for its `resources`: `RS256` (the default) or `ES256`.
     algorithm: Option<AlgorithmRequest>,
+    /// The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
+    /// the client's `resources`.
     access_token_seconds: Option<u64>,
+    /// The scopes of a request that names none. Default: `openid`.
     #[serde(default, deserialize_with = "or_default")]
     default_scopes: Vec<String>,
+    /// The audience of access tokens if a request names no `resource`. Default: the issuer.
     default_resource: Option<String>,
+    /// Scopes of the client's `resources` that users get without holding a permission.
     #[serde(default, deserialize_with = "or_default")]
     open_scopes: Vec<String>,
+    /// `never` (the default) accepts each client assertion once. `until_expiry` is for libraries that reuse one.
     assertion_reuse: Option<ReuseRequest>,
+    /// `all` (the default), or `minimal`: ID tokens have no profile, email, roles or groups, which `userinfo` still
+    /// returns.
     id_token_claims: Option<ClaimsRequest>,
+    /// Whose names the claim `groups` lists: `roles` (the default) or `groups`.
     groups_claim: Option<GroupsClaimRequest>,
+    /// The lifetime of refresh tokens, in seconds: 60 to 31622400. Default: the node setting
+    /// `refresh_token_lifetime`.
     refresh_token_seconds: Option<u64>,
 }
 
-/// What to change. A list that is given replaces the one before.
+/// The changes. A list replaces the previous one.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ClientPatch {
+    /// The name that users see when they sign in: 1 to 200 characters.
     #[serde(default)]
     #[schema(value_type = String)]
     name: Patch<String>,
+    /// The redirect URIs: at most 50, compared exactly. On loopback hosts, any port matches.
     redirect_uris: Option<Vec<String>>,
+    /// The allowed post-logout redirect URIs: at most 50.
     #[serde(alias = "post_logout_redirect_uris")]
     logout_uris: Option<Vec<String>>,
+    /// The `https` URL that receives back-channel logout tokens. An internal host must be in the node setting
+    /// `outbound_allow`.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     backchannel_logout_uri: Patch<String>,
+    /// The application's URL, which hosted pages link back to. Default: the origin of the redirect URI.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     home_page: Patch<String>,
+    /// The grant types that the client may use. Default: `authorization_code` and `refresh_token`.
+    /// `client_credentials` requires `service_account`.
     grant_types: Option<Vec<GrantRequest>>,
+    /// `ask` requires the user's consent before the client gets a token. Default: `never`.
     #[serde(default)]
     #[schema(value_type = ConsentRequest)]
     consent: Patch<ConsentRequest>,
+    /// `required` (the default), or `optional` for a confidential client whose library does not support PKCE.
     #[serde(default)]
     #[schema(value_type = PkceRequest)]
     pkce: Patch<PkceRequest>,
+    /// Permissions that the client may request as scopes. A token gets those that its user holds.
     scopes: Option<Vec<String>>,
+    /// The resource indicators (RFC 8707) of the APIs that this client represents. It can introspect tokens for them.
     resources: Option<Vec<String>>,
+    /// The resources for which the client may exchange the tokens that it receives (RFC 8693).
     exchange_to: Option<Vec<String>>,
+    /// The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes.
     #[serde(default)]
     #[schema(value_type = Option<Object>)]
     jwks: Patch<Value>,
+    /// The `https` URL of the client's JWKS, instead of `jwks`.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     jwks_uri: Patch<String>,
+    /// What `aud` of a client assertion must be: `issuer` (the default) or `token_endpoint`.
     #[serde(default)]
     #[schema(value_type = AudienceRequest)]
     assertion_audience: Patch<AudienceRequest>,
+    /// Whether the client must use pushed authorization requests (PAR, RFC 9126). Default: `false`.
     #[serde(default)]
     #[schema(value_type = bool)]
     require_pushed_authorization_requests: Patch<bool>,
+    /// Whether the client must use DPoP (RFC 9449). Default: `false`.
     #[serde(default)]
     #[schema(value_type = bool)]
     dpop_bound_access_tokens: Patch<bool>,
+    /// The ID or name of the service account that the client acts as with client credentials.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     service_account: Patch<String>,
+    /// Signs the client's ID tokens, and access tokens for its `resources`: `RS256` (the default) or `ES256`.
     #[serde(default)]
     #[schema(value_type = AlgorithmRequest)]
     algorithm: Patch<AlgorithmRequest>,
+    /// The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
+    /// the client's `resources`.
     #[serde(default)]
     #[schema(value_type = Option<u64>)]
     access_token_seconds: Patch<u64>,
+    /// The scopes of a request that names none. Default: `openid`.
     default_scopes: Option<Vec<String>>,
+    /// The audience of access tokens if a request names no `resource`. Default: the issuer.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     default_resource: Patch<String>,
+    /// Scopes of the client's `resources` that users get without holding a permission.
     open_scopes: Option<Vec<String>>,
+    /// `never` (the default) accepts each client assertion once. `until_expiry` is for libraries that reuse one.
     #[serde(default)]
     #[schema(value_type = ReuseRequest)]
     assertion_reuse: Patch<ReuseRequest>,
+    /// `all` (the default), or `minimal`: ID tokens have no profile, email, roles or groups, which `userinfo` still
+    /// returns.
     #[serde(default)]
     #[schema(value_type = ClaimsRequest)]
     id_token_claims: Patch<ClaimsRequest>,
+    /// Whose names the claim `groups` lists: `roles` (the default) or `groups`.
     #[serde(default)]
     #[schema(value_type = GroupsClaimRequest)]
     groups_claim: Patch<GroupsClaimRequest>,
+    /// The lifetime of refresh tokens, in seconds: 60 to 31622400. Default: the node setting
+    /// `refresh_token_lifetime`.
     #[serde(default)]
     #[schema(value_type = Option<u64>)]
     refresh_token_seconds: Patch<u64>,
+    /// Whether users can sign in through the client. Disabling it revokes its tokens.
     #[serde(default)]
     #[schema(value_type = bool)]
     enabled: Patch<bool>,

@@ -12,71 +12,88 @@ use crate::domain::openid::redirect::RedirectUri;
 #[derive(Serialize, ToSchema)]
 #[schema(as = Client)]
 pub(super) struct ClientView {
+    /// The client ID (`client_id` in OIDC).
     id: String,
+    /// The name that users see when they sign in: 1 to 200 characters.
     name: String,
-    /// `confidential` or `public`.
+    /// `confidential` (has a secret) or `public`.
     r#type: &'static str,
+    /// The redirect URIs: at most 50, compared exactly. On loopback hosts, any port matches.
     redirect_uris: Vec<String>,
+    /// The allowed post-logout redirect URIs: at most 50.
     logout_uris: Vec<String>,
-    /// Where it hears that a browser was signed out.
+    /// The `https` URL that receives back-channel logout tokens. An internal host must be in the node setting
+    /// `outbound_allow`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     backchannel_logout_uri: Option<String>,
+    /// The application's URL, which hosted pages link back to. Default: the origin of the redirect URI.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     home_page: Option<String>,
+    /// The grant types that the client may use.
     grant_types: Vec<&'static str>,
-    /// `never` or `ask`.
+    /// `ask` requires the user's consent before the client gets a token. Default: `never`.
     consent: &'static str,
-    /// `required` or `optional`.
+    /// `required` (the default), or `optional` for a confidential client whose library does not support PKCE.
     pkce: &'static str,
-    /// Permissions that it may ask for as scopes.
+    /// Permissions that the client may request as scopes. A token gets those that its user holds.
     scopes: Vec<String>,
-    /// APIs that it answers for.
+    /// The resource indicators (RFC 8707) of the APIs that this client represents. It can introspect tokens for them.
     resources: Vec<String>,
-    /// Scopes of these APIs that users need no permission for.
+    /// Scopes of the client's `resources` that users get without holding a permission.
     open_scopes: Vec<String>,
-    /// APIs for which it may exchange the tokens that it is sent.
+    /// The resources for which the client may exchange the tokens that it receives (RFC 8693).
     exchange_to: Vec<String>,
-    /// Its public keys, if it signs assertions.
+    /// The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, value_type = Object)]
     jwks: Option<Value>,
-    /// Where they are.
+    /// The `https` URL of the client's JWKS, instead of `jwks`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     jwks_uri: Option<String>,
-    /// `issuer` or `token_endpoint`.
+    /// What `aud` of a client assertion must be: `issuer` (the default) or `token_endpoint`.
     assertion_audience: &'static str,
-    /// `never` or `until_expiry`.
+    /// `never` (the default) accepts each client assertion once. `until_expiry` is for libraries that reuse one.
     assertion_reuse: &'static str,
+    /// Whether the client must use pushed authorization requests (PAR, RFC 9126). Default: `false`.
     require_pushed_authorization_requests: bool,
+    /// Whether the client must use DPoP (RFC 9449). Default: `false`.
     dpop_bound_access_tokens: bool,
-    /// Who it is when it acts for itself.
+    /// The ID of the service account that the client acts as with client credentials.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = Uuid)]
     service_account: Option<String>,
-    /// `RS256` or `ES256`: what its ID tokens are signed with, and access tokens for its `resources`.
+    /// Signs the client's ID tokens, and access tokens for its `resources`: `RS256` (the default) or `ES256`.
     algorithm: &'static str,
+    /// The lifetime of access tokens, in seconds: 60 to 86400, by default 900. It also limits all access tokens for
+    /// the client's `resources`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     access_token_seconds: Option<u64>,
+    /// The lifetime of refresh tokens, in seconds: 60 to 31622400. Default: the node setting
+    /// `refresh_token_lifetime`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     refresh_token_seconds: Option<u64>,
-    /// `all` or `minimal`.
+    /// `all` (the default), or `minimal`: ID tokens have no profile, email, roles or groups, which `userinfo` still
+    /// returns.
     id_token_claims: &'static str,
-    /// `roles` or `groups`: whose names the claim `groups` has.
+    /// Whose names the claim `groups` lists: `roles` (the default) or `groups`.
     groups_claim: &'static str,
-    /// What it gets where it asks for no scope. Empty: `openid`.
+    /// The scopes of a request that names none. Default: `openid`.
     default_scopes: Vec<String>,
-    /// The API that its tokens are for where it names none.
+    /// The audience of access tokens if a request names no `resource`. Default: the issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     default_resource: Option<String>,
+    /// Whether users can sign in through the client. Disabling it revokes its tokens.
     enabled: bool,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
 }

@@ -66,18 +66,21 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A secret as it is listed.
+/// A client secret, without its value.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ClientSecret)]
 struct SecretView {
+    /// The secret's ID, by which it is revoked.
     #[schema(format = Uuid)]
     secret_id: String,
+    /// A note that tells it apart from others: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     label: Option<String>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
-    /// From then on it is invalid. Missing: it is valid until it is revoked.
+    /// When the secret expires (RFC 3339). If missing, it is valid until it is revoked.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     expires_at: Option<String>,
@@ -94,21 +97,25 @@ impl From<ClientSecret> for SecretView {
     }
 }
 
-/// `expires_in` is in seconds. Without it, the secret is valid until it is revoked.
+/// A new client secret.
 #[derive(Default, Deserialize, ToSchema)]
 #[schema(as = ClientSecretRequest)]
 #[serde(deny_unknown_fields)]
 struct SecretRequest {
+    /// A note that tells it apart from others: at most 200 characters.
     label: Option<String>,
+    /// Seconds until the secret expires: 1 to 315360000. By default, it is valid until it is revoked.
     expires_in: Option<u64>,
 }
 
-/// A secret as it is shown once.
+/// A new client secret, shown only once.
 #[derive(Serialize, ToSchema)]
 #[schema(as = NewClientSecret)]
 struct NewSecretView<'s> {
+    /// The secret's ID, by which it is revoked.
     #[schema(format = Uuid)]
     secret_id: String,
+    /// The client secret. It is shown only once.
     client_secret: &'s str,
 }
 
@@ -125,7 +132,7 @@ struct Created<'s> {
     client: ClientView,
     #[serde(flatten)]
     secret: Option<NewSecretView<'s>>,
-    /// What the application's library asks for; missing until an operator has set the address of the cluster.
+    /// The issuer URL for the application's OIDC library. Missing until an operator has set the cluster's URL.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     issuer: Option<String>,

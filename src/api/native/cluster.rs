@@ -37,58 +37,65 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Cluster)]
 struct MembersView {
+    /// The cluster ID.
     cluster: String,
-    /// The node that answers.
+    /// The ID of the node that responds.
     node: u64,
-    /// What that is now: `leader`, `follower`, `candidate`, `learner` or `stopped`.
+    /// That node's Raft role: `leader`, `follower`, `candidate`, `learner` or `stopped`.
     role: &'static str,
+    /// The ID of the leader, if the node knows one.
     leader: Option<u64>,
+    /// The current Raft term.
     term: u64,
-    /// Index of the last log entry that this node shows.
+    /// The index of the last Raft log entry that this node has applied.
     applied: u64,
-    /// Of the last command that this node shows.
+    /// The revision that this node has applied.
     revision: u64,
     /// Digest of the whole state at that revision, in hex: equal on all nodes.
     digest: String,
-    /// Up to here the state on the disk needs no log.
+    /// The index of the last Raft log entry that the state on disk includes.
     durable: u64,
-    /// How many voters there are.
+    /// The number of voters.
     voters: usize,
-    /// How many voters more may be lost before the cluster stops, by what the leader knows of each; absent while
-    /// there is none to ask.
+    /// How many more voters can fail without quorum loss. Missing while there is no leader.
     tolerance: Option<usize>,
-    /// Why this node is no member any more, when the others say so.
+    /// Why this node is no longer a member, if the others reject it.
     refused: Option<String>,
+    /// All members of the cluster.
     members: Vec<MemberView>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Member)]
 struct MemberView {
+    /// The node ID.
     node: u64,
+    /// Whether the node is a Raft voter, not a learner.
     is_voter: bool,
-    /// What it shall be: `voter` or `learner`; absent for one that is not written down yet.
+    /// The intended role: `voter` or `learner`. Missing if it is not recorded yet.
     wanted: Option<&'static str>,
-    /// Whether it was removed and is on its way out.
+    /// Whether its removal is in progress.
     is_leaving: bool,
-    /// The node that goes when this one has its place.
+    /// The node that is removed once this one has replaced it.
     replaces: Option<u64>,
+    /// The host and port for Raft connections.
     peer_addr: String,
+    /// The URL of the node's HTTP API.
     api_url: String,
-    /// The release it runs, where it answers.
+    /// The release that it runs, if it responds.
     version: Option<String>,
-    /// Log entries that it has yet to confirm, as the leader knows.
+    /// How many Raft log entries it is behind the leader.
     lag: Option<u64>,
-    /// Milliseconds since it last answered the leader.
+    /// Milliseconds since it last responded to the leader.
     last_contact_ms: Option<u64>,
-    /// Whether it answers the leader and keeps up.
+    /// Whether it is reachable and caught up.
     is_healthy: Option<bool>,
-    /// When its certificate ends, where it answers.
+    /// When its peer certificate expires (RFC 3339), if it responds.
     #[schema(format = DateTime)]
     certificate_expires_at: Option<String>,
-    /// Files with old audit records that it has yet to copy from others, where it answers and the cluster has such files.
+    /// The number of audit archive files that it has yet to copy from other nodes.
     missing_files: Option<u64>,
-    /// Files with old audit records that neither it nor any other member has: these records are lost.
+    /// The number of audit archive files that no member has: their records are lost.
     lost_files: Option<u64>,
 }
 
@@ -189,12 +196,14 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// An account as an operator sees it.
 #[derive(Serialize, ToSchema)]
 struct ListedAccount {
+    /// The account ID: 12 digits, or `default`.
     id: String,
     /// Who has all permissions in it: the user `root`, the holder of the account's key (`key_holder`), or, in the default
     /// account, the operators of the cluster (`cluster`).
     owner: &'static str,
     /// `open` or `closed`.
     state: &'static str,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
 }

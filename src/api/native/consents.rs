@@ -35,14 +35,15 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Consent)]
 pub(super) struct ConsentView {
-    /// The id of the client.
+    /// The client ID (`client_id` in OIDC).
     client: String,
     /// The name that users see.
     name: String,
+    /// The scopes that the user has granted.
     scopes: Vec<String>,
     /// The APIs that the client gets tokens for.
     resources: Vec<String>,
-    /// When the user allowed it. If the client does not have to ask: when the user signed in.
+    /// When the user gave consent or, if the client needs none, signed in (RFC 3339).
     #[schema(format = DateTime)]
     given_at: String,
 }

@@ -31,20 +31,23 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A device on which sign-ins do not ask for the second factor.
+/// A remembered device, on which sign-ins skip MFA.
 #[derive(Serialize, ToSchema)]
 #[schema(as = RememberedDevice)]
 pub(super) struct DeviceView {
+    /// The device's ID.
     #[schema(format = Uuid)]
     id: String,
     /// Browser and system, for example `Firefox, Windows`; empty if they are not known.
     label: String,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
-    /// When it last took the place of a second factor.
+    /// When it last replaced MFA in a sign-in (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     used_at: Option<String>,
+    /// When the device is forgotten (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
 }

@@ -52,18 +52,18 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct EventsQuery {
-    /// An action, such as `user.create`; a `*` at the end stands for any text.
+    /// An event type, such as `user.create`; a trailing `*` is a wildcard.
     action: Option<String>,
-    /// What it was done to, such as `user/<id>`; a `*` at the end stands for any text.
+    /// The target, such as `user/<id>`; a trailing `*` is a wildcard.
     target: Option<String>,
-    /// Who did it: the id, name or e-mail address of a user or service account, or `me`, `anonymous`, `system` or
+    /// The actor: the ID, name or email address of a user or service account, or `me`, `anonymous`, `system` or
     /// `key-holder`.
     by: Option<String>,
-    /// Whether it succeeded.
+    /// Only events that succeeded (`true`) or failed (`false`).
     success: Option<bool>,
-    /// An id that stands anywhere in `target`, such as that of a user, a session or a key.
+    /// An ID that appears anywhere in `target`, such as that of a user, a session or a key.
     about: Option<String>,
-    /// The IP address from which it was asked.
+    /// The IP address that the request came from.
     address: Option<String>,
     /// The `id` of the last event that you have, or the `sequence` of the last record: 0 begins with the oldest. By default,
     /// the feed begins with the next record.

@@ -64,18 +64,21 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// `kind` is `totp`, an authenticator app, `passkey`, `security_key` or `recovery_codes`.
+/// An MFA factor.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Factor)]
 pub(super) struct FactorView {
+    /// The factor's ID.
     #[schema(format = Uuid)]
     id: String,
+    /// `totp` (an authenticator app), `passkey`, `security_key` or `recovery_codes`.
     kind: &'static str,
+    /// The name that the user gave it.
     label: String,
-    /// Whether it can be used to sign in. An app has to be confirmed first, and a passkey or security key must be for the present
-    /// address of the cluster.
+    /// Whether it can be used to sign in. An app must be confirmed first, and a passkey or security key must be for
+    /// the cluster's current URL.
     is_active: bool,
-    /// Whether the passkey is on other devices too.
+    /// Whether the passkey is synced to other devices.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     synced: Option<bool>,
@@ -83,8 +86,10 @@ pub(super) struct FactorView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     codes_left: Option<usize>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last used (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     used_at: Option<String>,
@@ -115,34 +120,38 @@ impl FactorView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = NewAuthenticatorApp)]
 struct NewTotpView<'t> {
+    /// The factor's ID.
     #[schema(format = Uuid)]
     id: String,
-    /// In base32, for typing.
+    /// The TOTP secret in base32, for manual entry.
     secret: &'t str,
-    /// The same as an `otpauth:` address, which apps open.
+    /// The secret as an `otpauth:` URI.
     uri: &'t str,
-    /// The same as a QR code: an SVG image.
+    /// The URI as a QR code: an SVG image.
     qr: &'t str,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = RecoveryCodes)]
 struct RecoveryCodesView<'c> {
+    /// The recovery codes. Each works once, and they are shown only once.
     #[schema(value_type = Vec<String>)]
     codes: Vec<&'c str>,
 }
 
-/// `label` tells several apps apart.
+/// A new authenticator app.
 #[derive(Default, Deserialize, ToSchema)]
 #[schema(as = AuthenticatorAppRequest)]
 #[serde(deny_unknown_fields)]
 struct TotpRequest {
+    /// A name that tells it apart from the user's other factors: at most 200 characters.
     label: Option<String>,
 }
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct FactorPatch {
+    /// The new name: 1 to 200 characters.
     label: String,
 }
 
@@ -150,6 +159,7 @@ struct FactorPatch {
 #[schema(as = FactorConfirmation)]
 #[serde(deny_unknown_fields)]
 struct Confirmation {
+    /// The current code of the authenticator app.
     #[schema(value_type = String, format = Password)]
     code: Secret<String>,
 }

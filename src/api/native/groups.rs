@@ -80,14 +80,19 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Group)]
 pub(super) struct GroupView {
+    /// The group's ID.
     #[schema(format = Uuid)]
     id: String,
+    /// The name: 1 to 200 characters, unique in the account, ignoring case.
     name: String,
+    /// What it is for: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     description: Option<String>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
 }
@@ -108,17 +113,21 @@ impl GroupView {
 #[schema(as = NewGroup)]
 #[serde(deny_unknown_fields)]
 struct GroupRequest {
+    /// The name: 1 to 200 characters, unique in the account, ignoring case.
     name: String,
+    /// What it is for: at most 200 characters.
     description: Option<String>,
 }
 
-/// What to change. `null` or an empty text deletes the description.
+/// The changes. `null` or an empty text deletes the description.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct GroupPatch {
+    /// The name: 1 to 200 characters, unique in the account, ignoring case.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     name: Patch<String>,
+    /// What it is for: at most 200 characters.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     description: Patch<String>,
@@ -128,6 +137,7 @@ struct GroupPatch {
 #[schema(as = GroupMembers)]
 #[serde(deny_unknown_fields)]
 struct Members {
+    /// The complete list of members, each as `users/{user}` or `service-accounts/{service}`: at most 1000.
     members: Vec<String>,
 }
 
@@ -135,9 +145,9 @@ struct Members {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct GroupQuery {
-    /// Only the group with this name; upper and lower case are equal.
+    /// Only the group with this name, ignoring case.
     name: Option<String>,
-    /// 1 to 200; 50 by default.
+    /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<usize>)]
     limit: Option<String>,
     /// `next` from the previous page.

@@ -58,31 +58,39 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// `language` is that of the mail: one of the sign-in pages, by default that of the account.
+/// New invitations.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewInvitations {
+    /// The email addresses: at most 100. A string may hold several, as pasted from an email or a spreadsheet.
     emails: Vec<String>,
+    /// The roles that are assigned when the invitation is accepted.
     #[serde(default, deserialize_with = "or_default")]
     roles: Vec<String>,
+    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Invitation)]
 struct InvitationView {
+    /// The invitation's ID.
     id: String,
+    /// The invited email address.
     email: String,
+    /// The roles that are assigned when the invitation is accepted.
     roles: Vec<String>,
-    /// Who has invited, as in the audit log. People who register themselves have no such field.
+    /// The inviter, as in the audit log. Missing for a self-service registration.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     by: Option<String>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When the link expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
-    /// The link to hand on, if no mail is sent. Only the reply to the invitation has it.
+    /// The link to pass on, if no email is sent. Only the response that creates the invitation has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     link: Option<String>,
@@ -104,6 +112,7 @@ impl InvitationView {
 
 #[derive(Serialize, ToSchema)]
 struct SentInvitations {
+    /// The invitations that were created.
     items: Vec<InvitationView>,
     /// The addresses that got no invitation; missing if there are none. Their earlier invitations stay valid.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -113,6 +122,7 @@ struct SentInvitations {
 
 #[derive(Serialize, ToSchema)]
 struct SkippedAddress {
+    /// The invited email address.
     email: String,
     /// `too_many_emails`: the address got 3 invitations in the last 15 minutes, or 10 in the last 24 hours.
     reason: &'static str,
@@ -126,7 +136,7 @@ struct InvitationQuery {
     /// By default, the list has the invitations that can be accepted.
     #[param(inline)]
     status: Option<InvitationStatus>,
-    /// 1 to 200; 50 by default.
+    /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<usize>)]
     limit: Option<String>,
     /// `next` from the previous page.
@@ -188,15 +198,20 @@ async fn withdraw(api: &Api, call: &Call, by: &Writer<WriteUsers>, invitation: &
     Ok(reply::empty(api.app.execute(&command, request).await?.revision))
 }
 
-/// `token` is the parameter `t` of the link in the mail.
+/// Accepts an invitation.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Invitee {
+    /// The parameter `t` of the link in the email.
     #[schema(value_type = String)]
     token: Secret<String>,
+    /// The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case.
     name: Option<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
+    /// The user's password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }

@@ -35,44 +35,54 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewJoinToken {
-    /// 1 second to 7 days. The default is an hour.
+    /// Seconds until the token expires: 1 to 604800 (7 days), by default 3600.
     expires_in_s: Option<u64>,
     /// Whether the node stays a learner, which never votes.
     #[serde(default, deserialize_with = "or_default")]
     learner: bool,
-    /// The node to remove as soon as the new one can take its place.
+    /// The node to remove once the new one has replaced it.
     replaces: Option<u64>,
 }
 
 /// A join token, shown once.
 #[derive(Serialize, ToSchema)]
 struct CreatedToken {
+    /// The token's ID, by which it is revoked.
     #[schema(format = Uuid)]
     id: String,
+    /// The join token, for `conclave join`. It is shown only once.
     token: String,
+    /// When the token expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
+    /// The peer addresses that the token contains.
     addresses: Vec<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 struct JoinTokens {
+    /// All join tokens, including used and expired ones.
     tokens: Vec<TokenView>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = JoinToken)]
 struct TokenView {
+    /// The token's ID, by which it is revoked.
     #[schema(format = Uuid)]
     id: String,
     /// `open`, `used` or `expired`.
     state: &'static str,
-    /// `voter` or `learner`.
+    /// The role of the joining node: `voter` or `learner`.
     role: &'static str,
+    /// The node that is removed once this one has replaced it.
     replaces: Option<u64>,
+    /// The ID of the node that joined with it.
     used_by: Option<u64>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When the token expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
 }

@@ -33,32 +33,33 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Keys)]
 struct KeysView {
-    /// That which seals first, then those that open, then those that are missing here.
+    /// The key that encrypts, then those that only decrypt, then those that are missing on this node.
     keys: Vec<KeyView>,
-    /// How many data keys and secrets are not sealed under the first key.
+    /// The number of data keys and secrets that are not encrypted with the first key.
     outdated: usize,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Key)]
 struct KeyView {
-    /// Its name, from which nothing follows.
+    /// The key ID, which reveals nothing about the key.
     id: String,
-    /// `seals`, `opens` or `missing`.
+    /// `seals` (encrypts), `opens` (only decrypts) or `missing`.
     role: &'static str,
-    /// Data keys on this node's disk that it wraps.
+    /// The number of data keys on this node's disk that it wraps.
     data_keys: usize,
-    /// Secrets in the rows, which all nodes share, that it seals.
+    /// The number of replicated secrets that it encrypts.
     secrets: usize,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = ReloadedKeys)]
 struct ReloadedView {
-    /// Data keys on this node's disk that were wrapped again.
+    /// The number of data keys on this node's disk that were rewrapped.
     data_keys: usize,
-    /// Secrets in the rows that were sealed again.
+    /// The number of replicated secrets that were re-encrypted.
     secrets: usize,
+    /// The state of the keys after the reload.
     now: KeysView,
 }
 

@@ -97,27 +97,30 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A mail was sent if the address belongs to a user.
+/// An email was sent if the address belongs to a user.
 #[derive(Serialize, ToSchema)]
 struct Accepted {
-    /// A text for people.
+    /// A human-readable confirmation.
     message: &'static str,
 }
 
-/// `login` is a name or an e-mail address, `language` one of the sign-in pages. Without it, the mail is in that of the
-/// account.
+/// A request for a password reset link.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PasswordResetRequest {
+    /// The username or email address.
     login: String,
+    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
 }
 
-/// `language` is one of the sign-in pages. Without it, the mail is in that of the account.
+/// A request for a password reset link.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RootPasswordResetRequest {
+    /// The root user's email address.
     email: String,
+    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
 }
 
@@ -148,7 +151,9 @@ async fn ask_new_password(
 
 #[derive(Serialize, ToSchema)]
 pub(super) struct PasswordLink<'l> {
+    /// The password reset link. It works once.
     link: &'l str,
+    /// When the link expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
 }
@@ -172,12 +177,14 @@ pub(super) fn made(api: &Api, account: AccountId, done: &Done) -> Answer {
     Ok(reply::at(done.revision, StatusCode::CREATED, &body))
 }
 
-/// `token` is the parameter `t` of the link in the mail.
+/// Completes a password reset.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct PasswordReset {
+    /// The parameter `t` of the link in the email.
     #[schema(value_type = String)]
     token: Secret<String>,
+    /// The new password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }
@@ -191,11 +198,13 @@ async fn set_password(api: &Api, call: &Call, account: &str) -> Answer {
     Ok(reply::empty(done.revision))
 }
 
-/// `language` is one of the sign-in pages. Without it, the mail is in that of the account.
+/// An email address to verify.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewEmail {
+    /// The new email address, or the current one.
     email: String,
+    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
 }
 
@@ -213,10 +222,11 @@ async fn ask_email(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text:
     Ok(reply::at(done.revision, StatusCode::ACCEPTED, &Accepted { message }))
 }
 
-/// The address that you have checked.
+/// An email address that an administrator vouches for.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct VerifiedEmail {
+    /// The user's current email address.
     email: String,
 }
 
@@ -232,12 +242,14 @@ async fn verify_email(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &st
     Ok(reply::empty(done.revision))
 }
 
-/// `token` is the parameter `t` of the link in the mail, `code` the number beside it.
+/// Verifies an email address, with `token` or `code`.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct EmailConfirmation {
+    /// The parameter `t` of the link in the email.
     #[schema(value_type = Option<String>)]
     token: Option<Secret<String>>,
+    /// The code in the email. It requires an access token of the user.
     #[schema(value_type = Option<String>, format = Password)]
     code: Option<Secret<String>>,
 }
@@ -275,10 +287,11 @@ fn of_code(failure: Failure) -> Problem {
     Problem::bad_request("wrong_code", detail).with("field", "code")
 }
 
-/// `token` is the parameter `t` of the link in the mail.
+/// Reverts a change of the email address.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct EmailUndo {
+    /// The parameter `t` of the link in the email.
     #[schema(value_type = String)]
     token: Secret<String>,
 }

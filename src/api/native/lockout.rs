@@ -30,14 +30,15 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Lockout)]
 struct LockoutView {
-    /// Whether the user is locked now, for some IP addresses or all.
+    /// Whether the user is locked out now, from some or all IP addresses.
     locked: bool,
-    /// From all other IP addresses together.
+    /// Failed attempts from all IP addresses that are not in `known`, counted together.
     strangers: CountView,
-    /// From each IP address from which the user has signed in before, the latest last.
+    /// Failed attempts from each IP address from which the user has signed in before, the latest last.
     known: Vec<CountView>,
-    /// Wrong codes since the last lock. While it is locked, only recovery codes finish a sign-in.
+    /// Wrong MFA codes since the last lockout. During a lockout, only recovery codes finish a sign-in.
     second_factor: CountView,
+    /// When the user last signed in (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     last_sign_in_at: Option<String>,
@@ -46,8 +47,9 @@ struct LockoutView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = LockoutCount)]
 struct CountView {
-    /// Wrong passwords or codes in a row.
+    /// The number of consecutive wrong passwords or codes.
     failures: u32,
+    /// When the lockout ends (RFC 3339), if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     locked_until: Option<String>,

@@ -77,30 +77,35 @@ pub(super) fn cluster_operations() -> Vec<Operation> {
     ]
 }
 
-/// `state` is `queued`, `sent`, `failed`, `expired` or `shown`.
+/// An outgoing email.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Mail)]
 struct MailView {
+    /// The email's ID.
     id: String,
+    /// The template that it uses, such as `invitation`.
     kind: &'static str,
-    /// Only the beginning and the host of the address.
+    /// The recipient, masked except for the beginning and the domain.
     to: String,
+    /// `queued`, `sent`, `failed`, `expired` or `shown`.
     state: &'static str,
-    /// How often it was tried.
+    /// The number of delivery attempts.
     attempts: u32,
+    /// The SMTP server's last response, or why it could not be reached.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     answer: Option<String>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
-    /// It is not sent after that.
+    /// After this time, it is no longer sent (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
-    /// When a queued mail is tried next.
+    /// The time of the next delivery attempt (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     next_at: Option<String>,
-    /// When it was sent or given up.
+    /// When it was delivered or failed permanently (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     ended_at: Option<String>,
@@ -130,10 +135,11 @@ impl MailView {
     }
 }
 
-/// `language` is one of the sign-in pages, by default that of the account.
+/// A test email.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TestMail {
+    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
 }
 
@@ -167,24 +173,27 @@ async fn retry(api: &Api, call: &Call, by: &Writer<WriteUsers>, mail: &str) -> A
     Ok(reply::at(done.revision, StatusCode::OK, &MailView::new(&mail)))
 }
 
-/// `queued`, `sent` and `failed` count the mails of the last day; of very many, only a part.
+/// The cluster's email delivery status. The counts cover the last day; with very many emails, only a part.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ClusterMail)]
 struct ClusterMailView {
-    /// Missing if no mails are sent.
+    /// The SMTP server. Missing if none is configured.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     server: Option<MailServerView>,
-    /// Whether mails are sent. They also need the address of the cluster: `PUT /v1/cluster/openid`.
+    /// Whether emails are sent. This also requires the cluster's URL: `PUT /v1/cluster/openid`.
     is_sending: bool,
+    /// The number of queued emails.
     queued: usize,
-    /// Since when the oldest queued mail waits.
+    /// When the oldest queued email was created (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     oldest_queued_at: Option<String>,
+    /// The number of emails that the SMTP server accepted.
     sent: usize,
+    /// The number of emails that failed permanently.
     failed: usize,
-    /// What the server said of the newest mail that waits or failed, or why it could not be asked.
+    /// The SMTP server's response to the newest queued or failed email, or why it could not be reached.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     answer: Option<String>,
@@ -193,15 +202,19 @@ struct ClusterMailView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = MailServer)]
 struct MailServerView {
+    /// The URL of the SMTP server, such as `smtps://smtp.example.com`, without credentials.
     url: String,
+    /// The username for SMTP authentication.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     user: Option<String>,
+    /// The sender, such as `Fernway <id@example.com>`.
     from: String,
+    /// The `Reply-To` address.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reply_to: Option<String>,
-    /// Mails a second, at most.
+    /// The maximum number of emails a second: 1 to 1000, by default 10.
     rate: u32,
 }
 
@@ -217,16 +230,22 @@ impl From<MailServer> for MailServerView {
     }
 }
 
-/// `rate` is the most mails a second, by default 10.
+/// The SMTP server and sender.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MailServerRequest {
+    /// The URL of the SMTP server, such as `smtps://smtp.example.com`, without credentials.
     url: String,
+    /// The username for SMTP authentication.
     user: Option<String>,
+    /// The password for SMTP authentication. It is stored encrypted and never shown.
     #[schema(value_type = Option<String>, format = Password)]
     password: Option<Secret<String>>,
+    /// The sender, such as `Fernway <id@example.com>`.
     from: String,
+    /// The `Reply-To` address.
     reply_to: Option<String>,
+    /// The maximum number of emails a second: 1 to 1000, by default 10.
     rate: Option<u32>,
 }
 

@@ -44,18 +44,20 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// `login` is a name or an e-mail address, `language` one of the sign-in pages. Without it, the mail is in that of the
-/// account.
+/// A request for a sign-in code by email.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MailCodeRequest {
+    /// The username or email address.
     login: String,
+    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
 }
 
-/// Send `flow` back with the code.
+/// A sign-in that waits for the emailed code.
 #[derive(Serialize, ToSchema)]
 struct MailCodeFlow {
+    /// Identifies this sign-in. Send it back with the code.
     flow: String,
 }
 
@@ -71,13 +73,16 @@ async fn ask(api: &Api, call: &Call, account: &str) -> Answer {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MailCode {
+    /// `flow` from the response that requested the code.
     #[schema(value_type = String)]
     flow: Secret<String>,
+    /// The code in the email.
     #[schema(value_type = String, format = Password)]
     code: Secret<String>,
+    /// The kind of refresh token: `rotating` (the default) or `fixed`.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,
-    /// `aal2` asks for the second factor of every user who has one, as after a password.
+    /// `aal2` requires MFA from every user who has a factor, as after a password.
     acr: Option<Level>,
 }
 

@@ -81,27 +81,33 @@ const KINDS: &str = "\
 #[derive(Serialize, ToSchema)]
 #[schema(as = MailText)]
 struct MailTextView {
+    /// The subject line, with placeholders in double braces.
     subject: String,
+    /// The body as plain text, with placeholders in double braces.
     text: String,
-    /// Whether the account has not changed it.
+    /// Whether this is the built-in template, which the account has not customized.
     is_built_in: bool,
-    /// What can stand in it in double braces.
+    /// The placeholders that the template can use in double braces.
     placeholders: Vec<&'static str>,
 }
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewMailText {
+    /// The subject line, with placeholders in double braces.
     subject: String,
+    /// The body as plain text, with placeholders in double braces.
     text: String,
 }
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TriedMailText {
+    /// The subject line, with placeholders in double braces.
     subject: String,
+    /// The body as plain text, with placeholders in double braces.
     text: String,
-    /// Also sends the mail to you.
+    /// Also sends the email to you. Default: `false`.
     #[serde(default)]
     send: bool,
 }
@@ -109,9 +115,11 @@ struct TriedMailText {
 #[derive(Serialize, ToSchema)]
 #[schema(as = MailPreview)]
 struct MailPreviewView {
+    /// The rendered subject line.
     subject: String,
-    /// For mail programs that show no HTML.
+    /// The plain text part.
     text: String,
+    /// The HTML part.
     html: String,
 }
 

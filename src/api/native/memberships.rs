@@ -51,11 +51,13 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A principal as others see it.
+/// A user, service account or subject.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Principal)]
 pub(super) struct PrincipalView {
+    /// `user`, `service_account` or `subject` (a user of `/api`).
     kind: &'static str,
+    /// The principal's ID.
     #[schema(format = Uuid)]
     id: String,
 }
@@ -109,6 +111,7 @@ async fn list_members(_: &Api, call: &Call, by: &Reader<ReadRoles>, text: &str) 
 /// Whether the call changed anything.
 #[derive(Serialize, ToSchema)]
 pub(super) struct Changed {
+    /// `false` if it was already so, and nothing changed.
     pub(super) changed: bool,
 }
 

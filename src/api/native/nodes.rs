@@ -60,42 +60,48 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Replacement {
-    /// The member that takes its place.
+    /// The ID of the member that replaces the node.
     with: u64,
 }
 
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Successor {
-    /// A voter. By default, the one with the newest data.
+    /// The ID of the new leader, a voter. Default: the one with the most complete log.
     to: Option<u64>,
 }
 
-/// How the cluster stands after a change.
+/// The state of the cluster after a membership change.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ChangedMembership)]
 struct ChangedView {
-    /// Whether it was not so before.
+    /// `false` if it was already so, and nothing changed.
     changed: bool,
+    /// The number of voters.
     voters: u64,
-    /// How many voters may be lost now.
+    /// How many voters can fail without quorum loss.
     tolerance: u64,
-    /// 0 when the node that answers does not know, as one that was just removed.
+    /// The leader's ID; 0 if the responding node does not know it, for example because it was just removed.
     leader: u64,
 }
 
 #[derive(Serialize, ToSchema)]
 struct Certificates {
+    /// The peer certificates of all nodes.
     certificates: Vec<CertificateView>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Certificate)]
 struct CertificateView {
+    /// The node ID.
     node: u64,
+    /// The certificate's serial number.
     serial: String,
+    /// When the certificate expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
+    /// When the certificate was revoked (RFC 3339), if it was.
     #[schema(format = DateTime)]
     revoked_at: Option<String>,
 }
@@ -103,8 +109,11 @@ struct CertificateView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = RotatedCertificate)]
 struct Rotated {
+    /// The node ID.
     node: u64,
+    /// The certificate's serial number.
     serial: String,
+    /// When the certificate expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
 }
@@ -112,8 +121,9 @@ struct Rotated {
 #[derive(Serialize, ToSchema)]
 #[schema(as = RevokedCertificates)]
 struct Revoked {
+    /// The node ID.
     node: u64,
-    /// The certificate that the node has now; none when it did not answer.
+    /// The serial number of the node's new certificate. Missing if the node did not respond.
     kept: Option<String>,
 }
 

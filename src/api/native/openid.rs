@@ -64,53 +64,55 @@ pub(super) fn cluster_operations() -> Vec<Operation> {
     ]
 }
 
-/// Which applications may register themselves, and how the pages look.
+/// The account's OIDC settings.
 #[derive(Serialize, ToSchema)]
 #[schema(as = OpenIdSettings)]
 struct SettingsView {
     /// `on` where `registration` is `open`, `client_documents` has `*` and `resources` is `any`; else `off`.
     mcp: &'static str,
-    /// `off`, or `open`: applications may register themselves (RFC 7591).
+    /// Dynamic client registration (RFC 7591): `off` (the default) or `open`.
     registration: &'static str,
-    /// Hosts at which applications may describe themselves by a document whose address is their client id; `*` is any.
+    /// The hosts that may serve client ID metadata documents; `*` is any public host. Default: none.
     client_documents: Vec<String>,
-    /// `registered`, or `any`: tokens may be for any `https` address.
+    /// `registered` (the default): tokens are only for the `resources` of a client. `any`: for any `https` URL.
     resources: &'static str,
-    /// Whether applications are told that e-mail addresses are verified.
+    /// Whether `email_verified` is `true` for addresses that an administrator entered. Default: `false`.
     emails_are_verified: bool,
-    /// `off`, or `required`: each `DPoP` proof must have the nonce from the header `DPoP-Nonce` of a reply.
+    /// `off` (the default), or `required`: each DPoP proof must have the nonce from the response header `DPoP-Nonce`.
     dpop_nonce: &'static str,
-    /// Schemes like `myapp` of redirect URIs that applications name by themselves. Schemes with a dot, like `com.example.app`,
-    /// and those of well-known editors need not be listed.
+    /// Custom URI schemes, like `myapp`, that dynamically registered clients may use. Schemes with a dot, like
+    /// `com.example.app`, and those of well-known editors need not be listed.
     redirect_schemes: Vec<String>,
-    /// The language of the pages, for browsers that ask for none of theirs.
+    /// The default language of the hosted pages and emails.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     language: Option<String>,
-    /// How the sign-in pages look.
+    /// The branding of the hosted pages and emails.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     brand: Option<BrandBody>,
 }
 
-/// How the sign-in pages look.
+/// The branding of the hosted pages and emails.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Brand)]
 #[serde(deny_unknown_fields)]
 struct BrandBody {
-    /// Stands above every page instead of the host.
+    /// The organization's name, shown on every page instead of the host name.
     name: String,
     /// A PNG or WebP file of at most 8 KiB, in base64.
     #[serde(skip_serializing_if = "Option::is_none")]
     logo: Option<String>,
-    /// Like `#1f5f4a`. It is made darker or lighter where it could not be read.
+    /// The accent color, like `#1f5f4a`. It is darkened or lightened where contrast requires it.
     #[serde(skip_serializing_if = "Option::is_none")]
     color: Option<String>,
-    /// Pages that are linked below.
+    /// The URL of a help page, linked in the footer.
     #[serde(skip_serializing_if = "Option::is_none")]
     help: Option<String>,
+    /// The URL of the privacy policy, linked in the footer.
     #[serde(skip_serializing_if = "Option::is_none")]
     privacy: Option<String>,
+    /// The URL of the terms of service, linked in the footer.
     #[serde(skip_serializing_if = "Option::is_none")]
     terms: Option<String>,
 }
@@ -220,25 +222,32 @@ struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = McpRequest)]
     mcp: Patch<McpRequest>,
+    /// Dynamic client registration (RFC 7591): `off` (the default) or `open`.
     #[serde(default)]
     #[schema(value_type = RegistrationRequest)]
     registration: Patch<RegistrationRequest>,
+    /// The hosts that may serve client ID metadata documents; `*` is any public host. Default: none.
     client_documents: Option<Vec<String>>,
+    /// `registered` (the default): tokens are only for the `resources` of a client. `any`: for any `https` URL.
     #[serde(default)]
     #[schema(value_type = ResourcesRequest)]
     resources: Patch<ResourcesRequest>,
+    /// Whether `email_verified` is `true` for addresses that an administrator entered. Default: `false`.
     #[serde(default)]
     #[schema(value_type = bool)]
     emails_are_verified: Patch<bool>,
+    /// `off` (the default), or `required`: each DPoP proof must have the nonce from the response header `DPoP-Nonce`.
     #[serde(default)]
     #[schema(value_type = NonceRequest)]
     dpop_nonce: Patch<NonceRequest>,
+    /// Custom URI schemes, like `myapp`, that dynamically registered clients may use. Schemes with a dot, like
+    /// `com.example.app`, and those of well-known editors need not be listed.
     redirect_schemes: Option<Vec<String>>,
-    /// One of `ui_locales_supported` in the metadata; `null` takes it away.
+    /// The default language: one of `ui_locales_supported` in the OIDC metadata. `null` removes it.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     language: Patch<String>,
-    /// `null` takes it away.
+    /// Replaces the branding as a whole. `null` removes it.
     #[serde(default)]
     #[schema(value_type = Option<BrandBody>)]
     brand: Patch<BrandBody>,
@@ -320,13 +329,16 @@ async fn change_settings(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> 
     shown(&done.view, caller.account(), done.revision)
 }
 
-/// `registrations` also ends all applications that registered themselves.
+/// Options of an OIDC key rotation.
 #[derive(Default, Deserialize, ToSchema)]
 #[schema(as = OpenIdKeyRotation)]
 #[serde(deny_unknown_fields)]
 struct Rotation {
+    /// Set it after a leak: the old keys and all access tokens become invalid at once. By default, the new keys sign
+    /// after 10 minutes.
     #[serde(default)]
     immediately: bool,
+    /// Also invalidates all dynamically registered clients. Default: `false`.
     #[serde(default)]
     registrations: bool,
 }
@@ -347,13 +359,14 @@ async fn rotate_keys(api: &Api, call: &Call, by: &Writer<WriteKeys>) -> Answer {
 #[schema(as = OpenIdBase)]
 #[serde(deny_unknown_fields)]
 struct BaseRequest {
+    /// The cluster's URL, without a path, such as `https://id.example.com`. `null` disables OIDC.
     base: Option<String>,
-    /// The one account whose issuer is that address itself, for clients that cannot have a path in an issuer.
+    /// The ID of the one account whose issuer is the URL itself, for clients that do not support a path in an issuer.
     root: Option<String>,
-    /// A domain that the host of the address is in, like `example.com`: passkeys are for this domain, and stay valid when the
-    /// cluster gets another host name in it. Without it, they are for the host.
+    /// The WebAuthn relying party ID: a parent domain of the URL's host, like `example.com`. Passkeys then stay valid
+    /// when the host changes. Default: the host.
     passkey_domain: Option<String>,
-    /// Needed where there is another one: every application has to be told of its new issuer.
+    /// Required to replace an existing URL, because every application must be reconfigured with its new issuer.
     #[serde(default)]
     confirm: bool,
 }

@@ -32,11 +32,12 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewOperator {
+    /// `read` views the cluster; `operate` also manages its nodes and operators.
     #[schema(inline)]
     rights: RightsName,
 }
 
-/// `read` shows the cluster; `operate` also allows to change its nodes and its operators.
+/// `read` views the cluster; `operate` also manages its nodes and operators.
 #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum RightsName {
@@ -46,17 +47,19 @@ enum RightsName {
 
 #[derive(Serialize, ToSchema)]
 struct Operators {
+    /// All operators.
     operators: Vec<OperatorView>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Operator)]
 struct OperatorView {
-    /// The user's id.
+    /// The user's ID.
     #[schema(format = Uuid)]
     id: String,
-    /// What the user signs in with.
+    /// The user's username or email address.
     login: String,
+    /// `read` views the cluster; `operate` also manages its nodes and operators.
     #[schema(inline)]
     rights: RightsName,
 }

@@ -75,19 +75,21 @@ const HERE_ONLY: &str = "Browsers use passkeys only at the cluster's URL, so thi
     there. Other applications sign their users in with OpenID Connect. With the `flow` of a sign-in whose \
     password was correct, the browser offers that user's passkeys and security keys.";
 
-/// `flow` is that of an error `second_factor_required`. Without it, the user needs no password.
+/// Begins a sign-in with a passkey.
 #[derive(Default, Deserialize, ToSchema)]
 #[schema(as = PasskeySignInRequest)]
 #[serde(deny_unknown_fields)]
 struct Begun {
+    /// `flow` from the error `second_factor_required`. Without it, the sign-in is passwordless.
     #[schema(value_type = Option<String>)]
     flow: Option<Secret<String>>,
 }
 
-/// Send `flow` back with what the browser gives.
+/// WebAuthn options.
 #[derive(Serialize, ToSchema)]
 #[schema(as = PasskeyOptions)]
 struct OptionsView {
+    /// Identifies this ceremony. Send it back with the credential.
     flow: String,
     /// For `PublicKeyCredential.parseRequestOptionsFromJSON`, or `parseCreationOptionsFromJSON` for a new passkey.
     #[serde(rename = "publicKey")]
@@ -95,22 +97,25 @@ struct OptionsView {
     public_key: Value,
 }
 
-/// `credential` is what `toJSON()` gives for the answer of the browser. After a password, `refresh` is that of its sign-in.
+/// Finishes a sign-in with a passkey. After a password, `refresh` is that of its sign-in.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = PasskeySignIn)]
 #[serde(deny_unknown_fields)]
 struct Used {
+    /// `flow` from the response with the options.
     #[schema(value_type = String)]
     flow: Secret<String>,
+    /// The browser's `PublicKeyCredential`, as `toJSON()` returns it.
     #[schema(value_type = Object)]
     credential: Value,
+    /// The kind of refresh token: `rotating` (the default) or `fixed`.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,
-    /// Whether later sign-ins on this device need no second factor after the password.
+    /// Whether to remember this device, so that later sign-ins on it skip MFA. Default: `false`.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     remember: bool,
-    /// With `remember`: what the device has from an earlier reply, which is then replaced.
+    /// With `remember`: the device's secret from an earlier response, which is then replaced.
     #[schema(value_type = Option<String>)]
     device: Option<Secret<String>>,
 }
@@ -118,20 +123,23 @@ struct Used {
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewPasskeyRequest {
-    /// Whether it is a security key, which only follows a password and needs no PIN.
+    /// Whether it is a security key, which works only after a password and needs no PIN. Default: `false`.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     security_key: bool,
 }
 
-/// `credential` is what `toJSON()` gives for the answer of the browser. `label` tells several passkeys apart.
+/// Finishes the registration of a passkey or a security key.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = NewPasskey)]
 #[serde(deny_unknown_fields)]
 struct Made {
+    /// `flow` from the response with the options.
     flow: String,
+    /// The browser's `PublicKeyCredential`, as `toJSON()` returns it.
     #[schema(value_type = Object)]
     credential: Value,
+    /// A name that tells it apart from the user's other factors: at most 200 characters.
     label: Option<String>,
 }
 

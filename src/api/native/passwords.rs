@@ -51,14 +51,17 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// `login` is a name or an e-mail address.
+/// A password change without a token.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = PasswordChange)]
 #[serde(deny_unknown_fields)]
 struct Change {
+    /// The username or email address.
     login: String,
+    /// The current password.
     #[schema(value_type = String, format = Password)]
     current_password: Secret<String>,
+    /// The new password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     new_password: Secret<String>,
 }
@@ -91,14 +94,16 @@ fn refused<T>(never: Result<T, Failure>) -> Problem {
     never.err().map_or_else(Problem::internal, Problem::from)
 }
 
-/// `names` are those of the person whose password it is, because it must not contain them: user name, e-mail address,
-/// first and last name; at most eight. By default, they are those of the caller.
+/// A password to rate.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = PasswordQuestion)]
 #[serde(deny_unknown_fields)]
 struct Question {
+    /// The password to rate. It is not stored.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// At most 8 names that the password must not contain: username, email address, first and last name. Default:
+    /// those of the caller.
     #[serde(default, deserialize_with = "or_default")]
     names: Vec<String>,
 }
@@ -106,22 +111,22 @@ struct Question {
 #[derive(Serialize, ToSchema)]
 #[schema(as = PasswordStrength)]
 struct Judgement {
-    /// 0: a thousand guesses find it. 1: a million do. 2: 10^8. 3: 10^10. 4: it takes more.
+    /// The strength, by the guesses needed: 0 (up to 10^3), 1 (10^6), 2 (10^8), 3 (10^10) or 4 (more).
     #[schema(minimum = 0, maximum = 4)]
     score: u8,
     /// The base-10 logarithm of the number of guesses that find it.
     guesses_log10: f64,
-    /// The rules that it breaks. If there are none, it is allowed.
+    /// The policy rules that it violates. If there are none, it is allowed.
     breaches: Vec<BreachView>,
 }
 
-/// A rule that a password breaks.
+/// A rule of the password policy that a password violates.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Breach)]
 struct BreachView {
-    /// Stable, for programs.
+    /// A stable, machine-readable code, such as `too_short`.
     code: &'static str,
-    /// A text for people.
+    /// A human-readable message.
     message: String,
 }
 
@@ -158,18 +163,18 @@ fn own_names(view: &View, caller: &Caller) -> Result<Vec<String>, Problem> {
     Ok(found.map(|row| names_of(&row.value).into_iter().map(str::to_owned).collect()).unwrap_or_default())
 }
 
-/// Rules for new passwords.
+/// The password policy for new passwords.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PasswordsRule {
-    /// The account's own rules, for all APIs and pages. Without them, `/v1` has the defaults below, `/api/v1` stricter ones,
-    /// and `/iam/v1` none. The pages ask for 15 characters, or 8 if everybody always needs a second factor.
+    /// The account's own policy, for all APIs and pages. Without it, `/v1` has the defaults below, `/api/v1` stricter
+    /// ones, and `/iam/v1` none. The hosted pages require 15 characters, or 8 if MFA is always required for everyone.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     own: Option<Policy>,
 }
 
-/// Rules for new passwords. Those that are left out have the defaults of `/v1`.
+/// A password policy. Omitted rules have the defaults of `/v1`.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = PasswordPolicy)]
 #[serde(deny_unknown_fields, default)]
@@ -177,23 +182,23 @@ pub(super) struct PasswordsRule {
 struct Policy {
     /// The minimum number of characters (Unicode code points): 1 to 64.
     min_chars: u32,
-    /// The maximum number: 64 to 128.
+    /// The maximum number of characters: 64 to 128.
     max_chars: u32,
-    /// It must have at least one character of each of these kinds.
+    /// The password must contain a character of each of these classes.
     #[serde(deserialize_with = "or_default")]
     required: Vec<Class>,
-    /// It must not contain the user's names, the name on the account's pages, or that of this product.
+    /// The password must not contain the user's names, the account's brand name, or the name of this product.
     no_names: bool,
-    /// It must not be easy to guess.
+    /// The password must not be easy to guess.
     no_common: bool,
-    /// It must not begin with `password`, `qwerty` or the like.
+    /// The password must not begin with `password`, `qwerty` or the like.
     no_beginnings: bool,
-    /// It must not contain a whole row of the keyboard, in either direction.
+    /// The password must not contain a whole keyboard row, in either direction.
     no_keyboard_rows: bool,
-    /// It must differ from so many earlier ones, including the current one: at most 24. This applies if the request has the
-    /// current one.
+    /// The password must differ from this many previous ones, including the current one: at most 24. This applies if
+    /// the request contains the current one.
     history: u32,
-    /// Seconds until it expires, at least a day. By default, passwords do not expire, which is better.
+    /// Seconds until a password expires: at least 86400. By default, passwords do not expire, which is recommended.
     #[serde(skip_serializing_if = "Option::is_none")]
     max_age_s: Option<u64>,
 }

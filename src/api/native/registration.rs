@@ -32,16 +32,21 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A person who registers, with a name, an e-mail address, or both.
+/// A self-service registration, with a username, an email address, or both.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Registration {
+    /// The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case.
     name: Option<String>,
+    /// The email address: at most 254 bytes, unique in the account, ignoring case.
     email: Option<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
     /// The language of the user's emails and hosted pages.
     language: Option<String>,
+    /// The user's password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }

@@ -44,18 +44,19 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Reopening)]
 #[serde(deny_unknown_fields)]
 struct Reopening {
-    /// A new e-mail address for the root user.
+    /// A new email address for the root user.
     email: Option<String>,
     /// A new password for the root user.
     #[schema(value_type = Option<String>, format = Password)]
     password: Option<Secret<String>>,
 }
 
-/// The account that is open again.
+/// The reopened account.
 #[derive(Serialize, ToSchema)]
 struct Reopened {
+    /// The account ID: 12 digits, or `default`.
     account: String,
-    /// What the root user signs in with.
+    /// The root user's email address.
     email: Option<String>,
 }
 

@@ -22,44 +22,49 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Reports)]
 struct ReportsView {
-    /// The node that asked the others.
+    /// The ID of the node that collected the reports.
     node: u64,
-    /// Milliseconds that the cluster's time, by which everything ends, is ahead of what the clocks of a majority of the
-    /// voters show; negative when behind.
+    /// Milliseconds that the cluster's time, which decides all expiry, is ahead of the clocks of a majority of the
+    /// voters; negative if behind.
     time_ahead_ms: i64,
+    /// One report for each member.
     reports: Vec<ReportView>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Report)]
 struct ReportView {
+    /// The node ID.
     node: u64,
-    /// Why there is nothing of it, where there is not.
+    /// Why the node sent no report, if it did not.
     silent: Option<String>,
-    /// Milliseconds until it had answered.
+    /// The round-trip time of the request to it, in milliseconds.
     round_trip_ms: u64,
-    /// Milliseconds that its clock is ahead of that of the node that asked, negative when behind; give or take half the
+    /// Milliseconds that its clock is ahead of that of the collecting node, negative if behind; accurate to half the
     /// round trip.
     clock_ahead_ms: Option<i64>,
     /// The release it runs.
     version: Option<String>,
     /// Seconds since it was started.
     uptime_s: Option<u64>,
-    /// Index of the last log entry that it shows.
+    /// The index of the last Raft log entry that it has applied.
     applied: Option<u64>,
-    /// Of the last command that it shows.
+    /// The revision that it has applied.
     revision: Option<u64>,
     /// Digest of its whole state at that revision, in hex: equal on all nodes.
     digest: Option<String>,
+    /// When its peer certificate expires (RFC 3339).
     #[schema(format = DateTime)]
     certificate_expires_at: Option<String>,
     /// How long the last sync of its log took, in microseconds.
     sync_us: Option<u64>,
+    /// Free bytes on the disk of its data directory.
     disk_free_bytes: Option<u64>,
+    /// Bytes that its data occupies on disk.
     disk_used_bytes: Option<u64>,
-    /// How many files and connections its process may have open.
+    /// The open file limit of its process.
     open_files: Option<u64>,
-    /// What tells its file of breached passwords apart from others; `none` if it has no such file.
+    /// The size and checksum of its breached password file; `none` if it has none.
     breached_passwords: Option<String>,
 }
 

@@ -60,13 +60,18 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Role)]
 struct RoleView {
+    /// The role's name: 1 to 64 ASCII letters, digits and `_ - . :`. It cannot be changed.
     name: String,
+    /// What it is for: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     description: Option<String>,
+    /// The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard.
     permissions: Vec<String>,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
 }
@@ -86,8 +91,11 @@ impl RoleView {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewRole {
+    /// The role's name: 1 to 64 ASCII letters, digits and `_ - . :`. It cannot be changed.
     name: String,
+    /// What it is for: at most 200 characters.
     description: Option<String>,
+    /// The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard.
     #[serde(default, deserialize_with = "or_default")]
     permissions: Vec<String>,
 }
@@ -102,15 +110,18 @@ impl NewRole {
     }
 }
 
-/// What to change. `null` or an empty text deletes the description.
+/// The changes. `null` or an empty text deletes the description.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RolePatch {
+    /// What it is for: at most 200 characters.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     description: Patch<String>,
+    /// Permissions to add. You must have them yourself.
     #[serde(default, deserialize_with = "or_default")]
     add_permissions: Vec<String>,
+    /// Permissions to remove.
     #[serde(default, deserialize_with = "or_default")]
     remove_permissions: Vec<String>,
 }

@@ -66,12 +66,17 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = ServiceAccount)]
 struct ServiceView {
+    /// The service account's ID.
     #[schema(format = Uuid)]
     id: String,
+    /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account.
     name: String,
+    /// `active` or `disabled`.
     status: &'static str,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
 }
@@ -91,14 +96,19 @@ impl ServiceView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = ApiKey)]
 struct KeyView {
+    /// The API key's ID.
     #[schema(format = Uuid)]
     id: String,
+    /// A note that tells it apart from others: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     label: Option<String>,
+    /// `active`, `expired` or `revoked`.
     status: &'static str,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When the key expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
 }
@@ -124,10 +134,12 @@ impl KeyView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = NewApiKey)]
 struct NewKeyView<'k> {
+    /// The API key's ID.
     #[schema(format = Uuid)]
     key_id: String,
+    /// The API key. It is shown only once.
     api_key: &'k str,
-    /// The cluster's `api_key_lifetime` shortens a longer `expires_in`.
+    /// When the key expires (RFC 3339). The node setting `api_key_lifetime` caps a longer `expires_in`.
     #[schema(format = DateTime)]
     expires_at: String,
 }
@@ -156,14 +168,17 @@ struct Created<'k> {
 }
 
 // The clients that expect a UUID are those of KatamariIAM.
-/// `key_form` is `prefixed` (the default) or `uuid`, for clients that expect a UUID.
+/// A new service account.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = NewServiceAccount)]
 #[serde(deny_unknown_fields)]
 struct NewService {
+    /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account.
     name: String,
+    /// The names of the roles to assign. You must have all their permissions.
     #[serde(default, deserialize_with = "or_default")]
     roles: Vec<String>,
+    /// The format of its API keys: `prefixed` (the default), or `uuid` for clients that expect a UUID.
     key_form: Option<KeyForm>,
 }
 
@@ -243,12 +258,14 @@ async fn list_keys(api: &Api, _: &Call, by: &ReaderOf<ReadServices>) -> Answer {
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
 }
 
-/// `expires_in` is in seconds, at most the configured lifetime of API keys.
+/// A new API key.
 #[derive(Default, Deserialize, ToSchema)]
 #[schema(as = ApiKeyRequest)]
 #[serde(deny_unknown_fields)]
 struct NewKey {
+    /// A note that tells it apart from others: at most 200 characters.
     label: Option<String>,
+    /// Seconds until the key expires. The default and maximum is the node setting `api_key_lifetime`.
     expires_in: Option<u64>,
 }
 

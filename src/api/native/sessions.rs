@@ -35,14 +35,20 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Session)]
 pub(super) struct SessionView {
+    /// The session's ID.
     #[schema(format = Uuid)]
     id: String,
+    /// How it was authenticated: `password`, `passkey`, `mail_code`, `api_key` or `client_secret`.
     method: &'static str,
+    /// The kind of its refresh token: `none`, `fixed` or `rotating`.
     refresh: &'static str,
+    /// When the sign-in happened (RFC 3339).
     #[schema(format = DateTime)]
     opened_at: String,
+    /// When the session was last refreshed or opened (RFC 3339).
     #[schema(format = DateTime)]
     used_at: String,
+    /// When the session expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
     /// Whether it is the session of the caller.

@@ -50,123 +50,147 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = Settings)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 struct SettingsView {
+    /// The password policy for new passwords.
     passwords: PasswordsRule,
+    /// The lockout policy: how many wrong passwords lock a user out, and for how long.
     lockout: LockoutRule,
-    /// Only for accounts of a client key: whether users need a key of their own to get a role.
+    /// Only for accounts of a client key: whether users need an API key of their own to be assigned a role.
     strict_users: bool,
+    /// Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
     registration: RegistrationRule,
-    /// People register only with e-mail addresses of these domains; without any, with all.
+    /// The email domains that may register: at most 100. Empty allows all.
     registration_domains: Vec<String>,
-    /// Whether people who register are disabled until an administrator enables them.
+    /// Whether users who register are disabled until an administrator enables them.
     registration_needs_approval: bool,
-    /// Whether users can sign in with a code that is mailed to them, without a password.
+    /// Whether users can sign in without a password, with a code that is emailed to them.
     sign_in_by_mail: bool,
+    /// The MFA policy: who must have a factor to sign in.
     second_factor: SecondFactorRule,
-    /// Which second factors users may add: authenticator apps (`totp`), passkeys and security keys (`passkey`), or none. Those
-    /// that they have stay.
+    /// The factors that users may enroll: authenticator apps (`totp`), passkeys and security keys (`passkey`), or
+    /// none. Existing factors stay.
     second_factor_kinds: Vec<KindName>,
-    /// For how many days users may have a device remembered, so that sign-ins on it do not ask for the second factor.
+    /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     remember_days: u8,
-    /// Whether users can delete themselves in the browser, at `/me`. They can keep their account for 7 days.
+    /// Whether users can delete themselves at `/me`. They can cancel the deletion for 7 days.
     users_delete_themselves: bool,
-    /// Whether users choose their own username. If not, only an administrator sets one, and a user's own new email address needs
-    /// its link or code. Turn it off if applications identify users by `preferred_username`.
+    /// Whether users choose their own username. If not, only an administrator sets one, and a user's own new email
+    /// address needs its link or code. Disable it if applications identify users by `preferred_username`.
     users_change_names: bool,
-    /// Whether users change their own email address. If not, they can still confirm the current one. Turn it off if applications
-    /// identify users by `email` and ignore `email_verified`.
+    /// Whether users change their own email address. If not, they can still confirm the current one. Disable it if
+    /// applications identify users by `email` and ignore `email_verified`.
     users_change_email: bool,
+    /// The retention of the audit log.
     retention: RetentionRule,
 }
 
-/// What to change. `null` restores a default.
+/// The changes. `null` restores a default.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SettingsPatch {
+    /// The password policy for new passwords.
     #[serde(default)]
     #[schema(value_type = Option<PasswordsRule>)]
     passwords: Patch<PasswordsRule>,
+    /// The lockout policy: how many wrong passwords lock a user out, and for how long.
     #[serde(default)]
     #[schema(value_type = Option<LockoutRule>)]
     lockout: Patch<LockoutRule>,
+    /// Only for accounts of a client key: whether users need an API key of their own to be assigned a role.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     strict_users: Patch<bool>,
+    /// Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
     #[serde(default)]
     #[schema(value_type = Option<RegistrationRule>)]
     registration: Patch<RegistrationRule>,
+    /// The email domains that may register: at most 100. Empty allows all.
     #[serde(default)]
     #[schema(value_type = Option<Vec<String>>)]
     registration_domains: Patch<Vec<String>>,
+    /// Whether users who register are disabled until an administrator enables them.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     registration_needs_approval: Patch<bool>,
+    /// Whether users can sign in without a password, with a code that is emailed to them.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     sign_in_by_mail: Patch<bool>,
+    /// The MFA policy: who must have a factor to sign in.
     #[serde(default)]
     #[schema(value_type = Option<SecondFactorRule>)]
     second_factor: Patch<SecondFactorRule>,
+    /// The factors that users may enroll: authenticator apps (`totp`), passkeys and security keys (`passkey`), or
+    /// none. Existing factors stay.
     #[serde(default)]
     #[schema(value_type = Option<Vec<KindName>>)]
     second_factor_kinds: Patch<Vec<KindName>>,
+    /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     #[serde(default)]
     #[schema(value_type = Option<u8>)]
     remember_days: Patch<u8>,
+    /// Whether users can delete themselves at `/me`. They can cancel the deletion for 7 days.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     users_delete_themselves: Patch<bool>,
+    /// Whether users choose their own username. Disable it if applications identify users by `preferred_username`.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     users_change_names: Patch<bool>,
+    /// Whether users change their own email address. Disable it if applications identify users by `email` and ignore
+    /// `email_verified`.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     users_change_email: Patch<bool>,
-    /// Needed to require a second factor of everybody.
+    /// Must be `true` to require MFA for everyone, because the older APIs do not support it.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     confirm: bool,
+    /// The retention of the audit log.
     #[serde(default)]
     #[schema(value_type = Option<RetentionRule>)]
     retention: Patch<RetentionRule>,
 }
 
-/// How many wrong passwords lock a user, and for how long.
+/// The lockout policy: how many wrong passwords lock a user out, and for how long.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct LockoutRule {
-    /// Wrong passwords in a row: at most 100. 0 switches the lockout off.
+    /// Consecutive wrong passwords that cause a lockout: at most 100. 0 disables the lockout.
     failures: u32,
-    /// Seconds that the user is locked: a minute to a day.
+    /// The duration of a lockout, in seconds: 60 to 86400.
     lock_for_s: u64,
 }
 
-/// Whether people can register themselves, by `POST /v1/accounts/{account}/register`.
+/// Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RegistrationRule {
+    /// Whether anyone can register.
     open: bool,
-    /// The roles of users who register themselves.
+    /// The roles that are assigned to users who register.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     roles: Vec<String>,
 }
 
-/// Who must have a second factor to sign in.
+/// The MFA policy: who must have a factor to sign in.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SecondFactorRule {
+    /// Whether MFA is required.
     required: bool,
-    /// Only users with one of these roles; without any, everybody.
+    /// Requires MFA only of users with one of these roles. Empty: of everyone.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     roles: Vec<String>,
-    /// So many days after this is set, or after they were created, users who have none still sign in without one.
+    /// The grace period in days, 0 to 365, in which users without a factor can still sign in. It starts when this is
+    /// set or the user is created.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     grace_days: u64,
 }
 
-/// A kind of second factors.
+/// A kind of MFA factor.
 #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[schema(as = SecondFactorKind)]
 #[serde(rename_all = "snake_case")]
@@ -175,13 +199,13 @@ enum KindName {
     Passkey,
 }
 
-/// How long the audit log is kept.
+/// The retention of the audit log.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RetentionRule {
-    /// Seconds for which changes and sign-ins are kept: at least a day.
+    /// Seconds for which changes and sign-ins are retained: at least 86400, by default 400 days.
     acts_for_s: u64,
-    /// How many permission checks are kept: at most 1,000,000.
+    /// How many permission checks are retained: at most 1,000,000, by default 10,000.
     checks: u64,
 }
 

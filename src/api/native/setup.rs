@@ -35,8 +35,9 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = SetupOffer)]
 struct Offer {
-    /// Open it in a browser, which does not send the part after `#`.
+    /// The setup link. Open it in a browser, which does not send the part after `#`.
     url: String,
+    /// When the link expires (RFC 3339).
     #[schema(format = DateTime)]
     expires_at: String,
 }
@@ -47,17 +48,23 @@ struct Setup {
     /// The part of the setup link after `#`.
     #[schema(value_type = String, format = Password)]
     secret: Secret<String>,
+    /// The administrator's username.
     username: String,
+    /// The administrator's email address.
     email: Option<String>,
+    /// The administrator's password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 struct FirstAdmin {
+    /// The administrator's user ID.
     #[schema(format = Uuid)]
     id: String,
+    /// The name that the user signs in with.
     username: String,
+    /// The account ID: 12 digits, or `default`.
     account: String,
 }
 

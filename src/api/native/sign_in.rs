@@ -65,23 +65,29 @@ const REFUSAL: &str = "The error does not say whether the name or the password i
     `/v1/accounts/{account}/sign-in/factor`. If the account requires MFA and the user has no factor yet, the code \
     is `second_factor_missing`, and the error names the enrollment page.";
 
-/// What a client gets for its proof.
+/// The tokens of a sign-in or a refresh.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Tokens)]
 pub(super) struct TokensView<'t> {
+    /// The access token, a JWT. Send it as `Authorization: Bearer`.
     access_token: &'t str,
+    /// The refresh token, if the session has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     refresh_token: Option<&'t str>,
+    /// Always `Bearer`.
     token_type: &'static str,
-    /// Seconds.
+    /// Seconds until the access token expires.
     expires_in: u64,
+    /// The account ID: 12 digits, or `default`.
     account: String,
+    /// The session's ID.
     #[schema(format = Uuid)]
     session: String,
+    /// When the session expires (RFC 3339).
     #[schema(format = DateTime)]
     session_expires_at: String,
-    /// Only for a sign-in with `remember`, if the account remembers devices. Keep it on the device, as a secret.
+    /// The secret of a remembered device, after a sign-in with `remember`. Store it on the device.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     device: Option<&'t str>,
@@ -133,8 +139,8 @@ async fn remember(
     Ok(api.app.remember_device(&caller, label, before, request).await?)
 }
 
-/// `rotating` (the default): a refresh token works once, and the reply has the next one. `fixed`: the same one works until
-/// the session ends.
+/// `rotating` (the default): a refresh token works once, and the response has the next one. `fixed`: the same one
+/// works until the session ends.
 #[derive(Clone, Copy, Default, Deserialize, ToSchema)]
 #[schema(as = RefreshStyle)]
 #[serde(rename_all = "snake_case")]
@@ -156,9 +162,12 @@ impl From<Refresh> for RefreshStyle {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RootCredentials {
+    /// The root user's email address.
     email: String,
+    /// The user's password.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// The kind of refresh token: `rotating` (the default) or `fixed`.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,
 }
@@ -174,27 +183,30 @@ async fn root(api: &Api, call: &Call) -> Answer {
     given(api.app.sign_in(&Who::Root(email), password, &terms, &request).await)
 }
 
-/// `login` is a name or an e-mail address.
+/// A sign-in with a password.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Credentials {
+    /// The username or email address.
     login: String,
+    /// The user's password.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// The kind of refresh token: `rotating` (the default) or `fixed`.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,
-    /// From the reply to a sign-in with `remember`. It replaces the second factor, unless `acr` or `max_age` asks for one.
+    /// `device` from the response to a sign-in with `remember`. It skips MFA, unless `acr` or `max_age` requires it.
     #[schema(value_type = Option<String>)]
     device: Option<Secret<String>>,
-    /// `aal2` asks for the second factor of every user who has one, even where the password is enough. Others sign in without:
-    /// check `acr` in the access token.
+    /// `aal2` requires MFA from every user who has a factor, even where the password is enough. Others sign in
+    /// without it: check `acr` in the access token.
     acr: Option<Level>,
-    /// How old the proof of who the user is may be, in seconds. A sign-in is always new, so this only keeps a remembered device
-    /// from replacing the second factor.
+    /// The maximum authentication age, in seconds. A sign-in is always fresh, so this only prevents a remembered
+    /// device from skipping MFA.
     max_age: Option<u64>,
 }
 
-/// How sure it has to be who the user is.
+/// An authenticator assurance level.
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[schema(as = AssuranceLevel)]
 #[serde(rename_all = "snake_case")]
@@ -225,21 +237,24 @@ async fn user(api: &Api, call: &Call, account: &str) -> Answer {
     }
 }
 
-/// `factor` is the id of one of the `factors` that the sign-in has listed. Without it, the code may be of any of them.
+/// Finishes a sign-in with an MFA code.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct SecondFactor {
+    /// `flow` from the error `second_factor_required`.
     #[schema(value_type = String)]
     flow: Secret<String>,
+    /// The ID of one of the `factors` in that error. Without it, the code may be from any of them.
     #[schema(format = Uuid)]
     factor: Option<String>,
+    /// A code from an authenticator app, or a recovery code.
     #[schema(value_type = String, format = Password)]
     code: Secret<String>,
-    /// Whether later sign-ins on this device need no second factor.
+    /// Whether to remember this device, so that later sign-ins on it skip MFA. Default: `false`.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     remember: bool,
-    /// With `remember`: what the device has from an earlier reply, which is then replaced.
+    /// With `remember`: the device's secret from an earlier response, which is then replaced.
     #[schema(value_type = Option<String>)]
     device: Option<Secret<String>>,
 }
@@ -280,11 +295,13 @@ fn locked(until: Timestamp) -> Problem {
     Problem::unauthenticated("bad_credentials", detail).with("locked_until", time(until))
 }
 
-/// `name` may be left out: the key says whose it is.
+/// A sign-in with an API key.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct KeyCredentials {
+    /// The service account's name. Optional, because the key identifies it.
     name: Option<String>,
+    /// The service account's API key.
     #[schema(value_type = String, format = Password)]
     api_key: Secret<String>,
 }

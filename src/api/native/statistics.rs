@@ -35,7 +35,7 @@ struct StatisticsQuery {
     period: Option<PeriodName>,
 }
 
-/// Which time is counted.
+/// The period that statistics cover.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(in crate::api) enum PeriodName {
@@ -50,15 +50,15 @@ pub(in crate::api) enum PeriodName {
 struct StatisticsView {
     /// The hours, days or months (UTC), the oldest first. The last one has not ended yet.
     parts: Vec<PartView>,
-    /// Sign-ins of people of which the log says how.
+    /// The number of user sign-ins whose method the audit log records.
     sign_ins: u64,
-    /// How many of them were with a second factor, or in a browser that is remembered for one.
+    /// How many of them used MFA or a remembered device.
     with_second_factor: u64,
-    /// How many of them were with a passkey.
+    /// How many of them used a passkey.
     with_passkey: u64,
-    /// The IP addresses from which most sign-ins were refused, at most 10.
+    /// The IP addresses with the most failed sign-ins: at most 10.
     refused_addresses: Vec<CountView>,
-    /// If the log has more: until when it is counted.
+    /// If the count is not finished: the time up to which it is complete (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     counted_until: Option<String>,
@@ -67,22 +67,25 @@ struct StatisticsView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = StatisticsPart)]
 struct PartView {
-    /// When it begins.
+    /// The start of this interval (RFC 3339).
     #[schema(format = DateTime)]
     from: String,
-    /// Sign-ins by what was shown, such as `password` or `passkey`; `unknown` before the log said so.
+    /// Sign-ins by method, such as `password` or `passkey`; `unknown` if the audit log does not record it.
     sign_ins: Vec<CountView>,
-    /// Refused sign-ins by the reason, such as `wrong password`.
+    /// Failed sign-ins by reason, such as `wrong password`.
     refused: Vec<CountView>,
     /// Users who signed in, or used a session.
     active_users: u64,
+    /// Users who were created.
     new_users: u64,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = StatisticsCount)]
 struct CountView {
+    /// What is counted: a method, a reason or an IP address.
     what: String,
+    /// The number of sign-ins.
     count: u64,
 }
 

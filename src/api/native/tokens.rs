@@ -56,6 +56,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RefreshToken {
+    /// The refresh token from the sign-in or the last refresh.
     #[schema(value_type = String, format = Password)]
     refresh_token: Secret<String>,
 }
@@ -71,9 +72,10 @@ async fn refresh(api: &Api, call: &Call, account: &str) -> Answer {
 /// A token, and what OAuth libraries send with it (RFC 7662 section 2.1, RFC 7009 section 2.1).
 #[derive(Deserialize, ToSchema)]
 struct Token {
+    /// The token that the request is about.
     #[schema(value_type = String, format = Password)]
     token: Secret<String>,
-    /// The kind of the token. It may be missing or wrong.
+    /// The kind of token, such as `refresh_token`. It is ignored.
     #[expect(dead_code, reason = "typed all the same")]
     token_type_hint: Option<String>,
 }
@@ -81,6 +83,7 @@ struct Token {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Validity)]
 struct Valid {
+    /// Whether the token is valid now.
     valid: bool,
 }
 
@@ -96,27 +99,40 @@ async fn validate(api: &Api, call: &Call, account: &str) -> Answer {
 /// The owner and the claims of a token (RFC 7662).
 #[derive(Serialize, ToSchema)]
 struct Introspection<'t> {
+    /// Always `true`: the token is valid.
     active: bool,
+    /// The subject: the ID of the user or service account that the token belongs to.
     sub: &'t str,
+    /// The name that the user signs in with.
     username: &'t str,
+    /// Always `Bearer`.
     token_type: &'static str,
+    /// The account ID: 12 digits, or `default`.
     account: &'t str,
+    /// The session's ID.
     session: &'t str,
+    /// The kind of principal: `root`, `user` or `service-account`.
     kind: &'t str,
     /// The current roles, even if the token has no room for all of them.
     roles: Vec<String>,
+    /// The issuer of the token.
     iss: &'t str,
+    /// The audiences of the token.
     #[schema(value_type = String)]
     aud: &'t Audience,
+    /// When the token was issued, in Unix time (seconds).
     iat: u64,
+    /// When the token becomes valid, in Unix time (seconds).
     nbf: u64,
+    /// When the token expires, in Unix time (seconds).
     exp: u64,
+    /// The unique ID of the token.
     jti: &'t str,
-    /// When the user last proved who they are.
+    /// When the user last authenticated, in Unix time (seconds).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     auth_time: Option<u64>,
-    /// How sure that is: `aal1`, `aal2` with a second factor, or `phr` with a passkey.
+    /// The assurance level: `aal1`, `aal2` with MFA, or `phr` with a passkey.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     acr: Option<&'t str>,
@@ -149,6 +165,7 @@ impl<'t> Introspection<'t> {
 
 #[derive(Serialize, ToSchema)]
 struct Inactive {
+    /// Always `false`: the token is invalid, expired or revoked, or the caller may not see it.
     active: bool,
 }
 

@@ -46,18 +46,21 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Transaction {
+    /// Revisions that resources must still have. If one differs, the status is 412 and nothing is changed.
     #[serde(default, deserialize_with = "or_default")]
     preconditions: Vec<Precondition>,
+    /// 1 to 100 actions, applied in order, all or none.
     actions: Vec<Step>,
 }
 
-/// `resource` is `account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}` or
-/// `roles/{role}`; `revision` is its `ETag`, 0 if it must not exist. What is not the caller's own takes a permission to
-/// read or to change such things.
+/// A precondition. Except on the caller's own resources, it requires a permission to read or change that kind of
+/// resource.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Precondition {
+    /// `account`, `users/{user}`, `passwords/{user}`, `service-accounts/{service}` or `roles/{role}`.
     resource: String,
+    /// The revision in the resource's `ETag`; 0 if the resource must not exist.
     revision: u64,
 }
 
@@ -128,10 +131,11 @@ fn constant(name: &str) -> RefOr<Schema> {
     Object::builder().schema_type(Type::String).enum_values(Some([name])).into()
 }
 
-/// What a step made: the id of a user, for a step that creates one.
+/// The result of an action.
 #[derive(Serialize, ToSchema)]
 #[schema(as = StepResult)]
 struct StepView {
+    /// The ID of the new user, for `create_user`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     id: Option<String>,
@@ -139,7 +143,9 @@ struct StepView {
 
 #[derive(Serialize, ToSchema)]
 struct Committed {
+    /// The revision at which the transaction was committed.
     revision: u64,
+    /// One result for each action, in the same order.
     results: Vec<StepView>,
 }
 

@@ -94,22 +94,28 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A user as the API shows it.
+/// A user.
 #[derive(Serialize, ToSchema)]
 #[schema(as = User)]
 pub(super) struct UserView {
+    /// The user's ID, a UUID that never changes.
     #[schema(format = Uuid)]
     id: String,
+    /// Whether this is the account's root user, who has all permissions.
     is_root: bool,
+    /// The username, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     name: Option<String>,
+    /// The user's email address, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     email: Option<String>,
+    /// The user's first name: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_name: Option<String>,
@@ -117,16 +123,20 @@ pub(super) struct UserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     language: Option<String>,
+    /// `active` or `disabled`.
     status: &'static str,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
-    /// Whether the user has shown that the address is theirs, or an administrator vouches for it.
+    /// Whether the user has verified the email address, or an administrator vouches for it.
     email_verified: bool,
     /// Whether the user has an authenticator app, a passkey or a security key.
     has_second_factor: bool,
-    /// When the user will be deleted. `POST …/users/{user}/enable` keeps them, also if they send it themselves.
+    /// When the user will be deleted (RFC 3339). `POST …/users/{user}/enable` cancels that, also if the user sends
+    /// it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     deletion_due_at: Option<String>,
@@ -157,22 +167,28 @@ impl UserView {
     }
 }
 
-/// A new user. Only the root user may give roles that do not exist yet.
+/// A new user. Only the root user may assign roles that do not exist yet.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewUser {
+    /// The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case.
     name: Option<String>,
+    /// The email address: at most 254 bytes, unique in the account, ignoring case.
     email: Option<String>,
+    /// The user's first name: at most 200 characters.
     first_name: Option<String>,
+    /// The user's last name: at most 200 characters.
     last_name: Option<String>,
     /// The language of the user's emails and hosted pages.
     language: Option<String>,
+    /// The password, which must satisfy the password policy. Send this or `password_hash`.
     #[schema(value_type = Option<String>, format = Password)]
     password: Option<Secret<String>>,
-    /// In place of `password`: its Argon2id hash as another system has stored it (`$argon2id$v=19$…`, salt of 16 and
-    /// hash of 32 bytes, at most 64 MiB and 4 passes). No rule for passwords is applied.
+    /// Instead of `password`: its Argon2id hash from another system (`$argon2id$v=19$…`, salt of 16 and hash of 32
+    /// bytes, at most 64 MiB and 4 passes). The password policy is not applied.
     #[schema(value_type = Option<String>, format = Password)]
     password_hash: Option<Secret<String>>,
+    /// The names of the roles to assign. You must have all their permissions.
     #[serde(default, deserialize_with = "or_default")]
     roles: Vec<String>,
 }
@@ -262,7 +278,7 @@ struct UserQuery {
     /// `waiting`: only disabled users who have never signed in, such as people who registered and wait for approval.
     #[param(inline)]
     status: Option<StatusFilter>,
-    /// 1 to 200; 50 by default.
+    /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<usize>)]
     limit: Option<String>,
     /// `next` from the previous page.
@@ -359,20 +375,24 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     Ok(reply::created(done.revision, stored.revision, &location, &body))
 }
 
-/// What to change. `null` deletes a field, and so does an empty first or last name. A user must keep a name or an e-mail
+/// The changes. `null` deletes a field, and so does an empty first or last name. A user must keep a name or an email
 /// address, and a root user its address.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct UserPatch {
+    /// A new username, unique in the account.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     name: Patch<String>,
+    /// A new email address, unique in the account.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     email: Patch<String>,
+    /// The user's first name: at most 200 characters.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     first_name: Patch<String>,
+    /// The user's last name: at most 200 characters.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     last_name: Patch<String>,
@@ -419,8 +439,10 @@ async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &s
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewPassword {
+    /// The current password. Required if users change their own.
     #[schema(value_type = Option<String>, format = Password)]
     current_password: Option<Secret<String>>,
+    /// The new password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     new_password: Secret<String>,
 }

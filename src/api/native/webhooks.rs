@@ -78,29 +78,34 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Webhook)]
 struct WebhookView {
+    /// The webhook's ID.
     #[schema(format = Uuid)]
     id: String,
+    /// The `https` URL that receives the events: at most 2000 characters.
     url: String,
-    /// The actions whose records it gets; all, if there are none.
+    /// The event types that it receives, such as `user.create` or `user.*`: at most 50. Empty: all.
     types: Vec<String>,
-    /// `active`, `paused`, or `disabled`: the receiver has answered 410, or nothing for 30 days.
+    /// `active`, `paused`, or `disabled`: the receiver responded with 410, or has failed for 30 days.
     state: &'static str,
+    /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
+    /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
-    /// When the receiver has last taken an event. This and what follows is up to 30 seconds old.
+    /// When an event was last delivered (RFC 3339). This and the following fields are up to 30 seconds stale.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     last_success_at: Option<String>,
+    /// When a delivery last failed (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     last_error_at: Option<String>,
-    /// What the receiver answered then, or why there was no answer.
+    /// The receiver's response to that delivery, or why there was none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_error: Option<String>,
-    /// Since when the receiver takes no events at all. They wait for it.
+    /// Since when all deliveries fail (RFC 3339). The events stay queued.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     failing_since: Option<String>,
@@ -129,7 +134,9 @@ impl WebhookView {
 #[schema(as = NewWebhook)]
 #[serde(deny_unknown_fields)]
 struct WebhookRequest {
+    /// The `https` URL that receives the events: at most 2000 characters.
     url: String,
+    /// The event types that it receives, such as `user.create` or `user.*`: at most 50. Empty: all.
     #[serde(default, deserialize_with = "or_default")]
     types: Vec<String>,
 }
@@ -139,20 +146,23 @@ struct WebhookRequest {
 struct NewWebhookView<'s> {
     #[serde(flatten)]
     webhook: WebhookView,
+    /// The signing secret, with which the receiver verifies events. It is shown only once.
     secret: &'s str,
 }
 
-/// What to change.
+/// The changes.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct WebhookPatch {
+    /// The `https` URL that receives the events: at most 2000 characters.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     url: Patch<String>,
-    /// `null` or an empty list: all.
+    /// Replaces the event types. `null` or an empty list: all.
     #[serde(default)]
     #[schema(value_type = Option<Vec<String>>)]
     types: Patch<Vec<String>>,
+    /// `paused` holds events back; `active` resumes delivery.
     #[schema(inline)]
     state: Option<WantedState>,
 }
@@ -167,30 +177,33 @@ enum WantedState {
 #[derive(Serialize, ToSchema)]
 #[schema(as = WebhookSecret)]
 struct SecretView<'s> {
+    /// The signing secret, with which the receiver verifies events. It is shown only once.
     secret: &'s str,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = TestedWebhook)]
 struct TriedView {
-    /// Whether the receiver has answered with a status from 200 to 299.
+    /// Whether the receiver responded with a 2xx status.
     delivered: bool,
-    /// Its status and how the body begins, or why there is no answer.
+    /// The status and the beginning of the body, or why there was no response.
     answer: String,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = DeadLetter)]
 struct DeadLetterView {
-    /// The number of the record in the audit log. `gap` and `reset` have no record, but the number before the next event.
+    /// The sequence number of the audit record. `gap` and `reset` have no record, but the number before the next
+    /// event.
     sequence: u64,
+    /// The event type.
     r#type: String,
-    /// When the event was given up.
+    /// When delivery was abandoned (RFC 3339).
     #[schema(format = DateTime)]
     at: String,
     /// The last HTTP status.
     status: u16,
-    /// The status and how the body begins.
+    /// The status and the beginning of the body of the last response.
     answer: String,
 }
 
@@ -210,7 +223,9 @@ impl DeadLetterView {
 #[schema(as = WebhookReplay)]
 #[serde(deny_unknown_fields)]
 struct ReplayRequest {
+    /// The sequence number of the first audit record to send again.
     from: u64,
+    /// The sequence number of the last one. Default: the newest.
     to: Option<u64>,
 }
 

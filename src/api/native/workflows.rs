@@ -40,15 +40,15 @@ struct Workflow {
     steps: Vec<String>,
 }
 
-/// A permission check. If the principal is missing or `null`, it is the caller, who needs no permission for this. An empty
-/// name belongs to no user, so the answer is always no.
+/// A permission check. If the principal is missing or `null`, it is the caller, who needs no permission for this. An
+/// empty name matches no user, so the check fails.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = WorkflowCheck)]
 #[serde(deny_unknown_fields)]
 struct Question {
-    /// A user's id, name or e-mail address.
+    /// A user's ID, name or email address.
     user: Option<String>,
-    /// A service account's id or name.
+    /// A service account's ID or name.
     service_account: Option<String>,
     /// 1 to 50 permissions, in order.
     steps: Vec<String>,
@@ -56,6 +56,7 @@ struct Question {
 
 #[derive(Serialize, ToSchema)]
 struct Runners {
+    /// The users and service accounts that have all these permissions: at most 1000.
     items: Vec<PrincipalView>,
     /// Whether there may be more than are listed.
     truncated: bool,
@@ -64,6 +65,7 @@ struct Runners {
 #[derive(Serialize, ToSchema)]
 #[schema(as = WorkflowRun)]
 struct Run {
+    /// Whether the principal has the permission of every step.
     can_run: bool,
     /// The first step that the principal may not do.
     stopped_by: Option<String>,

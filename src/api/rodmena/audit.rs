@@ -78,50 +78,63 @@ const NAMES: [(&str, &str); 24] = [
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct AuditQuery {
-    /// 1 to 500; 50 by default.
+    /// The page size: 1 to 500, by default 50.
     #[param(value_type = Option<usize>)]
     limit: Option<String>,
-    /// How many to pass over.
+    /// The number of records to skip: at most 20000.
     offset: Option<usize>,
-    /// Only these, such as `CREATE_ROLE`, in any case.
+    /// Only this event type, such as `CREATE_ROLE`, ignoring case.
     action: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzAudit)]
 struct TrailPage {
+    /// The number of matching records, among the newest 20000.
     total: usize,
+    /// The page size that was applied.
     limit: usize,
+    /// The number of records that were skipped.
     offset: usize,
+    /// The records, newest first.
     entries: Vec<Entry>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzAuditEntry)]
 struct Entry {
-    /// Of this account alone; says nothing of the order.
+    /// The record's ID, unique in this account. It does not indicate order.
     id: u64,
+    /// When it happened, in UTC, without a time zone.
     timestamp: String,
+    /// The event type, such as `CREATE_ROLE`.
     action: String,
+    /// The target of the event.
     resource: String,
+    /// More about the event.
     details: Details,
+    /// Whether the request succeeded.
     success: bool,
     /// The fingerprint of the user that it is about.
     user: Option<String>,
+    /// The IP address that the request came from.
     ip_address: Option<String>,
+    /// The `User-Agent` header of the request.
     user_agent: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzAuditDetails)]
 struct Details {
+    /// The revision at which it was recorded.
     revision: u64,
-    /// How often, where the same was asked several times.
+    /// The number of identical checks that this record stands for.
     count: u32,
-    /// The answer, where a user was asked about.
+    /// The result, for a permission check.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     has_permission: Option<bool>,
+    /// Details of the event, such as the reason for a failure. May be empty.
     #[serde(skip_serializing_if = "String::is_empty")]
     note: String,
 }

@@ -40,12 +40,13 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// The answer to a question about one user.
+/// The result of a permission check.
 #[derive(Debug, Default, Serialize, ToSchema)]
 #[schema(as = AuthzVerdict)]
 pub(super) struct Verdict {
+    /// Whether the user has the permission, or the role that was asked about.
     pub(super) has_permission: bool,
-    /// `user_not_key_backed`, where the account has `strict_users` on and the user has no live key of its own.
+    /// `user_not_key_backed`, if the account has `strict_users` on and the user has no active API key.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reason: Option<&'static str>,
@@ -102,9 +103,11 @@ async fn has_permission(api: &Api, call: &Call, reader: &Reader, user: &str, per
 #[derive(Default, Serialize, ToSchema)]
 #[schema(as = AuthzUserPermissions)]
 struct UserPermissions {
+    /// The number of items in the list.
     count: usize,
+    /// The user's permissions, each listed once.
     permissions: Vec<PermissionView>,
-    /// As in a check.
+    /// `user_not_key_backed`, if the account has `strict_users` on and the user has no active API key.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reason: Option<&'static str>,
@@ -128,6 +131,7 @@ async fn list(api: &Api, call: &Call, reader: &Reader, user: &str) -> Answer {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRoleName)]
 struct RoleName {
+    /// The role's name.
     role: String,
 }
 

@@ -42,14 +42,15 @@ pub(super) fn envelope(api: &Api, rows: &View, message: &str, data: impl Seriali
     reply::at(rows.revision(), StatusCode::OK, &body)
 }
 
-/// That a write is forbidden by how things are.
+/// A write that conflicts with the current state.
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzConflict)]
 pub(super) struct Conflict<'h> {
-    /// `false`
+    /// Always `false`.
     result: bool,
+    /// A stable, machine-readable code, such as `user_not_key_backed`.
     reason: &'static str,
-    /// What helps.
+    /// How to resolve the conflict.
     hint: &'h str,
 }
 

@@ -49,8 +49,9 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRotated)]
 struct Rotated {
-    /// Shown this once.
+    /// The new client key. It is shown only once.
     new_key: String,
+    /// Counts of what the new key owns.
     migrated: Migrated,
 }
 
@@ -58,12 +59,15 @@ struct Rotated {
 #[derive(Default, Serialize, ToSchema)]
 #[schema(as = AuthzMigrated)]
 struct Migrated {
+    /// The number of roles.
     roles: usize,
-    /// Users that have a role.
+    /// The number of role assignments.
     memberships: usize,
-    /// Permissions that a role has.
+    /// The number of permissions in roles.
     permissions: usize,
+    /// The number of API keys.
     api_keys: usize,
+    /// The number of stored settings.
     settings: usize,
 }
 
@@ -92,7 +96,7 @@ async fn rotate(api: &Api, _: &Call, writer: &Writer) -> Answer {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRotateKey)]
 struct RotateKey {
-    /// Shown this once.
+    /// The rotate key, which replaces a lost client key. It is shown only once.
     rotate_key: String,
 }
 
@@ -115,10 +119,10 @@ async fn issue_recovery(api: &Api, call: &Call, writer: &Writer) -> Answer {
 #[schema(as = AuthzRecovery)]
 #[serde(deny_unknown_fields)]
 struct Recovery {
-    /// `rrk_` and 43 letters and digits.
+    /// The rotate key: `rrk_` and 43 letters and digits.
     #[schema(value_type = String)]
     rotate_key: Secret<String>,
-    /// The new client key, a UUID of version 4 that owns nothing; drawn where it is missing.
+    /// The new client key, an unused UUID of version 4. Default: a random one.
     #[schema(value_type = Option<String>)]
     new_client_key: Option<Secret<String>>,
 }
@@ -126,9 +130,9 @@ struct Recovery {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRecovered)]
 struct Recovered {
-    /// Shown this once.
+    /// The new client key. It is shown only once.
     client_key: String,
-    /// Shown this once; the one before is used up.
+    /// The next rotate key. It is shown only once; the previous one is used up.
     rotate_key: String,
 }
 

@@ -46,7 +46,9 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzMembership)]
 pub(super) struct MembershipView {
+    /// The user's name.
     pub(super) user: String,
+    /// The role's name.
     pub(super) role: String,
 }
 

@@ -38,6 +38,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzPermission)]
 pub(super) struct PermissionView {
+    /// The permission's name.
     pub(super) name: String,
 }
 

@@ -36,14 +36,16 @@ pub(super) const NO_ROLE: Rejection = Rejection::NotFound(Noun::Role);
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRole)]
 struct RoleView {
+    /// The role's name.
     role: String,
+    /// What the role is for.
     description: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzDone)]
 struct Done {
-    /// Whether there was one.
+    /// Whether the role existed.
     result: bool,
 }
 

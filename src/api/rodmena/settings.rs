@@ -37,6 +37,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzSettings)]
 struct SettingsView {
+    /// Whether only users with an active API key can be assigned roles and pass permission checks.
     strict_users: bool,
 }
 
@@ -44,6 +45,7 @@ struct SettingsView {
 #[schema(as = AuthzNewSettings)]
 #[serde(deny_unknown_fields)]
 struct NewSettings {
+    /// Whether only users with an active API key can be assigned roles and pass permission checks.
     strict_users: bool,
 }
 

@@ -64,22 +64,28 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = AuthzNewUserKey)]
 #[serde(deny_unknown_fields)]
 struct NewKey {
-    /// For people: 1 to 64 of letters, digits, spaces and `_ . -`.
+    /// A note that tells keys apart: 1 to 64 letters, digits, spaces and `_ . -`.
     label: Option<String>,
-    /// ISO 8601, in UTC where no zone is said; at most 365 days from now.
+    /// When the key expires: ISO 8601, in UTC unless a zone is given; at most 365 days from now.
     expires_at: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzMadeUserKey)]
 struct MadeKey {
-    /// Shown this once.
+    /// The API key. It is shown only once.
     api_key: String,
+    /// The API key's ID.
     key_id: String,
+    /// The user's name.
     user: String,
+    /// The note that tells the user's keys apart.
     label: Option<String>,
+    /// The first characters of the key, by which it can be recognized.
     key_prefix: String,
+    /// When the key was created (ISO 8601, UTC).
     created: String,
+    /// When the key expires (ISO 8601, UTC), if it does.
     expires_at: Option<String>,
 }
 
@@ -134,15 +140,21 @@ const NO_KEY: Rejection = Rejection::NotFound(Noun::ApiKey);
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzUserKey)]
 struct KeyView {
+    /// The API key's ID.
     key_id: String,
+    /// The first characters of the key, by which it can be recognized.
     key_prefix: String,
+    /// The note that tells the user's keys apart.
     label: Option<String>,
-    /// Whether it was not revoked; an expired one says so by its end.
+    /// Whether the key is not revoked. Check `expires_at` too.
     is_active: bool,
+    /// When the key was created (ISO 8601, UTC).
     created: String,
+    /// When the key was revoked (ISO 8601, UTC), if it was.
     revoked_at: Option<String>,
+    /// When the key expires (ISO 8601, UTC), if it does.
     expires_at: Option<String>,
-    /// About when it was last asked about.
+    /// Approximately when the key was last validated (ISO 8601, UTC).
     last_used_at: Option<String>,
 }
 
@@ -164,7 +176,9 @@ impl KeyView {
 #[derive(Default, Serialize, ToSchema)]
 #[schema(as = AuthzUserKeys)]
 struct UserKeys {
+    /// The number of items in the list.
     count: usize,
+    /// The user's keys, including revoked and expired ones.
     keys: Vec<KeyView>,
 }
 
@@ -181,7 +195,7 @@ async fn list(api: &Api, call: &Call, reader: &Reader, user: &str) -> Answer {
 #[schema(as = AuthzNewEnd)]
 #[serde(deny_unknown_fields)]
 struct NewEnd {
-    /// ISO 8601, in UTC where no zone is said; earlier than it is now.
+    /// The new expiry, earlier than the current one: ISO 8601, in UTC unless a zone is given.
     expires_at: String,
 }
 
@@ -197,7 +211,9 @@ async fn shorten(api: &Api, call: &Call, writer: &Writer, user: &str, key: &str)
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRevokedUserKey)]
 struct Revoked {
+    /// Whether the key is revoked now.
     revoked: bool,
+    /// Whether it was revoked before this request.
     already_revoked: bool,
 }
 
@@ -226,7 +242,7 @@ fn key_id(text: &str) -> Result<ApiKeyId, Problem> {
 #[schema(as = AuthzPresentedKey)]
 #[serde(deny_unknown_fields)]
 struct PresentedKey {
-    /// `rak_` and 43 letters and digits.
+    /// The API key: `rak_` and 43 letters and digits.
     #[schema(value_type = String)]
     api_key: Secret<String>,
 }
@@ -235,34 +251,45 @@ struct PresentedKey {
 #[schema(as = AuthzKeyQuestion)]
 #[serde(deny_unknown_fields)]
 struct KeyQuestion {
-    /// `rak_` and 43 letters and digits.
+    /// The API key: `rak_` and 43 letters and digits.
     #[schema(value_type = String)]
     api_key: Secret<String>,
+    /// The permission to check for the key's user.
     permission: String,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzValidUserKey)]
 struct ValidKey {
+    /// Always `true`: the key is valid.
     valid: bool,
+    /// The user's name.
     user: String,
+    /// The API key's ID.
     key_id: String,
+    /// The note that tells the user's keys apart.
     label: Option<String>,
+    /// When the key expires (ISO 8601, UTC), if it does.
     expires_at: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzCheckedUserKey)]
 struct CheckedKey {
+    /// Always `true`: the key is valid.
     valid: bool,
+    /// The user's name.
     user: String,
+    /// The API key's ID.
     key_id: String,
+    /// Whether the user has the permission, or the role that was asked about.
     has_permission: bool,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzInvalidUserKey)]
 struct InvalidKey {
+    /// Always `false`: the key is not valid.
     valid: bool,
     /// `unknown_key`, `revoked` or `expired`.
     reason: &'static str,

@@ -48,7 +48,9 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzWorkflowUsers)]
 struct WorkflowUsers {
+    /// The number of items in the list.
     count: usize,
+    /// Each user with each role that grants the workflow.
     members: Vec<MembershipView>,
 }
 
@@ -87,13 +89,16 @@ impl WorkflowSteps {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRunner)]
 struct Runner {
+    /// The user's name.
     user: String,
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRunners)]
 struct Runners {
+    /// The number of items in the list.
     count: usize,
+    /// The users who have all these permissions: at most 1000.
     members: Vec<Runner>,
     /// Whether there may be more than are listed.
     truncated: bool,
@@ -122,10 +127,11 @@ async fn users_of_all(api: &Api, call: &Call, reader: &Reader) -> Answer {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AuthzRun)]
 struct StepsVerdict {
+    /// Whether the principal has the permission of every step.
     can_run: bool,
     /// The first step that the user may not do.
     stopped_by: Option<String>,
-    /// As in a check.
+    /// `user_not_key_backed`, if the account has `strict_users` on and the user has no active API key.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reason: Option<&'static str>,

@@ -17,33 +17,42 @@ use crate::domain::{AccountId, Actor};
 #[schema(as = AuditRecord)]
 #[serde(deny_unknown_fields)]
 pub struct RecordView {
+    /// The sequence number of the record in its audit log, from 1.
     pub sequence: u64,
+    /// When it happened (RFC 3339).
     #[schema(format = DateTime)]
     pub at: String,
+    /// The revision at which it was recorded.
     pub revision: u64,
-    /// `anonymous`, `system`, `key-holder`, or who was signed in, such as `user/<id>`.
+    /// The actor: `anonymous`, `system`, `key-holder`, or a signed-in principal, such as `user/<id>`.
     pub by: String,
+    /// The ID of the actor's session.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub session: Option<String>,
+    /// The IP address that the request came from.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub address: Option<String>,
+    /// The `User-Agent` header of the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub agent: Option<String>,
+    /// The event type, such as `user.create`.
     pub action: String,
+    /// The target, such as `user/<id>`.
     pub target: String,
     /// Whether it succeeded, or for a permission check, whether it is allowed.
     pub success: bool,
-    /// More about it, if there is anything.
+    /// Details of the event, such as the reason for a failure. May be empty.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schema(required = false)]
     pub detail: String,
-    /// How many equal checks it stands for.
+    /// The number of identical checks that this record stands for.
     pub count: u32,
     /// The hash of the previous record, in hex. The hash of this one covers it.
     pub previous: String,
+    /// The SHA-256 hash of this record, in hex.
     pub hash: String,
     /// The bytes whose SHA-256 is the hash, in base64; only with `raw=true`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -56,7 +65,9 @@ pub struct RecordView {
 #[schema(as = AuditHead)]
 #[serde(deny_unknown_fields)]
 pub struct HeadView {
+    /// The account that the audit log belongs to.
     pub account: String,
+    /// Which audit log: `acts` or `checks`.
     pub trail: TrailName,
     /// The sequence number of the newest record; 0 if there is none.
     pub sequence: u64,
