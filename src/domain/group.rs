@@ -192,6 +192,11 @@ pub fn members_of(
     members.map(|member| member.ok_or(Rejection::Damaged)).collect()
 }
 
+/// Whether the principal belongs to the group.
+pub fn is_member(rows: &dyn Read, account: AccountId, group: GroupId, principal: &Principal) -> bool {
+    tables::GROUP_MEMBER.has(rows, account, &member_key(group, principal))
+}
+
 /// The groups that a principal belongs to, ordered by id.
 pub fn groups_of(
     rows: &dyn Read,

@@ -10,8 +10,9 @@ use tokio::time::{Duration, Instant, sleep_until};
 use warp::http::StatusCode;
 
 use super::frame::{Frame, Section, Undo};
-use super::members::{FieldInput, called, find_role, some_roles};
+use super::members::{FieldInput, called, find_role};
 use super::page::{Page, page};
+use super::picker::{self, MAX_PICKS, Pick, Texts, find_group};
 use super::signed_in::SIGN_IN_FIRST;
 use super::users::{Filters, with};
 use crate::api::openid::redirect;
@@ -20,7 +21,7 @@ use crate::app::console::bulk::{Change, Changed, Preview, Run, Whom};
 use crate::app::permit::ReadUsers;
 use crate::domain::audit::{self, Trail};
 use crate::domain::authority::permission;
-use crate::domain::{Rejection, RoleName, UserId, mail, user};
+use crate::domain::{Rejection, UserId, mail, user};
 use crate::http::problem::Problem;
 use crate::http::{form, query};
 use messages::{kind, question, refusal, result, text_of, warning, why_not};
@@ -42,13 +43,31 @@ struct Question {
     frame: Frame,
     /// The fields that the next page needs.
     hidden: Vec<(&'static str, String)>,
-    /// The roles to choose from and the typed text, as long as the role is unknown.
-    role: Option<(Vec<String>, FieldInput)>,
+    /// The field for the role or the group, as long as that is unknown.
+    choice: Option<Choice>,
+    /// The label of the button that makes the change.
+    button: &'static str,
     warning: String,
     first: Vec<(UserId, String)>,
     more: usize,
     left_out: Vec<String>,
     is_partial: bool,
+}
+
+struct Choice {
+    texts: &'static Texts,
+    picks: Vec<Pick>,
+    /// Whether `picks` has all that there are. Otherwise the name can be typed.
+    is_complete: bool,
+    input: FieldInput,
+}
+
+/// A change that the list of users offers.
+pub(super) struct Offer {
+    pub(super) value: &'static str,
+    pub(super) label: &'static str,
+    pub(super) icon: &'static str,
+    permissions: &'static [&'static str],
 }
 
 /// The result of a change, or of a part of it.
@@ -76,7 +95,7 @@ struct Progress {
 struct BulkCommand {
     #[serde(rename = "do")]
     what: String,
-    /// The role to assign or remove.
+    /// The role or the group.
     with: Option<String>,
     /// Whether the change is for all users that match the filters.
     #[serde(default)]
@@ -113,53 +132,75 @@ const PREVIEW_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// The maximum number of rejected users that are listed.
 const NAMED: usize = 50;
 
-/// The changes for many users, each with the required permission.
-const OFFERS: [(&str, &str, &str); 9] = [
-    ("disable", "Disable", permission::WRITE_USERS),
-    ("enable", "Enable", permission::WRITE_USERS),
-    ("add-role", "Add a role", permission::ASSIGN_ROLES),
-    ("remove-role", "Remove a role", permission::ASSIGN_ROLES),
-    ("end-sessions", "Sign out everywhere", permission::END_SESSIONS),
-    (NEW_PASSWORD, "Demand a new password", permission::WRITE_USERS),
-    (EXPORT, "Export as CSV", permission::READ_USERS),
-    ("delete", "Delete", permission::WRITE_USERS),
-    ("restore", "Restore", permission::WRITE_USERS),
+/// The changes for many users. The first ones that a user may make get buttons of their own.
+static OFFERS: [Offer; 11] = [
+    offer("add-group", "Add to group", "group", &[permission::READ_GROUPS, permission::WRITE_GROUPS]),
+    offer("add-role", "Assign role", "role", &[permission::ASSIGN_ROLES]),
+    offer("end-sessions", "Sign out", "signout", &[permission::END_SESSIONS]),
+    offer("remove-group", "Remove from group", "group", &[permission::READ_GROUPS, permission::WRITE_GROUPS]),
+    offer("remove-role", "Remove role", "role", &[permission::ASSIGN_ROLES]),
+    offer(NEW_PASSWORD, "Force password reset", "lock", &[permission::WRITE_USERS]),
+    offer(EXPORT, "Export as CSV", "upload", &[permission::READ_USERS]),
+    offer("enable", "Enable", "check", &[permission::WRITE_USERS]),
+    offer("restore", "Restore", "sync", &[permission::WRITE_USERS]),
+    offer("disable", "Disable", "ban", &[permission::WRITE_USERS]),
+    offer("delete", "Delete", "trash", &[permission::WRITE_USERS]),
 ];
 const NEW_PASSWORD: &str = "new-password";
 const EXPORT: &str = "export";
 
+const fn offer(
+    value: &'static str,
+    label: &'static str,
+    icon: &'static str,
+    permissions: &'static [&'static str],
+) -> Offer {
+    Offer { value, label, icon, permissions }
+}
+
 /// The changes that the signed-in user can make.
-pub(super) fn offers(page: &Page<'_>) -> Result<Vec<(&'static str, &'static str)>, Problem> {
+pub(super) fn offers(page: &Page<'_>) -> Result<Vec<&'static Offer>, Problem> {
     let has_mail = mail::is_configured(page.view)?;
     let mut offers = Vec::new();
-    for (value, label, permission) in OFFERS {
-        if page.holds(permission)? && (has_mail || value != NEW_PASSWORD) {
-            offers.push((value, label));
+    for offer in &OFFERS {
+        let mut is_possible = has_mail || offer.value != NEW_PASSWORD;
+        for permission in offer.permissions {
+            is_possible &= page.holds(permission)?;
         }
+        offers.extend(is_possible.then_some(offer));
     }
     Ok(offers)
 }
 
+impl Offer {
+    pub(super) fn is_destructive(&self) -> bool {
+        matches!(self.value, "disable" | "delete")
+    }
+}
+
 impl BulkCommand {
-    /// The change, or the error in the role of the form.
+    /// The change, or the error in the role or the group of the form.
     fn change(&self, page: &Page<'_>) -> Result<Result<Change, FieldInput>, Problem> {
-        let role: fn(RoleName) -> Change = match self.what.as_str() {
-            "disable" => return Ok(Ok(Change::Disable)),
-            "enable" => return Ok(Ok(Change::Enable)),
-            "end-sessions" => return Ok(Ok(Change::EndSessions)),
-            NEW_PASSWORD => return Ok(Ok(Change::NewPassword)),
-            "delete" => return Ok(Ok(Change::Delete)),
-            "restore" => return Ok(Ok(Change::Restore)),
-            "add-role" => Change::Assign,
-            "remove-role" => Change::Unassign,
+        let role = |name: &str| find_role(page.view, page.account, name);
+        Ok(match (self.what.as_str(), self.with.as_deref()) {
+            ("disable", _) => Ok(Change::Disable),
+            ("enable", _) => Ok(Change::Enable),
+            ("end-sessions", _) => Ok(Change::EndSessions),
+            (NEW_PASSWORD, _) => Ok(Change::NewPassword),
+            ("delete", _) => Ok(Change::Delete),
+            ("restore", _) => Ok(Change::Restore),
+            ("add-role", Some(name)) => role(name)?.map(|found| Change::Assign(found.value.name)),
+            ("remove-role", Some(name)) => role(name)?.map(|found| Change::Unassign(found.value.name)),
+            ("add-group", Some(name)) => find_group(page, name)?.map(Change::Join),
+            ("remove-group", Some(name)) => find_group(page, name)?.map(Change::Leave),
+            ("add-role" | "remove-role" | "add-group" | "remove-group", None) => Err(FieldInput::default()),
             _ => return Err(Rejection::invalid("do", "a change that the list of users offers").into()),
-        };
-        let Some(name) = &self.with else { return Ok(Err(FieldInput::default())) };
-        Ok(find_role(page.view, page.account, name)?.map(|found| role(found.value.name)))
+        })
     }
 
     fn whom(&self, page: &Page<'_>, filters: &Filters, users: &[String]) -> Result<Whom, Problem> {
         if self.all {
+            filters.authorize(page)?;
             let after = self.after.as_deref().and_then(|id| id.parse().ok());
             return Ok(Whom::Matching(filters.filter(page.now())?, after));
         }
@@ -204,7 +245,7 @@ async fn preview(page: &Page<'_>) -> Answer {
         (form::parse(rest.as_bytes())?, form::parse(rest.as_bytes())?);
     let list = format!("/console/{}/users", page.account);
     if users.is_empty() && !command.all {
-        return page.done(&list, "Nothing was changed: choose users first.", None);
+        return page.done(&list, "Nothing was changed. Select users first.", None);
     }
     if command.what == EXPORT {
         if command.all {
@@ -217,7 +258,7 @@ async fn preview(page: &Page<'_>) -> Answer {
     hidden.push(("do", command.what.clone()));
     let change = match command.change(page)? {
         Ok(change) => change,
-        Err(input) => return ask_role(page, hidden, input),
+        Err(input) => return ask_which(page, &command, hidden, input),
     };
     let _reading = page.begin_long_read()?;
     let (caller, previewed, now) = (page.caller.clone(), change.clone(), page.now());
@@ -237,7 +278,11 @@ async fn preview(page: &Page<'_>) -> Answer {
     let template = Question {
         frame: Frame::new(page, Section::Users, title)?,
         hidden,
-        role: None,
+        choice: None,
+        button: OFFERS
+            .iter()
+            .find(|offer| offer.value == command.what)
+            .map_or("Continue", |offer| offer.label),
         warning: warning(&change, found.lasting),
         more: found.count.saturating_sub(found.first.len()),
         first: found.first.iter().map(|user| (user.id, called(user))).collect(),
@@ -247,13 +292,24 @@ async fn preview(page: &Page<'_>) -> Answer {
     page.show(&template)
 }
 
-/// Asks for the role to assign or remove.
-fn ask_role(page: &Page<'_>, hidden: Vec<(&'static str, String)>, input: FieldInput) -> Answer {
+/// Asks for the role or the group.
+fn ask_which(
+    page: &Page<'_>,
+    command: &BulkCommand,
+    hidden: Vec<(&'static str, String)>,
+    input: FieldInput,
+) -> Answer {
     let status = if input.error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+    let (title, texts, picks) = if command.what.ends_with("-group") {
+        ("Choose a group", &picker::GROUP, picker::groups(page)?)
+    } else {
+        ("Choose a role", &picker::ROLE, picker::roles(page)?)
+    };
     let template = Question {
-        frame: Frame::new(page, Section::Users, "Which role?")?,
+        frame: Frame::new(page, Section::Users, title)?,
         hidden,
-        role: Some((some_roles(page, page.view)?, input)),
+        choice: Some(Choice { texts, is_complete: (1..MAX_PICKS).contains(&picks.len()), picks, input }),
+        button: "Continue",
         warning: String::new(),
         first: Vec::new(),
         more: 0,
@@ -342,7 +398,7 @@ impl Progress {
     }
 }
 
-/// A user of a rejected change, from a text with the id and the reason.
+/// A user of a rejected change, from a text with the ID and the reason.
 fn refused_user(page: &Page<'_>, text: &str) -> Option<Result<(UserId, String, String), Problem>> {
     let (id, why) = text.split_once(' ')?;
     let id: UserId = id.parse().ok()?;
@@ -360,6 +416,8 @@ fn undo(page: &Page<'_>, command: &BulkCommand, run: &Run) -> Result<Option<Undo
         Some(Change::Restore) => "restore",
         Some(Change::Assign(_)) => "add-role",
         Some(Change::Unassign(_)) => "remove-role",
+        Some(Change::Join(_)) => "add-group",
+        Some(Change::Leave(_)) => "remove-group",
         Some(Change::EndSessions | Change::NewPassword) | None => return Ok(None),
     };
     // This node has already applied the user's change.

@@ -30,7 +30,7 @@ struct CheckPage {
     frame: Frame,
     who: FieldInput,
     permission: FieldInput,
-    /// Similar names that the user may have meant, each with the address of the corrected question.
+    /// Similar names that the user may have meant, each with the URL of the corrected question.
     resolved: Vec<(String, String)>,
     answer: Option<CheckResult>,
     /// Permissions to choose from.
@@ -41,7 +41,7 @@ struct CheckPage {
 
 /// An answer.
 struct CheckResult {
-    /// The CSS class: `bad` for a no, `off` if there is nothing to judge, or empty.
+    /// The CSS class: `bad` if denied, `off` if nothing was found, or empty.
     state: &'static str,
     sentence: String,
     /// The roles that grant the permission.
@@ -52,9 +52,9 @@ struct CheckResult {
 
 /// A principal who has a permission, or a permission that a principal has.
 struct Row {
+    /// `None` for a permission.
+    holder: Option<Somebody>,
     name: String,
-    about: String,
-    page: Option<String>,
     /// The roles that grant the permission.
     roles: Vec<RoleName>,
 }
@@ -78,7 +78,7 @@ async fn check(page: &Page<'_>) -> Answer {
     let status = if is_wrong { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let input = |text: Option<String>| FieldInput { text: text.unwrap_or_default(), ..FieldInput::default() };
     let mut template = CheckPage {
-        frame: Frame::new(page, Section::Check, "Check")?,
+        frame: Frame::new(page, Section::Check, "Check access")?,
         who: input(who),
         permission: input(permission),
         resolved: Vec::new(),
@@ -147,7 +147,9 @@ fn known_to(page: &Page<'_>) -> Result<Vec<String>, Problem> {
 fn read(text: &str, known: &[String]) -> Result<Permission, FieldInput> {
     Permission::parse(text.trim()).map_err(|_| FieldInput {
         text: text.to_owned(),
-        error: Some("A permission has ASCII letters, digits and _ - . : / only, as orders:read.".to_owned()),
+        error: Some(
+            "A permission has ASCII letters, digits and _ - . : / only, such as orders:read.".to_owned(),
+        ),
         nearest: nearest(text, 2, known.iter().map(String::as_str)).map(str::to_owned),
     })
 }
@@ -170,12 +172,12 @@ fn may_do(
     page.audit("check.permission", format!("{requested} for {who}"), is_allowed);
     let name = quoted(&Names::new(page)?.of(who)?.name);
     let (sentence, roles) = match found {
-        Verdict::Root => (format!("Yes. {name} is the root user, who may do everything."), Vec::new()),
-        Verdict::Disabled => (format!("No. {name} is disabled, and may do nothing."), Vec::new()),
+        Verdict::Root => (format!("Allowed. {name} is the root user, who has all permissions."), Vec::new()),
+        Verdict::Disabled => (format!("Denied. {name} is disabled."), Vec::new()),
         Verdict::Roles(roles) if roles.is_empty() => {
-            (format!("No. {name} has no role that allows {requested}."), roles)
+            (format!("Denied. {name} has no role that grants {requested}."), roles)
         }
-        Verdict::Roles(roles) => (format!("Yes. {name} may do {requested}, by"), roles),
+        Verdict::Roles(roles) => (format!("Allowed. {name} has {requested} through"), roles),
     };
     Ok(CheckResult {
         state: if is_allowed { "" } else { "bad" },
@@ -197,18 +199,20 @@ fn who_may(page: &Page<'_>, permit: &Permit<Check>, requested: &Permission) -> R
     let names = Names::new(page)?;
     let mut rows = Vec::new();
     for (principal, roles) in holders {
-        let Somebody { name, about, page, .. } = names.of(&principal)?;
-        rows.push(Row { name, about, page, roles });
+        let holder = names.of(&principal)?;
+        rows.push(Row { name: holder.name.clone(), holder: Some(holder), roles });
     }
     rows.sort_by_cached_key(|row| row.name.to_lowercase());
     let sentence = match rows.len() {
-        0 => format!("Nobody has a role that allows {requested}."),
-        1 => format!("1 user or service account may do {requested}."),
-        count if found.is_cut => format!("More than {count} may do {requested}. These are the first."),
-        count => format!("{count} users and service accounts may do {requested}."),
+        0 => format!("Nobody has a role that grants {requested}."),
+        1 => format!("1 user or service account has {requested}."),
+        count if found.is_cut => {
+            format!("More than {count} users and service accounts have {requested}. These are the first.")
+        }
+        count => format!("{count} users and service accounts have {requested}."),
     };
     let state = if is_yes { "" } else { "off" };
-    let note = "The root user of the account may do everything, and is not listed.";
+    let note = "A root user has all permissions, and is not listed.";
     Ok(CheckResult { state, sentence, roles: Vec::new(), rows, note })
 }
 
@@ -223,11 +227,11 @@ fn what_may(page: &Page<'_>, who: &Principal) -> Result<CheckResult, Problem> {
     let (view, account) = (page.view, page.account);
     match who.standing(view, account) {
         Ok(standing) if standing.is_root => {
-            return Ok(result("", format!("{name} is the root user, who may do everything."), Vec::new()));
+            return Ok(result("", format!("{name} is the root user, who has all permissions."), Vec::new()));
         }
         Ok(_) => {}
         Err(Rejection::NotFound(_)) => {
-            return Ok(result("bad", format!("{name} is disabled, and may do nothing."), Vec::new()));
+            return Ok(result("bad", format!("{name} is disabled, and has no permissions."), Vec::new()));
         }
         Err(rejection) => return Err(rejection.into()),
     }
@@ -239,15 +243,11 @@ fn what_may(page: &Page<'_>, who: &Principal) -> Result<CheckResult, Problem> {
         }
     }
     if held.is_empty() {
-        return Ok(result("off", format!("{name} has no role that allows anything."), Vec::new()));
+        return Ok(result("off", format!("{name} has no permissions."), Vec::new()));
     }
-    let row = |(permission, roles): (Permission, _)| Row {
-        name: permission.to_string(),
-        about: String::new(),
-        page: None,
-        roles,
-    };
-    Ok(result("", format!("{name} may do this:"), held.into_iter().map(row).collect()))
+    let row =
+        |(permission, roles): (Permission, _)| Row { name: permission.to_string(), holder: None, roles };
+    Ok(result("", format!("{name} has these permissions."), held.into_iter().map(row).collect()))
 }
 
 #[cfg(test)]

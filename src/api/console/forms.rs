@@ -46,10 +46,10 @@ impl Errors {
         }
         let Failure::Rejected(rejection) = failure else { return None };
         if *rejection == Rejection::NameTaken {
-            return Some(Self::one("name", "Another user has this name."));
+            return Some(Self::one("name", "Another user has this username."));
         }
         if *rejection == Rejection::EmailTaken {
-            return Some(Self::one("email", "Another user has this address."));
+            return Some(Self::one("email", "Another user has this email address."));
         }
         let other = || {
             let is_rule = matches!(rejection, Rejection::Invalid { .. });
@@ -79,7 +79,7 @@ impl Change {
 pub(super) fn rule(rejection: Rejection) -> String {
     let rejection = rejection.reworded();
     if let Rejection::Invalid { rule, .. } = rejection {
-        format!("Not taken: {rule}.")
+        format!("Invalid value: {rule}.")
     } else {
         Problem::from(rejection).detail().to_owned()
     }

@@ -13,11 +13,11 @@ use warp::http::StatusCode;
 
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
-use super::members::{
-    Adding, Cursor, FieldInput, MemberInput, Members, Names, PAGE, find, find_role, quoted, some_roles,
-};
+use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
 use super::page::{Page, page};
+use super::picker::{self, Picker, Texts};
 use super::roles::{COUNTED, counted};
+use super::time::Moment;
 use super::undo::Reversible;
 use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Route};
@@ -69,6 +69,7 @@ struct GroupRow {
 struct GroupPage {
     frame: Frame,
     group: Group,
+    created: Moment,
     members: Members,
     roles: Option<Roles>,
     may_write: bool,
@@ -80,7 +81,7 @@ struct Roles {
     list: Vec<(RoleName, usize)>,
     /// The number of members.
     size: usize,
-    adding: Option<Adding>,
+    picker: Option<Picker>,
 }
 
 /// A typed value that was rejected.
@@ -107,6 +108,11 @@ enum Holders {
     AsOf(u64),
 }
 
+const ROLE_FOR_ALL: Texts = Texts {
+    action: "Assign to all members",
+    hint: "All current members get the role. Members who join later do not.",
+    ..picker::ROLE
+};
 /// In larger groups, a role cannot be assigned to all members at once.
 const MAX_MEMBERS: usize = 1_000;
 
@@ -124,18 +130,13 @@ impl Roles {
                 *roles.entry(role).or_default() += 1;
             }
         }
-        let adding = if page.holds(permission::ASSIGN_ROLES)? && !members.is_empty() {
-            Some(Adding {
-                to: format!("{}/add-role", page_of(page, group)),
-                field: "role",
-                label: "Role for all members",
-                input: input.unwrap_or_default(),
-                known: some_roles(page, view)?,
-            })
+        let picker = if page.holds(permission::ASSIGN_ROLES)? && !members.is_empty() {
+            let (to, input) = (format!("{}/add-role", page_of(page, group)), input.unwrap_or_default());
+            Some(Picker { to, texts: &ROLE_FOR_ALL, input, picks: picker::roles(page)?, search: None })
         } else {
             None
         };
-        Ok(Some(Self { list: roles.into_iter().collect(), size: members.len(), adding }))
+        Ok(Some(Self { list: roles.into_iter().collect(), size: members.len(), picker }))
     }
 }
 
@@ -143,10 +144,20 @@ fn page_of(page: &Page<'_>, group: GroupId) -> String {
     format!("/console/{}/groups/{group}", page.account)
 }
 
+/// The groups of a principal, sorted by name. The caller has checked that the signed-in user may read groups.
+pub(super) fn groups_of(page: &Page<'_>, principal: &Principal) -> Result<Vec<(GroupId, String)>, Problem> {
+    let mut list = Vec::new();
+    for id in group::groups_of(page.view, page.account, principal)? {
+        list.extend(group::find(page.view, page.account, id)?.map(|row| (id, row.value.name.to_string())));
+    }
+    list.sort_by_cached_key(|(_, name)| name.to_lowercase());
+    Ok(list)
+}
+
 /// The group in the path.
 fn existing(permit: &Permit<ReadGroups>, call: &Call) -> Result<Stored<Group>, Problem> {
     let id = call.parameter("group").parse().map_err(|_| bad_id())?;
-    let missing = || Problem::not_found("There is no such group any more, or there never was.");
+    let missing = || Problem::not_found("This group does not exist, or was deleted.");
     group::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)
 }
 
@@ -177,14 +188,14 @@ async fn list(page: &Page<'_>) -> Answer {
 }
 
 async fn group_page(page: &Page<'_>) -> Answer {
-    show_group(page, None)
+    show_group(page, None).await
 }
 
-fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
+async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
     let permit = page.current_permit::<ReadGroups>()?;
     let group = existing(&permit, page.call)?.value;
     let after = page.call.query::<Cursor>()?.principal();
-    let found = group::members_of(permit.rows(), permit.account(), group.id, after.as_ref(), PAGE + 1)?;
+    let found = group::members_of(permit.rows(), permit.account(), group.id, after.as_ref(), BATCH + 1)?;
     let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let (member, role) = match invalid {
         Some(InvalidInput::Member(input)) => (Some(input), None),
@@ -193,9 +204,11 @@ fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
     };
     let may_write = page.holds(permission::WRITE_GROUPS)?;
     let member = may_write.then(|| member.unwrap_or_default());
+    let members = Members::new(page, page_of(page, group.id), found, member).await?;
     let template = GroupPage {
         frame: Frame::new(page, Section::Groups, group.name.to_string())?,
-        members: Members::new(page, page_of(page, group.id), found, member)?,
+        members,
+        created: Moment::new(group.created_at, page.now()),
         roles: Roles::new(page, group.id, role)?,
         group,
         may_write,
@@ -208,18 +221,18 @@ async fn change_member(page: &Page<'_>, is_added: bool) -> Answer {
     let MemberInput { who } = page.form()?;
     let member = match find(page, &who)? {
         Ok(member) => member,
-        Err(input) => return show_group(page, Some(InvalidInput::Member(input))),
+        Err(input) => return show_group(page, Some(InvalidInput::Member(input))).await,
     };
     let (who, name) = (quoted(&Names::new(page)?.of(&member)?.name), quoted(name.as_str()));
     let join = Action::Group(GroupCommand::AddMember { group, member });
     let leave = Action::Group(GroupCommand::RemoveMember { group, member });
     let (action, opposite, message, verb) = if is_added {
-        (join, leave, format!("{who} is in the group {name} now."), "remove")
+        (join, leave, format!("{who} was added to {name}."), "remove")
     } else {
-        (leave, join, format!("{who} is no longer in the group {name}."), "add")
+        (leave, join, format!("{who} was removed from {name}."), "add")
     };
     let path = page_of(page, group);
-    let fields = vec![("who".to_owned(), member.to_string())];
+    let fields = vec![("members".to_owned(), member.to_string())];
     let undo = Undo { action: format!("{path}/{verb}"), fields };
     Reversible { action, message, opposite, undo, resource: None }.execute(page, &path).await
 }
@@ -247,12 +260,12 @@ async fn set_role(page: &Page<'_>, holders: Holders) -> Answer {
     let OneRole { role, .. } = page.form()?;
     let role = match find_role(&rows, page.account, &role)? {
         Ok(role) => role.value.name,
-        Err(input) => return show_group(page, Some(InvalidInput::Role(input))),
+        Err(input) => return show_group(page, Some(InvalidInput::Role(input))).await,
     };
     let changes = changes(&permit, group, &role, holders)?;
     let path = page_of(page, group);
     let Some((member, is_given)) = changes.first().copied() else {
-        return page.done(&path, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "No changes were needed.", None);
     };
     let (mut changed, mut before, mut rest) = (0, None, String::new());
     for (step, part) in (0..).zip(changes.chunks(MAX_TRANSACTION)) {
@@ -268,16 +281,16 @@ async fn set_role(page: &Page<'_>, holders: Holders) -> Answer {
                 if changed == 0 {
                     return Err(problem);
                 }
-                rest = format!(" Then it went wrong: {}", problem.detail());
+                rest = format!(" The rest failed: {}", problem.detail());
                 break;
             }
         }
     }
     let members = if changed == 1 { "1 member".to_owned() } else { format!("{changed} members") };
     let message = match holders {
-        Holders::All => format!("The role {role} was given to {members}.{rest}"),
-        Holders::Nobody => format!("The role {role} was taken from {members}.{rest}"),
-        Holders::AsOf(_) => format!("The role {role} is with those again who had it.{rest}"),
+        Holders::All => format!("The role {role} was assigned to {members}.{rest}"),
+        Holders::Nobody => format!("The role {role} was removed from {members}.{rest}"),
+        Holders::AsOf(_) => format!("The previous assignments of the role {role} were restored.{rest}"),
     };
     let opposite = assignment(member, &role, !is_given);
     let is_allowed = page.may(page.view, &opposite).unwrap_or_default();
@@ -298,8 +311,9 @@ fn changes(
     let (rows, account) = (permit.rows(), permit.account());
     let members = group::members_of(rows, account, group, None, MAX_MEMBERS + 1)?;
     if members.len() > MAX_MEMBERS {
-        let why =
-            format!("More than {MAX_MEMBERS} are in this group. Give them the role on the page of users.");
+        let why = format!(
+            "This group has more than {MAX_MEMBERS} members. Filter the user list by it, and assign the role there."
+        );
         return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "limit_reached", why));
     }
     let then = match holders {

@@ -1,4 +1,4 @@
-//! `/console/{account}/invitations`: invites people by a mailed link. Without a mail server, the inviting user passes the links
+//! `/console/{account}/invitations`: invites people by an emailed link. Without an SMTP server, the inviting user passes the links
 //! on.
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use super::members::Names;
 use super::page::{Page, page};
 use super::signed_in::SIGN_IN_FIRST;
 use super::time::Moment;
-use super::users::RoleFields;
+use super::users::{LanguageField, RoleFields};
 use crate::api::people::{addresses, must_be_new};
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadUsers;
@@ -22,7 +22,7 @@ use crate::domain::authority::permission;
 use crate::domain::mail::invitation::{self, Invitation, MAX_A_DAY, MAX_AT_ONCE, expired};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId};
-use crate::domain::{Action, Email, Label, Noun, Rejection, RoleName, Timestamp, user};
+use crate::domain::{Action, Email, Label, Noun, Rejection, RoleName, Timestamp, operator, user};
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
 
@@ -31,7 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/invitations", permission::READ_USERS => invitations),
         page!(POST "/console/{account}/invitations/send", permission::WRITE_USERS => send),
         page!(POST "/console/{account}/invitations/again", by_handler => send_again),
-        page!(POST "/console/{account}/invitations/withdraw", by_handler => withdraw),
+        page!(POST "/console/{account}/invitations/withdraw", by_handler => revoke),
     ]
 }
 
@@ -41,12 +41,15 @@ struct Invitations {
     frame: Frame,
     may_write: bool,
     has_mail: bool,
+    /// Whether the user is an operator, who can configure the SMTP server.
+    is_operator: bool,
     /// The typed addresses, and their error.
     emails: String,
     error: Option<String>,
     /// What a form has done, if it has left somebody out.
     note: Option<String>,
     roles: RoleFields,
+    language: LanguageField,
     /// The links to pass on, each with its address.
     links: Vec<(String, String)>,
     list: Vec<Invited>,
@@ -56,7 +59,7 @@ struct Invitations {
 struct Invited {
     id: ItemId,
     email: String,
-    roles: String,
+    roles: Vec<RoleName>,
     by: String,
     ends: Moment,
     /// Why the link does not work, if so.
@@ -67,7 +70,7 @@ struct Invited {
 struct Sent {
     id: ItemId,
     email: Email,
-    /// The link, if it is not mailed.
+    /// The link, if it is not emailed.
     link: Option<String>,
 }
 
@@ -120,10 +123,12 @@ impl Invitations {
             frame: Frame::new(page, Section::Users, "Invitations")?,
             may_write: page.holds(permission::WRITE_USERS)?,
             has_mail: mail::is_configured(rows)?,
+            is_operator: operator::rights(rows, account, &page.caller.principal())?.is_some(),
             emails: query::split_off(text, "emails").0.join("\n"),
             error: None,
             note: None,
             roles: RoleFields::new(page, rows, text)?,
+            language: LanguageField::new(text),
             links: Vec::new(),
             list: list.collect::<Result<_, _>>()?,
             next: last.map(|last| format!("{}?{}", path_of(page), encode(&[("after", &last)]))),
@@ -146,14 +151,13 @@ impl Invited {
         } else {
             user::find_by_login(rows, page.account, invitation.email.as_str())?.map(|_| "Already a user")
         };
-        let roles: Vec<&str> = invitation.roles.iter().map(RoleName::as_str).collect();
         Ok(Self {
             id: invitation.id,
             email: invitation.email.to_string(),
-            roles: roles.join(", "),
+            roles: invitation.roles.clone(),
             by: match &invitation.by {
-                Some(by) => format!("invited by {}", names.of(by)?.name),
-                None => "wants to register".to_owned(),
+                Some(by) => format!("Invited by {}", names.of(by)?.name),
+                None => "Self-registration".to_owned(),
             },
             ends: Moment::new(invitation.expires_at, now),
             fault,
@@ -163,7 +167,8 @@ impl Invited {
 
 async fn send(page: &Page<'_>) -> Answer {
     let mut template = Invitations::new(page, page.view, page.call.form_text()?)?;
-    let (roles, request) = (template.roles.meant(page)?, page.request()?);
+    let (roles, request) = (template.roles.resolve(page)?, page.request()?);
+    let language = template.language.resolve()?;
     let emails = match people(page, &template.emails, &request) {
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) => {
@@ -178,7 +183,7 @@ async fn send(page: &Page<'_>) -> Answer {
         return page.invalid(&template);
     }
     let mut report = Report::default();
-    report.invite(page, &emails, &roles, None, &request).await?;
+    report.invite(page, &emails, &roles, language.as_ref(), &request).await?;
     report.respond(page, page.call.form_text()?)
 }
 
@@ -248,13 +253,13 @@ impl Report {
         Ok(())
     }
 
-    /// Shows who was invited, and the links that are not mailed. The submitted `form`, if there is one, keeps the other addresses.
+    /// Shows who was invited, and the links that are not emailed. The submitted `form`, if there is one, keeps the other addresses.
     fn respond(self, page: &Page<'_>, form: &str) -> Answer {
         let Self { sent, skipped, left, failure } = self;
         let mut text = match sent.as_slice() {
             [] => "Nobody was invited.".to_owned(),
-            [one] => format!("{} is invited.", one.email),
-            all => format!("{} people are invited.", all.len()),
+            [one] => format!("{} was invited.", one.email),
+            all => format!("{} people were invited.", all.len()),
         };
         let links: Vec<(String, String)> =
             sent.iter().filter_map(|one| Some((one.email.to_string(), one.link.clone()?))).collect();
@@ -314,7 +319,7 @@ async fn send_again(page: &Page<'_>) -> Answer {
     let request = page.request()?;
     let chosen = chosen(page, &request)?;
     let mut alike: BTreeMap<(Vec<RoleName>, Option<Label>), Vec<Email>> = BTreeMap::new();
-    // People who registered by themselves were not invited, and can request another mail.
+    // People who registered by themselves were not invited, and can request another email.
     for Invitation { email, roles, language, .. } in chosen.into_iter().filter(|one| one.by.is_some()) {
         if user::find_by_login(page.view, page.account, email.as_str())?.is_none() {
             alike.entry((roles, language)).or_default().push(email);
@@ -323,7 +328,7 @@ async fn send_again(page: &Page<'_>) -> Answer {
     if alike.is_empty() {
         return page.done(
             &path_of(page),
-            "Nothing was sent: choose invitations of people who are not users yet.",
+            "Nothing was sent. Select invitations of people who are not users yet.",
             None,
         );
     }
@@ -336,7 +341,7 @@ async fn send_again(page: &Page<'_>) -> Answer {
     report.respond(page, "")
 }
 
-async fn withdraw(page: &Page<'_>) -> Answer {
+async fn revoke(page: &Page<'_>) -> Answer {
     let request = page.request()?;
     let chosen = chosen(page, &request)?;
     for (Invitation { id, .. }, step) in chosen.iter().zip(1..) {
@@ -348,23 +353,19 @@ async fn withdraw(page: &Page<'_>) -> Answer {
         }
     }
     let (text, undo) = match chosen.as_slice() {
-        [] => ("Nothing was changed: choose invitations first.".to_owned(), None),
-        [one] => (
-            format!("{} is no longer invited: the link has ended.", one.email),
-            undo_of_withdrawal(page, one),
-        ),
-        all => (format!("{} people are no longer invited: their links have ended.", all.len()), None),
+        [] => ("Nothing was changed. Select invitations first.".to_owned(), None),
+        [one] => (format!("The invitation of {} was revoked.", one.email), undo_of_revocation(page, one)),
+        all => (format!("{} invitations were revoked.", all.len()), None),
     };
     page.done(&path_of(page), &text, undo)
 }
 
-/// The form that repeats a withdrawn invitation.
-fn undo_of_withdrawal(page: &Page<'_>, invitation: &Invitation) -> Option<Undo> {
+/// The form that repeats a revoked invitation.
+fn undo_of_revocation(page: &Page<'_>, invitation: &Invitation) -> Option<Undo> {
     invitation.by?;
-    let roles = invitation.roles.iter().map(|role| ("role".to_owned(), role.to_string()));
+    let roles = invitation.roles.iter().map(|role| ("roles".to_owned(), role.to_string()));
     let email = ("emails".to_owned(), invitation.email.to_string());
-    let fields: Vec<_> = [email].into_iter().chain(roles).take(MAX_UNDO).collect();
-    // An undo must restore all roles.
-    let is_whole = fields.len() == invitation.roles.len() + 1;
-    is_whole.then(|| Undo { action: format!("{}/send", path_of(page)), fields })
+    let language = invitation.language.iter().map(|tag| ("language".to_owned(), tag.to_string()));
+    let fields: Vec<_> = [email].into_iter().chain(language).chain(roles).collect();
+    (fields.len() <= MAX_UNDO).then(|| Undo { action: format!("{}/send", path_of(page)), fields })
 }

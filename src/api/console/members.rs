@@ -3,44 +3,38 @@
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::numbers::grouped;
 use super::page::Page;
+use super::picker::{Pick, Picker, Texts};
+use super::search::users_named;
+use super::users::with;
 use crate::api::permissions::nearest;
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::role::{self, Role};
+use crate::domain::search::Search;
 use crate::domain::service::{self, ServiceAccount};
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{AccountId, Label, Principal, RoleName, Stored};
 use crate::http::problem::Problem;
-use crate::http::query::encode;
 
 /// A user or service account in a list.
 pub(super) struct Somebody {
     /// The value that identifies the principal in forms.
     pub(super) key: String,
+    pub(super) id: String,
+    pub(super) is_service: bool,
     pub(super) name: String,
     /// Further information.
     pub(super) about: String,
     pub(super) page: Option<String>,
 }
 
-/// The principals whose names a user may read. Others are shown by their id.
+/// The principals whose names a user may read. Others are shown by their ID.
 pub(super) struct Names<'s> {
     page: &'s Page<'s>,
     users: bool,
     services: bool,
-}
-
-/// A form with one field, for the name to add.
-pub(super) struct Adding {
-    /// The address of the form.
-    pub(super) to: String,
-    /// The name of the field.
-    pub(super) field: &'static str,
-    pub(super) label: &'static str,
-    pub(super) input: FieldInput,
-    /// Names to choose from.
-    pub(super) known: Vec<String>,
 }
 
 /// The typed value of a field, and why it was rejected.
@@ -52,32 +46,49 @@ pub(super) struct FieldInput {
     pub(super) nearest: Option<String>,
 }
 
-/// The members of a role or a group.
+/// A page of the members of a role or a group, sorted by name.
 pub(super) struct Members {
     /// The page of the role or group.
     pub(super) of: String,
     pub(super) list: Vec<Somebody>,
-    /// The address of the next page.
+    /// The position, such as `1–50 of 112`.
+    pub(super) range: String,
+    pub(super) previous: Option<String>,
     pub(super) next: Option<String>,
     /// `None` if the user may not change the members.
-    pub(super) adding: Option<Adding>,
+    pub(super) picker: Option<Picker>,
 }
 
-/// The member after which a page starts.
+/// The query of a page of members.
 #[derive(Deserialize)]
 pub(super) struct Cursor {
+    /// The member after which the sorted batch starts.
     after: Option<String>,
+    /// The page within the batch; starts at 1.
+    page: Option<usize>,
+    /// The text that was typed into the picker.
+    find: Option<String>,
 }
 
 /// A form with a member.
 #[derive(Deserialize)]
 pub(super) struct MemberInput {
-    #[serde(default)]
+    #[serde(default, rename = "members", alias = "who")]
     pub(super) who: String,
 }
 
-/// The number of members on a page. One more is read, to know whether there is another page.
-pub(super) const PAGE: usize = 50;
+const MEMBER: Texts = Texts {
+    field: "members",
+    label: "User or service account",
+    action: "Add member",
+    hint: "Search by name or email address.",
+};
+/// The number of members on a page.
+const PAGE: usize = 50;
+/// Members are stored by ID, so they are sorted by name in batches of this size. Read one more to know if another follows.
+pub(super) const BATCH: usize = 2_000;
+/// The maximum number of service accounts in the picker.
+const MAX_SERVICES: usize = 10;
 /// The maximum number of names that are searched for a similar one.
 const MAX_NAMES: usize = 5_000;
 /// The length of the longest permission.
@@ -93,6 +104,8 @@ impl<'s> Names<'s> {
         let (view, account) = (self.page.view, self.page.account);
         let unnamed = |about: &str| Somebody {
             key: principal.to_string(),
+            id: principal.id(),
+            is_service: matches!(principal, Principal::Service(_)),
             name: principal.id(),
             about: about.to_owned(),
             page: None,
@@ -100,7 +113,7 @@ impl<'s> Names<'s> {
         Ok(match principal {
             Principal::User(id) if self.users => match user::find(view, account, *id)? {
                 Some(Stored { value: user, .. }) if user.status != UserStatus::Deleted => {
-                    let (name, login) = (called(&user), user.login());
+                    let (name, login) = (called(&user), email_or_login(&user));
                     let about = match (name == login, user.is_active()) {
                         (true, true) => String::new(),
                         (true, false) => "disabled".to_owned(),
@@ -152,35 +165,74 @@ impl FieldInput {
     pub(super) fn sentence(&self) -> String {
         let error = self.error.as_deref().unwrap_or_default();
         match &self.nearest {
-            Some(nearest) => format!("{error} Is {} meant?", quoted(nearest)),
+            Some(nearest) => format!("{error} Did you mean {}?", quoted(nearest)),
             None => error.to_owned(),
         }
     }
 }
 
 impl Members {
-    /// The first [`PAGE`] members of `found`, which has one more if there is another page.
-    pub(super) fn new(
+    /// `found` has the members after the cursor, at most [`BATCH`] + 1. `input` is `None` if the user may not change them.
+    pub(super) async fn new(
         page: &Page<'_>,
         of: String,
         mut found: Vec<Principal>,
         input: Option<FieldInput>,
     ) -> Result<Self, Problem> {
-        let has_more = found.len() > PAGE;
-        found.truncate(PAGE);
+        let Cursor { after, page: number, find } = page.call.query()?;
+        let picker = match input {
+            Some(input) => {
+                let picks = candidates(page, find.as_deref().unwrap_or(&input.text), &found).await?;
+                let search = Some(format!("{of}?find="));
+                Some(Picker { to: format!("{of}/add"), texts: &MEMBER, input, picks, search })
+            }
+            None => None,
+        };
+        let has_more = found.len() > BATCH;
+        found.truncate(BATCH);
         let last = found.last().filter(|_| has_more).map(ToString::to_string);
-        let next = last.map(|last| format!("{of}?{}", encode(&[("after", &last)])));
         let names = Names::new(page)?;
-        let list = found.iter().map(|member| names.of(member)).collect::<Result<_, _>>()?;
-        let adding = input.map(|input| Adding {
-            to: format!("{of}/add"),
-            field: "who",
-            label: "Name, e-mail address or id",
-            input,
-            known: Vec::new(),
-        });
-        Ok(Self { of, list, next, adding })
+        let mut all: Vec<Somebody> = found.iter().map(|member| names.of(member)).collect::<Result<_, _>>()?;
+        all.sort_by_cached_key(|member| member.name.to_lowercase());
+        let number = number.unwrap_or(1).clamp(1, all.len().div_ceil(PAGE).max(1));
+        let (before, total) = ((number - 1) * PAGE, all.len());
+        let list: Vec<Somebody> = all.into_iter().skip(before).take(PAGE).collect();
+        let link = |number: usize| {
+            let pairs = after.iter().map(|after| ("after", after.clone()));
+            with(&of, &pairs.chain([("page", number.to_string())]).collect::<Vec<_>>())
+        };
+        let next_batch = last.map(|last| with(&of, &[("after", last)]));
+        let batch = if has_more || after.is_some() { " in this batch" } else { "" };
+        let [first, end, all] = [before + 1, before + list.len(), total].map(|count| grouped(count as u64));
+        Ok(Self {
+            range: format!("{first}–{end} of {all}{batch}"),
+            previous: (number > 1).then(|| link(number - 1)),
+            next: if before + PAGE < total { Some(link(number + 1)) } else { next_batch },
+            of,
+            list,
+            picker,
+        })
     }
+}
+
+/// The first users and service accounts that match a text and are not among `members`, as far as the user may see them.
+async fn candidates(page: &Page<'_>, text: &str, members: &[Principal]) -> Result<Vec<Pick>, Problem> {
+    let (names, mut found) = (Names::new(page)?, Vec::new());
+    if names.users {
+        let (users, _) = users_named(&page.current_permit()?, text, page.now()).await?;
+        found.extend(users.iter().map(|row| Principal::User(row.value.id)));
+    }
+    if names.services {
+        let (search, all) = (Search::new(text), service::list(page.view, page.account, None, MAX_NAMES)?);
+        let matching = all.iter().filter(|row| search.matches(row.value.name.as_str()));
+        found.extend(matching.take(MAX_SERVICES).map(|row| Principal::Service(row.value.id)));
+    }
+    let mut picks = Vec::new();
+    for principal in found.iter().filter(|principal| !members.contains(principal)) {
+        let Somebody { key, name, about, .. } = names.of(principal)?;
+        picks.push(Pick { value: key, name, about });
+    }
+    Ok(picks)
 }
 
 impl Cursor {
@@ -196,6 +248,11 @@ pub(super) fn called(user: &User) -> String {
     if name.trim().is_empty() { crate::domain::readable(&user.login()) } else { name }
 }
 
+/// What is shown below the display name.
+pub(super) fn email_or_login(user: &User) -> String {
+    crate::domain::readable(&user.email.as_ref().map_or_else(|| user.login(), ToString::to_string))
+}
+
 pub(super) fn page_of(service: &ServiceAccount, account: AccountId) -> String {
     format!("/console/{account}/service-accounts/{}", service.id)
 }
@@ -208,11 +265,11 @@ pub(super) fn quoted(name: &str) -> String {
     format!("“\u{2068}{shown}{more}\u{2069}”")
 }
 
-/// The user or service account that a text names, by name, e-mail address or id.
+/// The user or service account that a text names, by name, email address or ID.
 pub(super) fn find(page: &Page<'_>, text: &str) -> Result<Result<Principal, FieldInput>, Problem> {
     let (view, account, text) = (page.view, page.account, text.trim());
     if text.is_empty() {
-        let error = "Enter a name, an e-mail address or an id.".to_owned();
+        let error = "Enter a username, an email address or an ID.".to_owned();
         return Ok(Err(FieldInput::unknown(text, error, None)));
     }
     let caller = Some(page.caller.principal());
@@ -239,7 +296,7 @@ pub(super) fn find(page: &Page<'_>, text: &str) -> Result<Result<Principal, Fiel
             Ok(Err(FieldInput::unknown(text, error, Names::new(page)?.nearest(text)?)))
         }
         _ => {
-            let error = format!("{} means two. Enter the id of the one that is meant.", quoted(text));
+            let error = format!("{} has more than one match. Enter the ID instead.", quoted(text));
             Ok(Err(FieldInput::unknown(text, error, None)))
         }
     }

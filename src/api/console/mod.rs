@@ -26,6 +26,7 @@ mod navigation;
 mod numbers;
 mod overview;
 mod page;
+mod picker;
 mod roles;
 mod search;
 mod services;

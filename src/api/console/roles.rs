@@ -1,6 +1,7 @@
 //! `/console/{account}/roles`: named sets of permissions, and their members.
 
 pub(super) mod form;
+pub(super) mod held;
 
 use askama::Template;
 use warp::http::StatusCode;
@@ -9,7 +10,7 @@ use super::forms::{Change, by_api};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::{
-    Cursor, FieldInput, MemberInput, Members, Names, PAGE, Somebody, find, find_role, quoted,
+    BATCH, Cursor, FieldInput, MemberInput, Members, Names, Somebody, find, find_role, quoted,
 };
 use super::numbers::grouped;
 use super::page::{Page, page};
@@ -79,11 +80,10 @@ pub(super) struct RolePreview {
     pub(super) references: Vec<String>,
 }
 
-/// A line such as "3 lose `orders:read` altogether: Ann, Ben, Olu".
+/// A line such as "3 lose `orders:read`: Ann, Ben, Olu".
 pub(super) struct Line {
     pub(super) count: String,
     pub(super) permission: Permission,
-    pub(super) altogether: &'static str,
     pub(super) names: Vec<Somebody>,
     /// The number of members who are not named.
     pub(super) more: usize,
@@ -117,21 +117,19 @@ pub(super) fn counted(found: usize) -> String {
 impl RolePreview {
     pub(super) fn new(page: &Page<'_>, effect: &Effect) -> Result<Self, Problem> {
         let names = Names::new(page)?;
-        let line =
-            |difference: &Difference, [one, several]: [&str; 2], altogether| -> Result<Line, Problem> {
-                let count = difference.who.len();
-                let named =
-                    difference.who.iter().take(NAMED).map(|who| names.of(who)).collect::<Result<_, _>>()?;
-                Ok(Line {
-                    count: format!("{} {}", separated(count), if count == 1 { one } else { several }),
-                    permission: difference.permission.clone(),
-                    altogether,
-                    names: named,
-                    more: count.saturating_sub(NAMED),
-                })
-            };
-        let lost = effect.lost.iter().map(|lost| line(lost, ["loses", "lose"], " altogether"));
-        let gained = effect.gained.iter().map(|gained| line(gained, ["gains", "gain"], ""));
+        let line = |difference: &Difference, [one, several]: [&str; 2]| -> Result<Line, Problem> {
+            let count = difference.who.len();
+            let named =
+                difference.who.iter().take(NAMED).map(|who| names.of(who)).collect::<Result<_, _>>()?;
+            Ok(Line {
+                count: format!("{} {}", separated(count), if count == 1 { one } else { several }),
+                permission: difference.permission.clone(),
+                names: named,
+                more: count.saturating_sub(NAMED),
+            })
+        };
+        let lost = effect.lost.iter().map(|lost| line(lost, ["loses", "lose"]));
+        let gained = effect.gained.iter().map(|gained| line(gained, ["gains", "gain"]));
         Ok(Self {
             members: have_it(effect),
             lines: lost.chain(gained).collect::<Result<_, _>>()?,
@@ -168,17 +166,17 @@ fn references(page: &Page<'_>, role: &RoleName) -> Result<Vec<String>, Problem> 
 fn have_it(effect: &Effect) -> String {
     let members = separated(effect.members);
     let message = match (effect.members, effect.services) {
-        _ if effect.is_cut => format!("More than {members} have it."),
-        (0, _) => "Nobody has it.".to_owned(),
-        (1, 0) => "1 person has it.".to_owned(),
-        (1, _) => "1 service account has it.".to_owned(),
-        (_, 0) => format!("{members} people have it."),
-        _ => format!("{members} people and service accounts have it."),
+        _ if effect.is_cut => format!("More than {members} members have this role."),
+        (0, _) => "The role has no members.".to_owned(),
+        (1, 0) => "1 user has this role.".to_owned(),
+        (1, _) => "1 service account has this role.".to_owned(),
+        (_, 0) => format!("{members} users have this role."),
+        _ => format!("{members} users and service accounts have this role."),
     };
     if effect.asked == effect.members {
         return message;
     }
-    format!("{message} What follows is about {} of them.", separated(effect.asked))
+    format!("{message} The preview covers {} of them.", separated(effect.asked))
 }
 
 /// A number with separators.
@@ -203,7 +201,7 @@ async fn effect_of(
     // The role may have many members.
     let found = tokio::task::spawn_blocking(move || of_role(&permit, &role, &command, now)).await;
     found.map_err(|error| {
-        tracing::error!(%error, "the effect of a change was not found out");
+        tracing::error!(%error, "the preview of a role change failed");
         Problem::internal()
     })
 }
@@ -224,21 +222,22 @@ async fn list(page: &Page<'_>) -> Answer {
 }
 
 async fn role_page(page: &Page<'_>, name: &str) -> Answer {
-    show_role(page, name, None)
+    show_role(page, name, None).await
 }
 
 /// The page, with the rejected value for a new member.
-fn show_role(page: &Page<'_>, name: &str, invalid: Option<FieldInput>) -> Answer {
+async fn show_role(page: &Page<'_>, name: &str, invalid: Option<FieldInput>) -> Answer {
     let permit = page.current_permit::<ReadRoles>()?;
     let (rows, account) = (permit.rows(), permit.account());
     let role = existing(&permit, name)?.value;
     let after = page.call.query::<Cursor>()?.principal();
-    let found = membership::members_of(rows, account, &role.name, after.as_ref(), PAGE + 1)?;
+    let found = membership::members_of(rows, account, &role.name, after.as_ref(), BATCH + 1)?;
     let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let input = page.holds(permission::ASSIGN_ROLES)?.then(|| invalid.unwrap_or_default());
+    let members = Members::new(page, page_of(page, &role.name), found, input).await?;
     let template = RolePage {
         frame: Frame::new(page, Section::Roles, role.name.to_string())?,
-        members: Members::new(page, page_of(page, &role.name), found, input)?,
+        members,
         may_write: page.holds(permission::WRITE_ROLES)?,
         may_check: page.holds(permission::CHECK)?,
         role,
@@ -254,7 +253,7 @@ async fn add(page: &Page<'_>, name: &str) -> Answer {
     let MemberInput { who } = page.form()?;
     match find(page, &who)? {
         Ok(member) => change_member(page, name, member, true).await,
-        Err(input) => show_role(page, name, Some(input)),
+        Err(input) => show_role(page, name, Some(input)).await,
     }
 }
 
@@ -273,11 +272,11 @@ async fn change_member(page: &Page<'_>, name: &str, principal: Principal, is_add
     let give = Action::AssignRole { principal, role: role.clone() };
     let take = Action::UnassignRole { principal, role: role.clone() };
     let (action, opposite, message, verb) = if is_added {
-        (give, take, format!("{who} has the role {role} now."), "remove")
+        (give, take, format!("The role {role} was assigned to {who}."), "remove")
     } else {
-        (take, give, format!("{who} no longer has the role {role}."), "add")
+        (take, give, format!("The role {role} was removed from {who}."), "add")
     };
-    let fields = vec![("who".to_owned(), principal.to_string())];
+    let fields = vec![("members".to_owned(), principal.to_string())];
     let undo = Undo { action: format!("{path}/{verb}"), fields };
     let resource = Some(Resource::shown_with_roles(page.view, principal)?);
     Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
@@ -292,7 +291,7 @@ async fn ask_to_delete(page: &Page<'_>, name: &str) -> Answer {
     let same = by_api(&frame, "DELETE", &format!("roles/{role}"));
     let template = Irreversible {
         frame,
-        text: "It is taken from everybody who has it, at once and on all nodes.".to_owned(),
+        text: "The role is removed from all its members at once.".to_owned(),
         preview: Some(RolePreview {
             references: references(page, &role)?,
             ..RolePreview::new(page, &effect)?
@@ -312,7 +311,7 @@ async fn delete(page: &Page<'_>, name: &str) -> Answer {
     page.execute_if(Resource::Role(role.clone()), revision, Action::DeleteRole { role: role.clone() })
         .await?;
     let roles = format!("/console/{}/roles", page.account);
-    page.done(&roles, &format!("The role {role} was deleted, and nobody has it any more."), None)
+    page.done(&roles, &format!("The role {role} was deleted."), None)
 }
 
 #[cfg(test)]
@@ -329,9 +328,9 @@ mod tests {
             lost: Vec::new(),
             gained: Vec::new(),
         };
-        assert_eq!(have_it(&effect(37, 0)), "37 people have it.");
-        assert_eq!(have_it(&effect(37, 2)), "37 people and service accounts have it.");
+        assert_eq!(have_it(&effect(37, 0)), "37 users have this role.");
+        assert_eq!(have_it(&effect(37, 2)), "37 users and service accounts have this role.");
         let many = Effect { asked: 100, ..effect(2_000, 0) };
-        assert!(have_it(&many).ends_with("about 100 of them."));
+        assert!(have_it(&many).ends_with("covers 100 of them."));
     }
 }

@@ -1,4 +1,4 @@
-//! `/console/{account}/search`: finds names, addresses and ids, also those from log lines. `disable ann` finds `ann` with a
+//! `/console/{account}/search`: finds names, email addresses and IDs, also those from log lines. `disable ann` finds `ann` with a
 //! button to disable the user.
 
 use std::net::IpAddr;
@@ -53,7 +53,7 @@ struct Hit {
 
 /// A command that a search can offer for users.
 struct Verb {
-    /// The first word of the search, and the last part of the form's address.
+    /// The first word of the search, and the last part of the form's URL.
     word: &'static str,
     button: &'static str,
     /// The users for whom the command is possible.
@@ -85,6 +85,21 @@ static VERBS: [Verb; 3] = [
 const SHOWN: usize = 20;
 /// The maximum number of rows of each kind that are searched.
 const LOOKED_AT: usize = 5_000;
+
+impl Hit {
+    fn icon(&self) -> &'static str {
+        match self.kind {
+            "User" => "user",
+            "Group" => "group",
+            "Role" => "role",
+            "Application" => "apps",
+            "Service account" => "bot",
+            "API key" => "key",
+            "Session" => "browser",
+            _ => "log",
+        }
+    }
+}
 
 impl Verb {
     /// The command at the start of a search, and the name after it.
@@ -139,7 +154,7 @@ async fn search(page: &Page<'_>) -> Answer {
 }
 
 /// The first users whose names contain the text, and whether there are more.
-async fn users_named(
+pub(super) async fn users_named(
     permit: &Permit<ReadUsers>,
     text: &str,
     now: Timestamp,
@@ -162,7 +177,7 @@ fn address(page: &Page<'_>, text: &str) -> Result<Option<Hit>, Problem> {
     }
     let address = address.to_string();
     let to = with(&format!("/console/{}/audit", page.account), &[("address", address.clone())]);
-    let name = format!("Everything from {address}");
+    let name = format!("Events from {address}");
     Ok(Some(Hit { kind: "Audit log", name, about: String::new(), to }))
 }
 
@@ -182,7 +197,7 @@ fn by_id(page: &Page<'_>, text: &str, now: Timestamp) -> Result<Vec<Hit>, Proble
         && let Some(Stored { value, .. }) = session::find(view, account, SessionId::new(id))?
     {
         let is_live = session::live(view, account, value.id, now).is_ok();
-        let about = if is_live { "signed in" } else { "the session has ended" };
+        let about = if is_live { "Active session" } else { "The session has ended" };
         hits.extend(of_principal(page, "Session", &value.principal, about)?);
     }
     if page.holds(permission::READ_GROUPS)? {
@@ -199,7 +214,7 @@ fn by_id(page: &Page<'_>, text: &str, now: Timestamp) -> Result<Vec<Hit>, Proble
         // Only applications have ids without hyphens.
         let id = if text.contains('-') { id.to_string() } else { format!("client/{}", id.simple()) };
         let to = with(&format!("/console/{account}/audit"), &[("about", id.clone())]);
-        let name = format!("Everything about {id}");
+        let name = format!("Events about {id}");
         hits.push(Hit { kind: "Audit log", name, about: String::new(), to });
     }
     Ok(hits)

@@ -9,9 +9,11 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::frame::{Frame, Section, Undo};
+use super::groups::groups_of;
 use super::listed::{ListQuery, Listed, MAX_ROWS};
-use super::members::{Adding, FieldInput, find_role, page_of, quoted, some_roles};
+use super::members::{FieldInput, find_role, page_of, quoted};
 use super::page::{Page, page};
+use super::roles::held::HeldRoles;
 use super::time::Moment;
 use super::undo::Reversible;
 use crate::api::call::{Call, bad_id};
@@ -21,7 +23,7 @@ use crate::app::permit::ReadServices;
 use crate::domain::authority::permission;
 use crate::domain::service::{self, ApiKey, ServiceAccount};
 use crate::domain::{
-    Action, ApiKeyId, Principal, Resource, RoleName, ServiceId, Stored, Timestamp, membership, session,
+    Action, ApiKeyId, GroupId, Principal, Resource, ServiceId, SessionId, Stored, Timestamp, session,
 };
 use crate::http::problem::Problem;
 
@@ -33,6 +35,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/service-accounts/{service}/enable", permission::READ_SERVICES => set_active, true),
         page!(POST "/console/{account}/service-accounts/{service}/add-role", permission::ASSIGN_ROLES => change_role, true),
         page!(POST "/console/{account}/service-accounts/{service}/remove-role", permission::ASSIGN_ROLES => change_role, false),
+        page!(POST "/console/{account}/service-accounts/{service}/end-sessions", permission::READ_SERVICES => end_sessions),
         page!(GET "/console/{account}/new-service-account", permission::WRITE_SERVICES => form::new_form),
         page!(POST "/console/{account}/new-service-account", permission::WRITE_SERVICES => form::create),
         page!(POST "/console/{account}/service-accounts/{service}/add-key", permission::WRITE_SERVICES => form::add_key),
@@ -66,16 +69,18 @@ struct ServiceRow {
 #[template(path = "service.html", config = "src/api/console/pages/askama.toml")]
 struct ServicePage {
     frame: Frame,
-    /// The address of this page.
-    here: String,
+    /// The URL of this page.
+    path: String,
     id: ServiceId,
     is_active: bool,
     created: Moment,
-    /// The number of sessions, and the last time at which one was used.
-    sessions: usize,
+    /// The last time at which a session was used.
     used: Option<Moment>,
+    sessions: Sessions,
+    /// `None` if the user may not see them; the same for `roles`.
+    groups: Option<Vec<(GroupId, String)>>,
     keys: Vec<KeyRow>,
-    roles: Option<Roles>,
+    roles: Option<HeldRoles>,
     /// Whether the user may disable or delete the service account, and revoke keys.
     may_write: bool,
     /// Whether the user may enable the service account or add a key: this requires all permissions that the service account has.
@@ -93,9 +98,16 @@ struct KeyRow {
     is_good: bool,
 }
 
-struct Roles {
-    list: Vec<RoleName>,
-    adding: Option<Adding>,
+struct Sessions {
+    count: usize,
+    /// The sessions that were used last, each with its start and its last use. Empty if the user may not see sessions.
+    newest: Vec<(SessionId, Moment, Moment)>,
+    may_end: bool,
+}
+
+#[derive(Deserialize)]
+struct OneSession {
+    session: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -104,12 +116,15 @@ struct OneRole {
     role: String,
 }
 
+/// The maximum number of sessions on the page.
+const MAX_SESSIONS: usize = 10;
+
 impl KeyRow {
     fn new(key: ApiKey, now: Timestamp) -> Self {
         let is_good = key.is_good(now);
         let (state, ends) = match key.revoked_at {
             Some(at) => ("Revoked", at),
-            None if is_good => ("Good", key.expires_at),
+            None if is_good => ("Active", key.expires_at),
             None => ("Expired", key.expires_at),
         };
         Self {
@@ -123,32 +138,10 @@ impl KeyRow {
     }
 }
 
-impl Roles {
-    /// `None` if the user may not see the roles.
-    fn new(page: &Page<'_>, of: &ServiceAccount, input: Option<FieldInput>) -> Result<Option<Self>, Problem> {
-        if !page.holds(permission::READ_USERS)? {
-            return Ok(None);
-        }
-        let (view, account) = (page.view, page.account);
-        let adding = if page.holds(permission::ASSIGN_ROLES)? {
-            Some(Adding {
-                to: format!("{}/add-role", page_of(of, account)),
-                field: "role",
-                label: "Role",
-                input: input.unwrap_or_default(),
-                known: some_roles(page, view)?,
-            })
-        } else {
-            None
-        };
-        Ok(Some(Self { list: membership::roles_of(view, account, &Principal::Service(of.id))?, adding }))
-    }
-}
-
 /// The service account in the path.
 fn existing(permit: &Permit<ReadServices>, call: &Call) -> Result<ServiceAccount, Problem> {
     let id = call.parameter("service").parse().map_err(|_| bad_id())?;
-    let missing = || Problem::not_found("There is no such service account any more, or there never was.");
+    let missing = || Problem::not_found("This service account does not exist, or was deleted.");
     Ok(service::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)?.value)
 }
 
@@ -192,19 +185,29 @@ fn show_service(page: &Page<'_>, invalid: Option<FieldInput>) -> Answer {
     let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let mut keys = service::list_keys(rows, account, service.id)?;
     keys.sort_by_key(|row| (!row.value.is_good(now), Reverse(row.value.created_at)));
-    let sessions = session::list(rows, account, &Principal::Service(service.id), now)?;
-    let used = sessions.iter().map(|session| session.used_at).max();
+    let (principal, path) = (Principal::Service(service.id), page_of(&service, account));
+    let mut sessions = session::list(rows, account, &principal, now)?;
+    sessions.sort_by_key(|session| Reverse(session.used_at));
+    let used = sessions.first().map(|session| session.used_at);
+    let shown = sessions.iter().take(if page.holds(permission::READ_SESSIONS)? { MAX_SESSIONS } else { 0 });
+    let newest =
+        shown.map(|one| (one.id, Moment::new(one.opened_at, now), Moment::new(one.used_at, now))).collect();
+    let may_end = page.may(rows, &Action::EndSessions { principal, except: None })?;
+    let roles = page
+        .holds(permission::READ_USERS)?
+        .then(|| HeldRoles::new(page, principal, &path, invalid.unwrap_or_default()));
     let wake = Action::SetServiceStatus { service: service.id, active: true };
     let template = ServicePage {
         frame: Frame::new(page, Section::Services, service.name.to_string())?,
-        here: page_of(&service, account),
+        path,
         id: service.id,
         is_active: service.is_active,
         created: Moment::new(service.created_at, now),
-        sessions: sessions.len(),
+        sessions: Sessions { count: sessions.len(), newest, may_end },
+        groups: page.holds(permission::READ_GROUPS)?.then(|| groups_of(page, &principal)).transpose()?,
         used: used.map(|at| Moment::new(at, now)),
         keys: keys.into_iter().map(|row| KeyRow::new(row.value, now)).collect(),
-        roles: Roles::new(page, &service, invalid)?,
+        roles: roles.transpose()?,
         may_write: page.holds(permission::WRITE_SERVICES)?,
         may_wake: page.may(rows, &wake)?,
         days: days(page.api),
@@ -223,15 +226,31 @@ async fn set_active(page: &Page<'_>, active: bool) -> Answer {
     let service = existing(&page.current_permit()?, page.call)?;
     let (path, name) = (page_of(&service, page.account), quoted(service.name.as_str()));
     let (message, verb) = if active {
-        (format!("{name} may sign in again."), "disable")
+        (format!("{name} was enabled and can sign in again."), "disable")
     } else {
-        (format!("{name} is disabled: its sessions have ended, and its keys open none."), "enable")
+        (format!("{name} was disabled. Its sessions have ended, and its API keys are rejected."), "enable")
     };
     let set = |active| Action::SetServiceStatus { service: service.id, active };
     let (action, opposite) = (set(active), set(!active));
     let undo = Undo { action: format!("{path}/{verb}"), fields: Vec::new() };
     let resource = Some(Resource::ServiceAccount(service.id));
     Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
+}
+
+/// Revokes one session, or all if the form names none.
+async fn end_sessions(page: &Page<'_>) -> Answer {
+    let service = existing(&page.current_permit()?, page.call)?;
+    let (action, message) = match page.form::<OneSession>()?.session {
+        Some(id) => {
+            (Action::EndSession { session: id.parse().map_err(|_| bad_id())? }, "The session was revoked.")
+        }
+        None => (
+            Action::EndSessions { principal: Principal::Service(service.id), except: None },
+            "All sessions were revoked. The API keys still work.",
+        ),
+    };
+    page.execute(action).await?;
+    page.done(&page_of(&service, page.account), message, None)
 }
 
 async fn change_role(page: &Page<'_>, is_added: bool) -> Answer {
@@ -247,9 +266,9 @@ async fn change_role(page: &Page<'_>, is_added: bool) -> Answer {
     let give = Action::AssignRole { principal, role: role.clone() };
     let take = Action::UnassignRole { principal, role: role.clone() };
     let (action, opposite, message, verb) = if is_added {
-        (give, take, format!("{name} has the role {role} now."), "remove-role")
+        (give, take, format!("The role {role} was assigned to {name}."), "remove-role")
     } else {
-        (take, give, format!("{name} no longer has the role {role}."), "add-role")
+        (take, give, format!("The role {role} was removed from {name}."), "add-role")
     };
     let undo = Undo { action: format!("{path}/{verb}"), fields: vec![("role".to_owned(), role.to_string())] };
     let resource = Some(Resource::shown_with_roles(page.view, principal)?);

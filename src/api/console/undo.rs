@@ -56,7 +56,7 @@ impl Reversible {
             None => page.execute(action).await?,
         };
         if changed.reply == Reply::Changed(false) {
-            return page.done(to, "Nothing was changed: it was so already.", None);
+            return page.done(to, "No changes were needed.", None);
         }
         let undo = offered(page, &changed.view, &opposite, undo, resource.as_ref());
         page.done(to, &message, undo)

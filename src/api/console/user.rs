@@ -1,8 +1,10 @@
-//! `/console/{account}/users/{user}`: all data of a user, and all commands for the user. If the user cannot sign in, the reason
+//! `/console/{account}/users/{user}`: the data of a user in tabs, and all commands for the user. If the user cannot sign in, the reason
 //! comes first, with the button that solves the problem.
 
 mod activity;
+mod applications;
 mod changes;
+mod credentials;
 mod edit;
 mod language;
 mod mails;
@@ -19,9 +21,11 @@ use warp::http::StatusCode;
 
 use super::export::must_see;
 use super::frame::{Frame, Section};
-use super::members::{FieldInput, called};
+use super::members::{FieldInput, called, email_or_login};
 use super::page::{Page, page};
+use super::roles::held::HeldRoles;
 use super::time::Moment;
+use super::users::Status;
 use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Route};
 use crate::app::permit::{ReadAudit, ReadUsers, Reading};
@@ -31,7 +35,8 @@ use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{Action, Principal, Rejection, Stored, Timestamp, UserId, operator};
 use crate::http::problem::Problem;
 use activity::Act;
-use memberships::{Groups, Roles};
+use applications::Applications;
+use memberships::Groups;
 use parts::{Button, Devices, Factors, Profile, Sessions};
 use powers::Powers;
 use removal::Leaving;
@@ -51,6 +56,12 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/users/{user}/mail-password", permission::WRITE_USERS => mails::mail_password),
         page!(POST "/console/{account}/users/{user}/password-link", by_apply => mails::show_password_link),
         page!(POST "/console/{account}/users/{user}/verify-email", permission::WRITE_USERS => mails::verify_email),
+        page!(POST "/console/{account}/users/{user}/mail-confirmation", permission::WRITE_USERS => mails::mail_confirmation),
+        page!(GET "/console/{account}/users/{user}/password", permission::WRITE_USERS => credentials::password_form),
+        page!(POST "/console/{account}/users/{user}/password", permission::WRITE_USERS => credentials::set_password),
+        page!(GET "/console/{account}/users/{user}/rename-factor", permission::READ_USERS => credentials::label_form),
+        page!(POST "/console/{account}/users/{user}/rename-factor", permission::READ_USERS => credentials::rename_factor),
+        page!(POST "/console/{account}/users/{user}/revoke-access", by_apply => applications::revoke),
         page!(POST "/console/{account}/users/{user}/add-role", permission::ASSIGN_ROLES => memberships::add_role),
         page!(POST "/console/{account}/users/{user}/remove-role", by_apply => memberships::remove_role),
         page!(POST "/console/{account}/users/{user}/same-roles", permission::READ_USERS => memberships::same_roles),
@@ -72,24 +83,40 @@ pub(super) fn routes() -> Vec<Route> {
 #[template(path = "user.html", config = "src/api/console/pages/askama.toml")]
 struct UserPage {
     frame: Frame,
-    /// The address of this page.
+    /// The URL of this page.
     path: String,
+    /// The email address or the username.
+    login: String,
+    status: Status,
+    tab: Tab,
     /// Whether the user is an operator of the cluster with more rights than the signed-in user.
     is_operator: bool,
     leaving: Option<Leaving>,
     why: Option<Why>,
+    actions: Actions,
+    profile: Profile,
+    factors: Factors,
+    roles: HeldRoles,
+    /// The field for another user whose roles are copied.
+    copying: FieldInput,
+    groups: Option<Groups>,
+    powers: Powers,
+    applications: Option<Applications>,
+    sessions: Option<Sessions>,
+    devices: Devices,
+    /// `None` if the signed-in user may not read the audit log. Only its own tab reads the records.
+    activity: Option<Vec<Act>>,
+}
+
+/// What the signed-in user may do with the user.
+struct Actions {
     buttons: Vec<Button>,
     may_edit: bool,
     may_delete: bool,
-    profile: Profile,
-    factors: Factors,
-    roles: Roles,
-    groups: Option<Groups>,
-    powers: Powers,
-    sessions: Option<Sessions>,
-    devices: Devices,
-    activity: Option<Vec<Act>>,
-    /// The address of the export, if the signed-in user may download it.
+    may_set_password: bool,
+    /// The button that sends a link to verify the email address.
+    confirmation: Option<Button>,
+    /// The URL of the export.
     export: Option<String>,
 }
 
@@ -107,7 +134,7 @@ struct About<'p> {
     /// The revision of the user's row.
     revision: u64,
     now: Timestamp,
-    /// The address of the page.
+    /// The URL of the page.
     path: String,
 }
 
@@ -115,6 +142,16 @@ struct About<'p> {
 struct UserQuery {
     /// The permission to check for this user.
     permission: Option<String>,
+    tab: Option<Tab>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Tab {
+    Access,
+    Security,
+    Sessions,
+    Activity,
 }
 
 impl InvalidInput {
@@ -139,7 +176,7 @@ impl<'p> About<'p> {
         };
         let found = user::find(permit.rows(), permit.account(), id)?;
         let found = found.filter(|row| row.value.status != UserStatus::Deleted);
-        let missing = || Problem::not_found("There is no such user any more, or there never was.");
+        let missing = || Problem::not_found("This user does not exist, or was deleted.");
         let Stored { revision, value: user } = found.ok_or_else(missing)?;
         Ok(Self { page, permit, user, revision, now: page.now(), path })
     }
@@ -191,9 +228,14 @@ fn user_in(call: &Call) -> Result<UserId, Problem> {
     call.parameter("user").parse().map_err(|_| bad_id())
 }
 
-/// The address of a user's page.
+/// The URL of a user's page.
 fn page_of(page: &Page<'_>, user: UserId) -> String {
     format!("/console/{}/users/{user}", page.account)
+}
+
+/// The URL of a tab of a user's page.
+fn tab_of(page: &Page<'_>, user: UserId, tab: &str) -> String {
+    format!("{}?tab={tab}", page_of(page, user))
 }
 
 /// A permit to read, if the signed-in user may have it.
@@ -223,34 +265,59 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         page.app.obstacle(&about.permit, log.as_ref(), &about.user, deadline).await?
     };
     let why = obstacle.map(|obstacle| Why::new(&about, obstacle)).transpose()?;
-    let mut buttons = parts::buttons(&about)?;
-    // The button next to the reason is not repeated.
-    let remedy = why.as_ref().and_then(|why| why.remedy.as_ref());
-    buttons.retain(|button| remedy.is_none_or(|remedy| remedy.verb != button.verb));
-    let UserQuery { permission } = page.call.query()?;
+    let UserQuery { permission, tab } = page.call.query()?;
+    let tab = tab.unwrap_or(Tab::Access);
+    let sessions = Sessions::new(&about, log.as_ref().filter(|_| tab == Tab::Sessions), deadline).await?;
+    let activity = match &log {
+        Some(log) if tab == Tab::Activity => Some(activity::of(&about, log, deadline).await?),
+        Some(_) => Some(Vec::new()),
+        None => None,
+    };
+    match tab {
+        Tab::Sessions if sessions.is_none() => page.require(permission::READ_SESSIONS)?,
+        Tab::Activity => page.require(permission::READ_AUDIT)?,
+        Tab::Access | Tab::Security | Tab::Sessions => {}
+    }
     let user = about.user.id;
-    let may_export = must_see(page.caller, page.view, user).is_ok();
     let template = UserPage {
         frame: Frame::new(page, Section::Users, called(&about.user))?,
         path: page_of(page, user),
+        login: email_or_login(&about.user),
+        status: Status::of(page.view, page.account, &about.user, about.now)?,
+        tab,
         is_operator: operator::yields_to(page.view, page.account, user, &page.caller.principal())?,
+        actions: Actions::new(&about, why.as_ref())?,
         leaving,
         why,
-        buttons,
-        may_edit: about.may(&edit::nothing(user))?,
-        may_delete: about.may(&Action::DeleteUser { user })?,
         profile: Profile::new(&about)?,
         factors: Factors::new(&about)?,
-        roles: Roles::new(&about, &mut invalid)?,
+        roles: HeldRoles::new(page, about.principal(), &about.path, InvalidInput::at("role", &mut invalid))?,
+        copying: InvalidInput::at("colleague", &mut invalid),
         groups: Groups::new(&about, &mut invalid)?,
         powers: Powers::new(&about, permission)?,
-        sessions: Sessions::new(&about, log.as_ref(), deadline).await?,
+        applications: Applications::new(&about)?,
+        sessions,
         devices: Devices::new(&about)?,
-        activity: match &log {
-            Some(log) => Some(activity::of(&about, log, deadline).await?),
-            None => None,
-        },
-        export: may_export.then(|| format!("{}/export", page_of(page, user))),
+        activity,
     };
     page.render(status, &template)
+}
+
+impl Actions {
+    fn new(about: &About<'_>, why: Option<&Why>) -> Result<Self, Problem> {
+        let (page, user) = (about.page, about.user.id);
+        let mut buttons = parts::buttons(about)?;
+        // The button next to the reason is not repeated.
+        let remedy = why.and_then(|why| why.remedy.as_ref());
+        buttons.retain(|button| remedy.is_none_or(|remedy| remedy.verb != button.verb));
+        let may_export = must_see(page.caller, page.view, user).is_ok();
+        Ok(Self {
+            buttons,
+            may_edit: about.may(&edit::nothing(user))?,
+            may_delete: about.may(&Action::DeleteUser { user })?,
+            may_set_password: credentials::may_set_password(about)?,
+            confirmation: mails::confirmation_button(about)?,
+            export: may_export.then(|| format!("{}/export", about.path)),
+        })
+    }
 }

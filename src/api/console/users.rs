@@ -1,31 +1,35 @@
 //! `/console/{account}/users`: all users. The query contains the search, the filters and the order.
 
+mod fields;
 mod filters;
 mod new_user;
 
 use askama::Template;
 use serde::Deserialize;
 
-use super::bulk;
+use super::bulk::{self, Offer};
 use super::frame::{Frame, Section};
-use super::members::{called, some_roles};
+use super::members::{called, email_or_login};
 use super::numbers::grouped;
 use super::page::{Page, page};
+use super::picker;
+use super::roles::{COUNTED, counted};
 use super::time::Moment;
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
-use crate::app::user_list::{Listing, MANY, Order, Part, is_long, locked_until};
+use crate::app::user_list::{Listing, MANY, Order, Part, Wanted, is_long, locked_until};
 use crate::domain::authority::permission;
 use crate::domain::factor::{self, Factor};
+use crate::domain::mail::invitation;
 use crate::domain::user::list::Place;
 use crate::domain::user::{User, deletion};
-use crate::domain::{AccountId, Principal, Read, Stored, Timestamp, UserId, lockout, membership};
+use crate::domain::{AccountId, Principal, Read, Stored, Timestamp, UserId, group, lockout, membership};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+pub(super) use fields::{LanguageField, RoleFields};
+use filters::Chip;
 pub(super) use filters::Filters;
-use filters::{Choice, choice};
-pub(super) use new_user::RoleFields;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -40,12 +44,20 @@ pub(super) fn routes() -> Vec<Route> {
 struct Users {
     frame: Frame,
     may_write: bool,
+    /// The number of all users, such as `512 in total`.
+    total: String,
+    /// The number of open invitations, if there are any.
+    invited: Option<String>,
     q: String,
-    choices: Vec<Choice>,
+    chips: Vec<Chip>,
+    /// The order, unless the list is too long to sort.
+    order: Option<Chip>,
+    sort: Option<String>,
+    shows_groups: bool,
     /// The filters as hidden fields, for changes of all matching users.
     hidden: Vec<(&'static str, String)>,
     /// The changes for the selected users.
-    offers: Vec<(&'static str, &'static str)>,
+    offers: Vec<&'static Offer>,
     list: List,
     export: String,
 }
@@ -53,7 +65,7 @@ struct Users {
 /// A page of the list.
 struct List {
     rows: Vec<Row>,
-    /// The position, such as `51 to 100 of 1,284`.
+    /// The position, such as `51–100 of 1,284`.
     range: String,
     /// The number of matching users, if there are more than on this page.
     all: Option<String>,
@@ -63,7 +75,7 @@ struct List {
     is_cut: bool,
     previous: Option<String>,
     next: Option<String>,
-    /// If no user matches: the filters without which some do, each with the address of the list without it.
+    /// If no user matches: the filters without which some do, each with the URL of the list without it.
     filters: Vec<(String, String)>,
 }
 
@@ -71,14 +83,28 @@ struct List {
 pub(super) struct Row {
     pub(super) id: UserId,
     pub(super) name: String,
-    /// The other name with which the user signs in.
+    /// The email address or the username, unless it is the display name.
     pub(super) login: String,
-    role: Option<String>,
-    more_roles: usize,
-    factor: Option<&'static str>,
-    /// Why the user cannot sign in: the CSS class, and the text.
-    pub(super) state: Option<(&'static str, String)>,
+    pub(super) status: Status,
+    groups: Tags,
+    roles: Tags,
+    /// The icon and the name of the strongest factor.
+    factor: Option<(&'static str, &'static str)>,
     last: Option<Moment>,
+}
+
+/// Whether a user can sign in.
+#[derive(Clone, Copy)]
+pub(super) struct Status {
+    /// The CSS class.
+    pub(super) tone: &'static str,
+    pub(super) label: &'static str,
+}
+
+/// The first name of a list, and the number of the others.
+struct Tags {
+    first: Option<String>,
+    more: usize,
 }
 
 /// The page of the list, and the order.
@@ -96,41 +122,48 @@ struct UserPage {
     users: Vec<Stored<User>>,
     /// Unknown in long lists.
     total: Option<usize>,
+    /// The number of users without filters; unknown in long lists.
+    unfiltered: Option<usize>,
     next: Option<Place>,
     /// If no user matches: the filters that can be left out, each with the remaining ones.
     without: Vec<(String, Filters)>,
 }
 
 const PAGE: usize = 50;
-/// The maximum number of roles in the filter's list. The query accepts any role.
-const MAX_ROLES: usize = 100;
 
 /// The possible orders.
 const ORDERS: [(&str, &str, Order, bool); 5] = [
-    ("name", "By name", Order::FullName, false),
-    ("email", "By address", Order::Email, false),
-    ("newest", "Newest first", Order::CreatedAt, true),
-    ("recent", "Last sign-in first", Order::LastSignIn, true),
-    ("unused", "Longest unused first", Order::LastSignIn, false),
+    ("name", "Name", Order::FullName, false),
+    ("email", "Email", Order::Email, false),
+    ("newest", "Newest", Order::CreatedAt, true),
+    ("recent", "Last sign-in", Order::LastSignIn, true),
+    ("unused", "Longest inactive", Order::LastSignIn, false),
 ];
 
 async fn users(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadUsers>()?;
     let (filters, paging): (Filters, Paging) = (page.call.query()?, page.call.query()?);
     let (now, is_long) = (page.now(), is_long(permit.rows(), permit.account()));
+    filters.authorize(page)?;
     let found = find(&permit, &filters, &paging, is_long, now).await?;
     let path = format!("/console/{}/users", page.account);
-    let roles = some_roles(page, page.view)?;
-    let mut choices = filters.choices(roles.get(..MAX_ROLES).unwrap_or(&roles));
-    if !is_long {
-        let orders = ORDERS.map(|(value, label, ..)| (value, label));
-        choices.push(choice("sort", "Order", paging.sort.as_deref(), &orders));
-    }
+    let mut query = filters.pairs();
+    query.extend(paging.sort.clone().map(|sort| ("sort", sort)));
+    let orders = ORDERS.map(|(value, label, ..)| (value, label));
+    let invited = invitation::list(permit.rows(), permit.account(), None, COUNTED + 1, now)?.len();
     let template = Users {
         frame: Frame::new(page, Section::Users, "Users")?,
         may_write: page.holds(permission::WRITE_USERS)?,
+        total: match found.unfiltered {
+            Some(total) => format!("{} in total", grouped(total as u64)),
+            None => format!("More than {} in total", grouped(MANY as u64)),
+        },
+        invited: (invited > 0).then(|| counted(invited)),
         q: filters.q.clone().unwrap_or_default(),
-        choices,
+        chips: Chip::all(&query, &picker::groups(page)?, &picker::roles(page)?),
+        order: (!is_long).then(|| Chip::new("sort", "Sort", &query, &orders)),
+        sort: paging.sort.clone(),
+        shows_groups: page.holds(permission::READ_GROUPS)?,
         hidden: filters.pairs(),
         offers: bulk::offers(page)?,
         export: with(&format!("{path}.csv"), &filters.pairs()),
@@ -156,7 +189,7 @@ async fn find(
             let Part { users, next } = wanted.part(&permit, after, PAGE, now)?;
             // In long lists, the matches of the remaining filters are not counted.
             let without = if users.is_empty() { filters.each() } else { Vec::new() };
-            return Ok(UserPage { users, total: None, next, without });
+            return Ok(UserPage { users, total: None, unfiltered: None, next, without });
         }
         let listing = Listing { wanted, order, is_descending, skipped, size: PAGE };
         let (users, total) = listing.run(&permit, now)?;
@@ -170,7 +203,13 @@ async fn find(
                 }
             }
         }
-        Ok(UserPage { users, total: Some(total), next: None, without })
+        let unfiltered = if filters.pairs().is_empty() {
+            total
+        } else {
+            let all = Listing { wanted: Wanted::default(), order: Order::CreatedAt, size: 0, ..listing };
+            all.run(&permit, now)?.1
+        };
+        Ok(UserPage { users, total: Some(total), unfiltered: Some(unfiltered), next: None, without })
     });
     looking.await.unwrap_or_else(|error| {
         tracing::error!(%error, "listing users failed");
@@ -183,7 +222,7 @@ fn order_of(sort: Option<&str>) -> (Order, bool) {
     found.map_or((Order::FullName, false), |(.., order, is_descending)| (*order, *is_descending))
 }
 
-/// An address with a query.
+/// A URL with a query.
 pub(super) fn with(path: &str, pairs: &[(&'static str, String)]) -> String {
     let pairs: Vec<(&str, &str)> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
     if pairs.is_empty() { path.to_owned() } else { format!("{path}?{}", encode(&pairs)) }
@@ -233,7 +272,7 @@ impl List {
             let last = before.saturating_add(shown);
             let first = grouped(before.saturating_add(1) as u64);
             let page = |number: usize| here("page", number.to_string());
-            list.range = format!("{first} to {} of {}", grouped(last as u64), grouped(total as u64));
+            list.range = format!("{first}–{} of {}", grouped(last as u64), grouped(total as u64));
             list.all = (total > shown).then(|| grouped(total as u64));
             list.previous = (before > 0).then(|| page(paging.number() - 1));
             list.next = (last < total && shown > 0).then(|| page(paging.number() + 1));
@@ -251,39 +290,54 @@ impl Row {
     ) -> Result<Self, Problem> {
         let roles = membership::roles_of(rows, account, &Principal::User(user.id))?;
         let factors = factor::usable(rows, account, user.id)?;
-        let state = if deletion::find(rows, account, user.id)?.is_some() {
-            Some(("off", "Deleted".to_owned()))
-        } else if user.is_active() {
-            locked_until(rows, account, user.id, now)?.map(|until| ("bad", locked(until, now)))
-        } else {
-            Some(("off", "Disabled".to_owned()))
-        };
-        let email = user.email.as_ref().map(ToString::to_string);
-        let (name, login) = (called(user), email.unwrap_or_else(|| user.login()));
+        let mut groups = Vec::new();
+        for id in group::groups_of(rows, account, &Principal::User(user.id))? {
+            groups.extend(group::find(rows, account, id)?.map(|row| row.value.name.to_string()));
+        }
+        groups.sort_by_cached_key(|name| name.to_lowercase());
+        let (name, login) = (called(user), email_or_login(user));
         Ok(Self {
             id: user.id,
             login: if login == name { String::new() } else { login },
             name,
-            role: roles.first().map(ToString::to_string),
-            more_roles: roles.len().saturating_sub(1),
+            status: Status::of(rows, account, user, now)?,
+            groups: Tags::of(&groups),
+            roles: Tags::of(&roles),
             factor: match factors.len() {
                 0 => None,
-                _ if factors.iter().any(Factor::is_passkey) => Some("Passkey"),
-                _ if factors.iter().any(Factor::is_active_totp) => Some("App"),
-                _ => Some("Security key"),
+                _ if factors.iter().any(Factor::is_passkey) => Some(("passkey", "Passkey")),
+                _ if factors.iter().any(Factor::is_active_totp) => Some(("phone", "Authenticator")),
+                _ => Some(("key", "Security key")),
             },
-            state,
             last: lockout::find(rows, account, user.id)?.last_success.map(|at| Moment::new(at, now)),
         })
     }
 }
 
-/// Some locks last until an administrator removes them.
-fn locked(until: Timestamp, now: Timestamp) -> String {
-    if until == Timestamp(u64::MAX) {
-        return "Locked".to_owned();
+impl Status {
+    pub(super) fn of(
+        rows: &dyn Read,
+        account: AccountId,
+        user: &User,
+        now: Timestamp,
+    ) -> Result<Self, Problem> {
+        let (tone, label) = if deletion::find(rows, account, user.id)?.is_some() {
+            ("off", "Deleted")
+        } else if !user.is_active() {
+            ("off", "Disabled")
+        } else if locked_until(rows, account, user.id, now)?.is_some() {
+            ("bad", "Locked")
+        } else {
+            ("good", "Active")
+        };
+        Ok(Self { tone, label })
     }
-    format!("Locked, ends {}", Moment::new(until, now))
+}
+
+impl Tags {
+    fn of(names: &[impl ToString]) -> Self {
+        Self { first: names.first().map(ToString::to_string), more: names.len().saturating_sub(1) }
+    }
 }
 
 #[cfg(test)]
@@ -309,7 +363,7 @@ mod tests {
         };
         let users = vec![Stored { revision: 1, value: user }; users];
         let next = Some(Place::Name("ben".to_owned()));
-        let found = UserPage { users, total: None, next, without: Vec::new() };
+        let found = UserPage { users, total: None, unfiltered: None, next, without: Vec::new() };
         let (filters, paging) = (parse::<Filters>(Some(query)).unwrap(), parse(Some(query)).unwrap());
         let rows = MemoryRows::default();
         List::new((&rows, AccountId::DEFAULT), "/users", &filters, &paging, found, Timestamp(1)).unwrap()

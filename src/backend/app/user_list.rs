@@ -27,8 +27,8 @@ use crate::domain::search::Search;
 use crate::domain::user::list::{Place, are_more_than, by_login, names_in, search};
 use crate::domain::user::{self, User, deletion};
 use crate::domain::{
-    AccountId, Email, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId, factor,
-    lockout, membership,
+    AccountId, Email, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId,
+    factor, group, lockout, membership,
 };
 
 /// The maximum number of users that are searched and sorted as a whole.
@@ -46,6 +46,7 @@ pub struct Wanted {
     /// Words in the name, the email address, or the first and last name.
     pub search: Option<Search>,
     pub role: Option<RoleName>,
+    pub group: Option<GroupId>,
     pub state: Option<State>,
     pub lacks_factor: bool,
     /// Users who have not signed in since then. For users who never did, the time of their creation counts.
@@ -322,6 +323,11 @@ impl Wanted {
         let has_role = |role| membership::is_member(rows, account, &principal, role);
         if !self.search.as_ref().is_none_or(|text| text.matches_user(user))
             || !self.role.as_ref().is_none_or(has_role)
+        {
+            return Ok(false);
+        }
+        if let Some(id) = self.group
+            && !group::is_member(rows, account, id, &principal)
         {
             return Ok(false);
         }

@@ -13,7 +13,7 @@ use crate::harness::{Account, OPENID_BASE, Own, PASSWORD, World, eventually, uni
 use crate::openid::{Browser, hidden};
 
 /// It costs nothing to make users with it.
-const HASH: &str =
+pub(super) const HASH: &str =
     "$argon2id$v=19$m=65536,t=3,p=4$c2FsdCBvZiAxNiBieXRlcw$aN1Hx7+fmZrpbhh7ZK0Y0t8R5Le6IVFm9nXfaTKwWdI";
 
 /// Makes the users `many-0000`, `many-0001` and so on.
@@ -65,13 +65,13 @@ async fn many_users_are_disabled_and_come_back_but_for_whom_somebody_has_changed
     let done = finish(&mut visitor, preview).await.says("230 users disabled");
     assert_eq!(status(&world, &account, "many-0229").await, "disabled");
     let again = visitor.post("/bulk", &disable).await.says("There is nobody to change");
-    again.says("230 users: it is so already");
+    again.says("230 users: no change needed");
 
     let change = json!({"first_name": "Eve"});
     account.send(&world, 0, "PATCH", "/users/many-0007", change).await.is(200);
     let gone = account.ask(&world, 0, "GET", "/users/many-0008").await.is(200).text("id");
-    visitor.post(&format!("/users/{gone}/delete"), &[]).await.says("this user can be restored");
-    finish(&mut visitor, done).await.says("228 users enabled").says("2 left out");
+    visitor.post(&format!("/users/{gone}/delete"), &[]).await.says("can be restored for 7 days");
+    finish(&mut visitor, done).await.says("228 users enabled").says("2 skipped");
     assert_eq!(status(&world, &account, "many-0007").await, "disabled");
     assert_eq!(status(&world, &account, "many-0008").await, "disabled");
     assert_eq!(status(&world, &account, "many-0229").await, "active");
@@ -87,7 +87,7 @@ async fn who_is_deleted_comes_back_as_before() {
     let all = [("q", "many-"), ("all", "true"), ("do", "delete")];
     let preview = visitor.post("/bulk", &all).await.says("Delete 3 users?").says("You can undo this.");
     let done = finish(&mut visitor, preview).await.says("3 users deleted");
-    visitor.get("/users?state=leaving").await.says("1 to 3 of 3").says(">Deleted<");
+    visitor.get("/users?state=leaving").await.says("1–3 of 3").says("off\">Deleted<");
     visitor.get("/users?state=disabled").await.says("No user matches all filters");
 
     let restored = finish(&mut visitor, done).await.says("3 users restored");
@@ -113,8 +113,8 @@ async fn a_new_password_is_demanded_and_the_link_comes_by_mail() {
     let ann = account.send(&client, 0, "POST", "/users", body).await.is(201).text("id");
     let mut visitor = Visitor::enter(&client, &account, &account.email).await;
     let chosen = [("user", ann.as_str()), ("do", "new-password")];
-    let preview = visitor.post("/bulk", &chosen).await.says("Demand a new password of 1 user?");
-    let done = finish(&mut visitor, preview).await.says("New password demanded of 1 user");
+    let preview = visitor.post("/bulk", &chosen).await.says("Force a password reset for 1 user?");
+    let done = finish(&mut visitor, preview).await.says("Password reset for 1 user");
     assert!(!done.text.contains(">Undo<"), "{}", done.text);
     account.sign_in(&client, 1, "ann", PASSWORD).await.is(401);
     let letter = eventually("a link", async || {
@@ -146,7 +146,7 @@ async fn who_is_refused_is_named_and_the_others_are_changed() {
     let preview = visitor.post("/bulk", &chosen).await.says("Disable 2 users?");
     // Whoever may do more than ben is not his to enable.
     let preview = preview.says("You cannot undo this for 1 user");
-    let done = finish(&mut visitor, preview).await.says("1 user disabled").says("<h2>Refused</h2>");
+    let done = finish(&mut visitor, preview).await.says("1 user disabled").says("<h2>Rejected</h2>");
     done.says("last administrator");
     assert_eq!(status(&own, &account, "carl").await, "disabled");
     assert_eq!(status(&own, &account, &account.root).await, "active");
@@ -167,12 +167,13 @@ async fn nobody_changes_themselves_the_root_user_or_who_may_do_more() {
     let mut visitor = Visitor::sign_in(&world, &account, "ben").await;
     let chosen = [&clerk.id, &boss.id, &carl.id, &account.root].map(|id| ("user", id.as_str()));
     let form: Vec<(&str, &str)> = chosen.into_iter().chain([("do", "enable")]).collect();
-    let preview = visitor.post("/bulk", &form).await.says("Enable 1 user?").says("1 user: that is you");
-    let preview = preview.says("1 user: the root user").says("1 user: you would need *");
+    let preview =
+        visitor.post("/bulk", &form).await.says("Enable 1 user?").says("1 user: you cannot change yourself");
+    let preview = preview.says("1 user: the root user").says("1 user: requires the permission *");
     finish(&mut visitor, preview).await.says("1 user enabled");
     assert_eq!(status(&world, &account, "ann").await, "disabled");
     assert_eq!(status(&world, &account, "carl").await, "active");
-    visitor.post("/bulk", &[("do", "disable")]).await.says("choose users first");
+    visitor.post("/bulk", &[("do", "disable")]).await.says("Select users first");
 }
 
 #[tokio::test]
@@ -184,17 +185,17 @@ async fn a_role_is_given_to_those_who_are_chosen() {
     let ben = account.user(&world, "ben", &["writer"]).await;
     let mut visitor = Visitor::sign_in(&world, &account, &account.email).await;
     let chosen = [("user", ann.id.as_str()), ("user", ben.id.as_str()), ("do", "add-role")];
-    let question = visitor.post("/bulk", &chosen).await.says("Which role?");
+    let question = visitor.post("/bulk", &chosen).await.says("Choose a role");
     let unknown = press(&mut visitor, &question, "/bulk", &[("with", "writter")]).await;
     let question = unknown.answers(422, "There is no role");
     let preview = press(&mut visitor, &question, "/bulk", &[("with", "writer")]).await;
-    let done = finish(&mut visitor, preview.says("Give 1 user the role writer?")).await;
+    let done = finish(&mut visitor, preview.says("Assign the role writer to 1 user?")).await;
     let may = async |user: &str| {
         let path = format!("/check?user={user}&permission=docs:write");
         account.ask(&world, 2, "GET", &path).await.is(200).json["allowed"].clone()
     };
     assert_eq!(may("ann").await, true);
-    finish(&mut visitor, done.says("Role writer given to 1 user")).await.says("taken from 1 user");
+    finish(&mut visitor, done.says("Role writer assigned to 1 user")).await.says("removed from 1 user");
     assert_eq!((may("ann").await, may("ben").await), (json!(false), json!(true)));
 }
 
@@ -224,7 +225,7 @@ async fn a_change_goes_on_when_the_leader_stops() {
     visitor.get("/users?q=many-&state=active").await.says("No user matches all filters");
     finish(&mut visitor, done.says("users disabled")).await.says("users enabled");
     visitor.get("/users?q=many-&state=disabled").await.says("No user matches all filters");
-    visitor.get("/users?q=many-").await.says("1 to 50 of 1,000");
+    visitor.get("/users?q=many-").await.says("1–50 of 1,000");
 }
 
 #[tokio::test]
@@ -237,10 +238,41 @@ async fn a_deleted_user_is_not_enabled_and_is_exported_as_deleted() {
     let preview = visitor.post("/bulk", &all("disable")).await;
     finish(&mut visitor, preview).await.says("2 users disabled");
     let gone = account.ask(&world, 0, "GET", "/users/many-0001").await.is(200).text("id");
-    visitor.post(&format!("/users/{gone}/delete"), &[]).await.says("this user can be restored");
+    visitor.post(&format!("/users/{gone}/delete"), &[]).await.says("can be restored for 7 days");
     let preview = visitor.post("/bulk", &all("enable")).await.says("Enable 1 user?").says("1 user: deleted");
     finish(&mut visitor, preview).await.says("1 user enabled");
     assert_eq!(status(&world, &account, "many-0001").await, "disabled");
     let exported = visitor.get("/users.csv?state=leaving").await.says("many-0001").says("deleted");
     assert!(!exported.text.contains("disabled"), "{}", exported.text);
+}
+
+#[tokio::test]
+async fn users_are_added_to_a_group_whose_members_are_sorted_by_name() {
+    let world = World::new();
+    let account = world.account().await;
+    fill(&world, &account, 60).await;
+    let sales = account.send(&world, 0, "POST", "/groups", json!({"name": "Sales"})).await.is(201).text("id");
+    let group = format!("/groups/{sales}");
+    let mut visitor = Visitor::sign_in(&world, &account, &account.email).await;
+    visitor.post(&format!("{group}/add"), &[("members", "many-0007")]).await.says("was added to");
+    let question =
+        visitor.post("/bulk", &[("all", "true"), ("do", "add-group")]).await.says("Choose a group");
+    press(&mut visitor, &question, "/bulk", &[("with", "Slaes")]).await.answers(422, "There is no group");
+    let preview = press(&mut visitor, &question, "/bulk", &[("with", &sales)]).await;
+    // A group grants nothing, so administrators may add themselves.
+    let done = finish(&mut visitor, preview.says("Add 60 users to").says("1 user: no change needed")).await;
+
+    let mut names = Vec::new();
+    for (query, range) in [("", "1–50 of 61"), ("?page=2", "51–61 of 61")] {
+        let page = visitor.get(&format!("{group}{query}")).await.says(range);
+        let removals = page.text.split("aria-label=\"Remove many-").skip(1);
+        names.extend(removals.map(|rest| rest[..4].parse::<usize>().unwrap()));
+    }
+    assert_eq!(names, (0..60).collect::<Vec<_>>());
+
+    finish(&mut visitor, done.says("60 users added to")).await.says("60 users removed from");
+    visitor.get(&group).await.says("1–1 of 1").says("Remove many-0007");
+    // The picker offers those who match and are not members yet.
+    let picker = visitor.get(&format!("{group}?find=many-000")).await.says("<bdi>many-0008</bdi> <small");
+    assert!(!picker.text.contains("<bdi>many-0007</bdi> <small") && !picker.text.contains("many-0010"));
 }

@@ -14,14 +14,14 @@ async fn a_check_says_by_which_role() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
     ada.get("/check").await.says("<label for=\"who\">");
-    ada.get("/check?who=annika&permission=orders:read").await.says("Yes.").says("/roles/clerk\"");
-    ada.get("/check?who=till&permission=orders:read").await.says("Yes.");
-    ada.get("/check?who=ben&permission=orders:read").await.says("No.");
+    ada.get("/check?who=annika&permission=orders:read").await.says("Allowed.").says("/roles/clerk\"");
+    ada.get("/check?who=till&permission=orders:read").await.says("Allowed.");
+    ada.get("/check?who=ben&permission=orders:read").await.says("Denied.");
     ada.get(&format!("/check?who={}&permission=anything", account.email)).await.says("is the root user");
     let page = ada.get("/check?permission=orders:read").await;
-    let page = page.says("2 users and service accounts may do orders:read");
+    let page = page.says("2 users and service accounts have orders:read");
     assert!(page.text.contains("<bdi>annika</bdi>") && page.text.contains("<bdi>till</bdi>"));
-    ada.get("/check?who=annika").await.says("<bdi>orders:*</bdi>");
+    ada.get("/check?who=annika").await.says("<code>orders:*</code>");
 
     let page = ada.get("/check?who=anikka&permission=orders:read").await;
     page.answers(422, "who=annika&#38;permission=orders%3Aread");

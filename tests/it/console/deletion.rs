@@ -28,10 +28,14 @@ async fn a_deleted_user_is_out_at_once_and_comes_back_with_one_click() {
     let ann = account.member(&world, "ann").await;
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let page = format!("/users/{}", ann.id);
-    admin.get(&page).await.says("Delete this user");
-    let deleted = admin.post(&format!("{page}/delete"), &[]).await.says("this user can be restored");
-    let deleted = deleted.says("Gone for good").says(">Restore<");
-    assert!(!deleted.text.contains("Nothing keeps this user"), "{}", deleted.text);
+    admin.get(&page).await.says("Delete user");
+    let deleted = admin.post(&format!("{page}/delete"), &[]).await.says("can be restored for 7 days");
+    let deleted = deleted.says("The deletion becomes permanent").says(">Restore<");
+    assert!(
+        deleted.text.contains("off\">Deleted<") && !deleted.text.contains("<b>Disabled</b>"),
+        "{}",
+        deleted.text
+    );
     let shown = account.ask(&world, 0, "GET", &format!("/users/{}", ann.id)).await.is(200).json;
     assert!(shown["deletion_due_at"].is_string(), "{shown}");
     for node in 0..3 {
@@ -43,13 +47,13 @@ async fn a_deleted_user_is_out_at_once_and_comes_back_with_one_click() {
     let invited = admin.post("/invitations/send", &[("emails", "ann@stories.test")]).await;
     invited.answers(422, "were deleted less than 7 days ago");
 
-    let restored = undo(&mut admin, &deleted).await.says("Restored").says("Delete this user");
+    let restored = undo(&mut admin, &deleted).await.says("was restored").says("Delete user");
     account.sign_in(&world, 0, "ann", PASSWORD).await.is(200);
-    undo(&mut admin, &restored).await.says("Gone for good");
+    undo(&mut admin, &restored).await.says("The deletion becomes permanent");
     // Programs keep users as they enable them.
     account.ask(&world, 2, "POST", "/users/ann/enable").await.is(200);
-    let kept = admin.get(&page).await.says("Delete this user");
-    assert!(!kept.text.contains("Gone for good"), "{}", kept.text);
+    let kept = admin.get(&page).await.says("Delete user");
+    assert!(!kept.text.contains("The deletion becomes permanent"), "{}", kept.text);
 }
 
 #[tokio::test]
@@ -60,12 +64,12 @@ async fn undo_lets_nobody_in_who_was_shut_out() {
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let page = format!("/users/{}", ann.id);
     let disabled = admin.post(&format!("{page}/disable"), &[]).await.says("All sessions have ended");
-    let deleted = admin.post(&format!("{page}/delete"), &[]).await.says("this user can be restored");
+    let deleted = admin.post(&format!("{page}/delete"), &[]).await.says("can be restored for 7 days");
     // Whoever had disabled her has not seen that.
-    undo(&mut admin, &disabled).await.answers(412, "Somebody has deleted this user since");
-    undo(&mut admin, &deleted).await.says("Restored, and still disabled").says("<b>Disabled</b>");
+    undo(&mut admin, &disabled).await.answers(412, "Someone has deleted this user");
+    undo(&mut admin, &deleted).await.says("restored, and is still disabled").says("<b>Disabled</b>");
     account.sign_in(&world, 0, "ann", PASSWORD).await.is(401);
-    admin.post(&format!("{page}/restore"), &[]).await.says("it was so already");
+    admin.post(&format!("{page}/restore"), &[]).await.says("No changes were needed");
 }
 
 #[tokio::test]
@@ -202,7 +206,7 @@ async fn after_7_days_the_leader_deletes() {
     let typed = [("login", account.email.as_str()), ("password", PASSWORD), ("keep", "yes")];
     let form: Vec<_> = fields.chain(typed).collect();
     admin.post(&format!("/oidc/{}/sign-in", account.id), &form).await.says("My account");
-    admin.post(&format!("/users/{}/delete", ann.id), &[]).await.says("Gone for good");
+    admin.post(&format!("/users/{}/delete", ann.id), &[]).await.says("The deletion becomes permanent");
 
     let status = async || {
         let found = account.sign_in(&client, 0, &account.email, PASSWORD).await.is(200).text("access_token");

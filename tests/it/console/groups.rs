@@ -16,28 +16,31 @@ async fn a_role_is_given_to_a_whole_group_and_taken_back_from_those_who_got_it()
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     let page = ada.post("/new-group", &[("name", "<b>Sales</b>")]).await.says("&#60;b&#62;Sales");
     let group = page.path.strip_prefix(&format!("/console/{}", account.id)).unwrap().to_owned();
-    ada.post("/new-group", &[("name", "<B>sales</B>")]).await.answers(422, "There is a group of that name");
+    ada.post("/new-group", &[("name", "<B>sales</B>")])
+        .await
+        .answers(422, "A group with this name already exists");
     ada.get("/groups").await.says("&#60;b&#62;Sales");
     let at = |verb: &str| format!("{group}/{verb}");
-    ada.post(&at("add"), &[("who", "ann")]).await.says("is in the group");
-    let added = ada.post(&at("add"), &[("who", "ben")]).await.says("is in the group");
+    ada.post(&at("add"), &[("members", "ann")]).await.says("was added to");
+    let added = ada.post(&at("add"), &[("who", "ben")]).await.says("was added to");
 
-    let page = ada.post(&at("add-role"), &[("role", "clerk")]).await.says("given to 1 member").says("2 of 2");
+    let page =
+        ada.post(&at("add-role"), &[("role", "clerk")]).await.says("assigned to 1 member").says("2 of 2");
     let before = [("role", page.field("role")), ("then", page.field("then"))];
     let before = before.each_ref().map(|(name, value)| (*name, value.as_str()));
     ada.post(&at("restore-role"), &before).await.says("1 of 2");
-    ada.post(&at("remove-role"), &[("role", "clerk")]).await.says("taken from 1 member");
+    ada.post(&at("remove-role"), &[("role", "clerk")]).await.says("removed from 1 member");
     ada.post(&at("add-role"), &[("role", "clrek")]).await.answers(422, "<bdi>clerk</bdi>");
 
     let revision = ada.get(&at("edit")).await.says("curl -X PATCH").field("revision");
     let change = |name| [("revision", revision.as_str()), ("name", name)];
-    ada.post(&at("edit"), &change("Sales")).await.says("The group is saved");
-    ada.post(&at("edit"), &change("Shop")).await.answers(412, "Save mine");
+    ada.post(&at("edit"), &change("Sales")).await.says("The group was saved");
+    ada.post(&at("edit"), &change("Shop")).await.answers(412, "Save my version");
     // Another name of the group says nothing of its members.
-    undo(&mut ada, &added).await.says("is no longer in the group");
-    ada.get(&at("delete")).await.says("Its members stay");
+    undo(&mut ada, &added).await.says("was removed from");
+    ada.get(&at("delete")).await.says("Its members are not deleted");
     ada.post(&at("delete"), &[]).await.says("was deleted");
-    ada.get(&group).await.answers(404, "There is no such group");
+    ada.get(&group).await.answers(404, "This group does not exist");
 }
 
 #[tokio::test]
@@ -47,7 +50,7 @@ async fn groups_are_for_those_who_may_see_them() {
     account.user(&world, "ben", &[]).await;
     let mut ben = Visitor::sign_in(&world, &account, "ben").await;
     assert!(!ben.get("/me").await.text.contains("/groups\""));
-    ben.get("/groups").await.answers(403, "You may not do this");
+    ben.get("/groups").await.answers(403, "Access denied");
     ben.post("/new-group", &[("name", "Mine")]).await.answers(403, "iam:groups:write");
 }
 
@@ -61,5 +64,5 @@ async fn no_group_is_taken_for_another() {
     account.send(&world, 1, "POST", "/groups", json!({"name": sales})).await.is(201);
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     let add = format!("/users/{}/add-group", ann.id);
-    ada.post(&add, &[("group", &sales)]).await.answers(422, "means two groups");
+    ada.post(&add, &[("group", &sales)]).await.answers(422, "matches two groups");
 }

@@ -6,10 +6,12 @@ use serde_json::json;
 use tokio::time::Duration;
 
 use super::Visitor;
+use super::user::undo;
 use crate::clock::Forward;
 use crate::harness::sending::send_mails_to;
 use crate::harness::{Account, OPENID_BASE, Own, PASSWORD, World, eventually};
 use crate::mailbox::Mailbox;
+use crate::openid::Browser;
 
 fn people(prefix: &str, count: usize) -> String {
     (0..count).map(|number| format!("{prefix}{number}@x.example")).collect::<Vec<_>>().join(" ")
@@ -55,8 +57,8 @@ async fn an_expired_invitation_is_listed_and_sent_again() {
     };
     assert_eq!(listed("").await, json!([]));
     let id = listed("?status=expired").await[0]["id"].as_str().unwrap().to_owned();
-    ada.get("/invitations").await.says("bo@x.example</bdi> <span class=\"tag\">Expired");
-    ada.post("/invitations/again", &[("invitation", &id)]).await.says("bo@x.example is invited");
+    ada.get("/invitations").await.says("bo@x.example</bdi>").says("warn\">Expired");
+    ada.post("/invitations/again", &[("invitation", &id)]).await.says("bo@x.example was invited");
     assert_eq!(
         (&listed("").await[0]["roles"], listed("?status=expired").await),
         (&json!(["editor"]), json!([]))
@@ -64,8 +66,25 @@ async fn an_expired_invitation_is_listed_and_sent_again() {
 
     // The fourth invitation in 15 minutes is skipped, and stays in the form.
     for _ in 0..2 {
-        ada.post("/invitations/send", &[("emails", "bo@x.example")]).await.says("is invited");
+        ada.post("/invitations/send", &[("emails", "bo@x.example")]).await.says("was invited");
     }
     let page = ada.post("/invitations/send", &[("emails", "bo@x.example, cy@x.example")]).await;
-    page.says("cy@x.example is invited. Skipped: bo@x.example.").says(">bo@x.example</textarea>");
+    page.says("cy@x.example was invited. Skipped: bo@x.example.").says(">bo@x.example</textarea>");
+}
+
+#[tokio::test]
+async fn an_invitation_has_the_chosen_language_also_after_an_undo() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let wrong = ada.post("/invitations/send", &[("emails", "bo"), ("language", "de")]).await;
+    wrong.answers(422, "lang=\"de\" selected");
+    let page = ada.post("/invitations/send", &[("emails", "bo@x.example"), ("language", "de")]).await;
+    let id = page.text.split("name=\"invitation\" value=\"").nth(1).unwrap().split('"').next().unwrap();
+    let revoked = ada.post("/invitations/withdraw", &[("invitation", id)]).await.says("was revoked");
+    let again = undo(&mut ada, &revoked).await.says("Pass on these links");
+    let link = again.text.split(&format!("id=\"link-1\">{OPENID_BASE}")).nth(1).unwrap();
+    let link = link.split('<').next().unwrap().replace("&#38;", "&");
+    let mut bo = Visitor { browser: Browser::new(&world), account: account.id.clone() };
+    bo.get(&link).await.says("<html lang=\"de\"");
 }

@@ -9,30 +9,30 @@ async fn who_loses_something_is_told_before_a_role_is_saved() {
     let account = world.account().await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     let new = [("name", "clerk"), ("permissions", "orders:read\r\norders:write")];
-    ada.post("/new-role", &new).await.says("The role clerk is there");
-    ada.post("/new-role", &new).await.answers(422, "There is a role of that name");
+    ada.post("/new-role", &new).await.says("The role clerk was created");
+    ada.post("/new-role", &new).await.answers(422, "A role with this name already exists");
     account.role(&world, "reader", &["orders:read"]).await;
     account.user(&world, "ann", &["clerk"]).await;
     account.user(&world, "ben", &["clerk", "reader"]).await;
 
     let revision = ada.get("/roles/clerk/edit").await.says("orders:write").field("revision");
     let change = [("revision", revision.as_str()), ("permissions", "orders:write")];
-    let page = ada.post("/roles/clerk/edit", &change).await.says("2 people have it.");
-    let page = page.says("1 loses <code>orders:read</code> altogether: <bdi>ann</bdi>");
+    let page = ada.post("/roles/clerk/edit", &change).await.says("2 users have this role.");
+    let page = page.says("1 loses <code>orders:read</code>: <bdi>ann</bdi>");
     ada.get("/roles/clerk").await.says("?permission=orders:read");
     let told = page.field("told");
     let page = ada.post("/roles/clerk/edit", &[&change[..], &[("told", told.as_str())]].concat()).await;
-    let page = page.says("The role clerk is saved");
+    let page = page.says("The role clerk was saved");
     assert!(!page.text.contains("?permission=orders:read"));
 
     let undo = page.field("revision");
     let page = ada.post("/roles/clerk/restore", &[("revision", &undo)]).await;
-    page.says("as it was before").says("?permission=orders:read");
+    page.says("was undone").says("?permission=orders:read");
     // Another change was made since: that one is not taken back.
     let late = ada.post("/roles/clerk/restore", &[("revision", &undo)]).await;
-    late.answers(412, "Somebody else has changed this").answers(412, "/roles/clerk\">Look at it");
+    late.answers(412, "Someone else has changed this").answers(412, "/roles/clerk\">View current state");
 
-    let page = ada.get("/roles/clerk/delete").await.says("2 lose <code>orders:write</code> altogether");
+    let page = ada.get("/roles/clerk/delete").await.says("2 lose <code>orders:write</code>");
     let revision = page.field("revision");
     ada.post("/roles/clerk/delete", &[("revision", &revision)]).await.says("The role clerk was deleted");
     ada.get("/roles/clerk").await.answers(404, "There is no role");
@@ -47,14 +47,14 @@ async fn two_who_edit_a_role_see_both_versions() {
     let mut eve = Visitor::sign_in(&world, &account, &account.email).await;
     let revision = ada.get("/roles/clerk/edit").await.field("revision");
     let change = |permissions| [("revision", revision.as_str()), ("permissions", permissions)];
-    eve.post("/roles/clerk/edit", &change("orders:read orders:list")).await.says("The role clerk is saved");
+    eve.post("/roles/clerk/edit", &change("orders:read orders:list")).await.says("The role clerk was saved");
     let page = ada.post("/roles/clerk/edit", &change("orders:read, orders:print")).await;
-    let page = page.answers(412, "Save mine");
+    let page = page.answers(412, "Save my version");
     let page = page.answers(412, "<code>orders:list</code> <span class=\"tag\">not in yours</span>");
     assert!(page.text.contains("orders:read, orders:print</textarea>"));
     let mine = [("revision", page.field("revision")), ("permissions", "orders:print".to_owned())];
     let mine = mine.each_ref().map(|(name, value)| (*name, value.as_str()));
-    let page = ada.post("/roles/clerk/edit", &mine).await.says("The role clerk is saved");
+    let page = ada.post("/roles/clerk/edit", &mine).await.says("The role clerk was saved");
     assert!(page.text.contains("orders:print") && !page.text.contains("orders:list"));
 }
 
@@ -67,24 +67,24 @@ async fn the_nearest_name_is_offered_for_a_misspelt_one() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
     let typed = [("name", "helper"), ("permissions", "iam:user:read")];
-    ada.post("/new-role", &typed).await.answers(422, "is no permission of Conclave. Is");
+    ada.post("/new-role", &typed).await.answers(422, "is not a built-in permission. Did you mean");
     let typed = [("name", "helper"), ("permissions", "orders:raed")];
-    let page = ada.post("/new-role", &typed).await.says("Is <code>orders:read</code> meant?");
+    let page = ada.post("/new-role", &typed).await.says("Did you mean <code>orders:read</code>?");
     let told = page.field("told");
     // Whoever means it sends it again.
     let page = ada.post("/new-role", &[&typed[..], &[("told", told.as_str())]].concat()).await;
-    page.says("The role helper is there");
+    page.says("The role helper was created");
 
     ada.get("/roles/clrek").await.answers(404, "clerk");
-    let page = ada.post("/roles/clerk/add", &[("who", "anikka")]).await.answers(422, "<bdi>annika</bdi>");
-    let meant = page.field("who");
-    let page = ada.post("/roles/clerk/add", &[("who", &meant)]).await.says("has the role clerk now");
-    let undo = [("who", page.field("who")), ("revision", page.field("revision"))];
+    let page = ada.post("/roles/clerk/add", &[("members", "anikka")]).await.answers(422, "<bdi>annika</bdi>");
+    let meant = page.field("members");
+    let page = ada.post("/roles/clerk/add", &[("members", &meant)]).await.says("clerk was assigned to");
+    let undo = [("members", page.field("members")), ("revision", page.field("revision"))];
     let undo = undo.each_ref().map(|(name, value)| (*name, value.as_str()));
-    ada.post("/roles/clerk/remove", &undo).await.says("no longer has the role clerk");
+    ada.post("/roles/clerk/remove", &undo).await.says("clerk was removed from");
     // Somebody gives it once more: the old page does not take that back.
-    ada.post("/roles/clerk/add", &[("who", "annika")]).await.says("has the role clerk now");
-    ada.post("/roles/clerk/remove", &undo).await.answers(412, "Somebody else has changed this");
+    ada.post("/roles/clerk/add", &[("members", "annika")]).await.says("clerk was assigned to");
+    ada.post("/roles/clerk/remove", &undo).await.answers(412, "Someone else has changed this");
 }
 
 #[tokio::test]
@@ -102,6 +102,6 @@ async fn roles_are_for_those_who_may_see_them() {
     let mut ben = Visitor::sign_in(&world, &account, "ben").await;
     assert!(!ben.get("/me").await.text.contains("/roles\""));
     for path in ["/roles", "/roles/auditor", "/roles/auditor/edit", "/roles/auditor/delete"] {
-        ben.get(path).await.answers(403, "You may not do this");
+        ben.get(path).await.answers(403, "Access denied");
     }
 }

@@ -1,6 +1,7 @@
 //! The page of one user, and what administrators do there.
 
 use super::{Page, Visitor};
+use crate::factors::Phone;
 use crate::harness::{PASSWORD, World};
 use crate::openid::hidden;
 
@@ -24,25 +25,26 @@ async fn who_cannot_sign_in_is_let_in_by_one_click() {
     let ann = account.user(&world, "ann", &[]).await;
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let page = format!("/users/{}", ann.id);
-    admin.get(&page).await.says("Nothing keeps this user from signing in");
+    admin.get(&page).await.says("<span class=\"state good\">Active</span>");
 
     for _ in 0..5 {
         account.sign_in(&world, 0, "ann", "wrong").await.is(401);
     }
     admin.get(&page).await.says("<b>Locked out</b> after 5 wrong passwords from 127.0.0.1");
-    admin.post(&format!("{page}/unlock"), &[]).await.says("Unlocked.");
+    admin.post(&format!("{page}/unlock"), &[]).await.says("The user was unlocked.");
     account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
 
     let disabled = admin.post(&format!("{page}/disable"), &[]).await;
     let disabled = disabled.says("All sessions have ended").says("<b>Disabled</b> by <bdi>Ada</bdi>");
     account.sign_in(&world, 2, "ann", PASSWORD).await.is(401);
-    undo(&mut admin, &disabled).await.says("Signing in works again");
+    undo(&mut admin, &disabled).await.says("can sign in again");
     account.sign_in(&world, 0, "ann", PASSWORD).await.is(200);
-    let session = admin.get(&page).await.says("/audit?address=127.0.0.1\"").field("session");
+    admin.get(&format!("{page}?tab=activity")).await.says("/audit?address=127.0.0.1\"");
+    let session = admin.get(&format!("{page}?tab=sessions")).await.says("from 127.0.0.1").field("session");
     let ended = admin.post(&format!("{page}/end-session"), &[("session", session.as_str())]).await;
-    ended.says("The session has ended").says("Signed in nowhere at the moment");
+    ended.says("The session was revoked").says("No active sessions");
     account.sign_in(&world, 0, "ann", PASSWORD).await.is(200);
-    admin.post(&format!("{page}/end-sessions"), &[]).await.says("Signed in nowhere at the moment");
+    admin.post(&format!("{page}/end-sessions"), &[]).await.says("No active sessions");
 }
 
 #[tokio::test]
@@ -60,7 +62,7 @@ async fn two_who_edit_a_user_see_both_versions() {
     other.post(&edit, &names("Olu", revision)).await.says("Saved.");
     let stale = one.post(&edit, &names("Anna", revision)).await;
     assert_eq!(stale.status, 422);
-    for shown in ["Save mine", "<bdi>Olu</bdi>", "<bdi>Anna</bdi>"] {
+    for shown in ["Save my version", "<bdi>Olu</bdi>", "<bdi>Anna</bdi>"] {
         assert!(stale.text.contains(shown), "{shown}: {}", stale.text);
     }
     let newest = between(&stale.text, "name=\"revision\" value=\"");
@@ -68,7 +70,11 @@ async fn two_who_edit_a_user_see_both_versions() {
     undo(&mut one, &saved).await.says("<h1><bdi>Olu</bdi></h1>");
 
     let taken = one.post(&edit, &[("name", "ann"), ("email", account.email.as_str())]).await;
-    assert!(taken.status == 422 && taken.text.contains("Another user has this address"), "{}", taken.text);
+    assert!(
+        taken.status == 422 && taken.text.contains("Another user has this email address"),
+        "{}",
+        taken.text
+    );
 }
 
 #[tokio::test]
@@ -84,15 +90,16 @@ async fn roles_are_given_one_by_one_or_as_a_colleague_has_them() {
 
     let unknown = admin.post(&format!("{page}/add-role"), &[("role", "clrk")]).await;
     assert!(unknown.status == 422 && unknown.text.contains("Did you mean"), "{}", unknown.text);
-    let added = admin.post(&format!("{page}/add-role"), &[("role", "clerk")]).await.says("clerk was added");
+    let added =
+        admin.post(&format!("{page}/add-role"), &[("role", "clerk")]).await.says("clerk was assigned");
     undo(&mut admin, &added).await.says("clerk was removed");
-    admin.get(&asked).await.says("No: none of the roles gives it");
+    admin.get(&asked).await.says("No role grants it");
 
     let same = admin.post(&format!("{page}/same-roles"), &[("colleague", "ben")]).await;
-    let same = same.says("The roles are those of");
-    admin.get(&asked).await.says("Yes, by clerk");
-    undo(&mut admin, &same).await.says("The roles are as they were before");
-    admin.get(&asked).await.says("No: none of the roles gives it");
+    let same = same.says("has the same roles as");
+    admin.get(&asked).await.says("Granted by clerk");
+    undo(&mut admin, &same).await.says("The previous roles were restored");
+    admin.get(&asked).await.says("No role grants it");
 }
 
 #[tokio::test]
@@ -102,11 +109,11 @@ async fn a_user_is_deleted_at_once_by_the_typed_name_alone() {
     let ann = account.user(&world, "ann", &[]).await;
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let delete = format!("/users/{}/delete-now", ann.id);
-    admin.get(&delete).await.says("Nothing brings the user back");
+    admin.get(&delete).await.says("This cannot be undone");
     let refused = admin.post(&delete, &[("name", "anna")]).await;
     assert!(refused.status == 422 && refused.text.contains("Nothing was deleted"), "{}", refused.text);
     account.sign_in(&world, 0, "ann", PASSWORD).await.is(200);
-    admin.post(&delete, &[("name", "Ann")]).await.says("Deleted.");
+    admin.post(&delete, &[("name", "Ann")]).await.says("was deleted permanently");
     account.sign_in(&world, 1, "ann", PASSWORD).await.is(401);
     assert_eq!(admin.get(&format!("/users/{}", ann.id)).await.status, 404);
 }
@@ -122,13 +129,20 @@ async fn who_may_only_read_has_no_buttons_and_others_see_nothing() {
 
     let mut reader = Visitor::sign_in(&world, &account, "ann").await;
     let shown = reader.get(&page).await.says("<h1><bdi>ben</bdi></h1>");
-    for verb in ["disable", "add-role", "end-sessions", "delete", "edit"] {
+    for verb in ["disable", "add-role", "end-sessions", "delete", "edit", "password"] {
         assert!(!shown.text.contains(&format!("{}/{verb}\"", ben.id)), "{verb}");
     }
     for form in ["disable", "delete", "add-role"] {
         let refused = reader.post(&format!("{page}/{form}"), &[("name", "ben"), ("role", "reader")]).await;
         assert_eq!(refused.status, 403, "{form}: {}", refused.text);
     }
+
+    reader.get(&format!("{page}?tab=sessions")).await.answers(403, "iam:sessions:read");
+    reader.get(&format!("{page}?tab=activity")).await.answers(403, "iam:audit:read");
+    reader
+        .post(&format!("{page}/password"), &[("new_password", PASSWORD)])
+        .await
+        .answers(403, "iam:users:write");
 
     let mut stranger = Visitor::sign_in(&world, &account, "ben").await;
     assert_eq!(stranger.get(&format!("/users/{}", ann.id)).await.status, 403);
@@ -151,4 +165,32 @@ async fn the_same_form_about_another_user_is_another_request() {
         let found = account.ask(&world, 1, "GET", &format!("/users/{name}")).await.is(200);
         assert_eq!(found.text("status"), "disabled");
     }
+}
+
+#[tokio::test]
+async fn an_administrator_sets_a_password_and_renames_a_factor() {
+    let world = World::new();
+    let account = world.account().await;
+    let (ann, ben) = (account.user(&world, "ann", &[]).await, account.user(&world, "ben", &[]).await);
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+    let form = format!("/users/{}/password", ann.id);
+    admin.get(&format!("/users/{}?tab=security", ann.id)).await.says(&form).says("No MFA");
+    admin.post(&form, &[]).await.answers(422, "Enter a password");
+    admin.post(&form, &[("new_password", "short")]).await.answers(422, "A password has at least");
+    let new = "another horse without any battery";
+    admin.post(&form, &[("new_password", new)]).await.says("The password was set");
+    world.get(1, account.at("/users/me")).by(&ann.token).await.is(401);
+    account.sign_in(&world, 2, "ann", new).await.is(200);
+    admin
+        .post(&format!("/users/{}/password", account.root), &[("new_password", new)])
+        .await
+        .answers(400, "My account");
+
+    Phone::enrol(&world, &account, &ben.token).await;
+    let page = admin.get(&format!("/users/{}?tab=security", ben.id)).await;
+    let (factor, form) =
+        (between(&page.text, "rename-factor?factor="), format!("/users/{}/rename-factor", ben.id));
+    admin.get(&format!("{form}?factor={factor}")).await.says("Rename factor");
+    admin.post(&form, &[("factor", factor)]).await.answers(422, "1 to 200 characters");
+    admin.post(&form, &[("factor", factor), ("label", "Work phone")]).await.says("<bdi>Work phone</bdi>");
 }

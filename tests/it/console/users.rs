@@ -1,8 +1,9 @@
-//! Finding, making and inviting users.
+//! Finding, creating and inviting users.
 
 use serde_json::json;
 
 use super::Visitor;
+use super::bulk::HASH;
 use crate::factors::Phone;
 use crate::harness::{OPENID_BASE, PASSWORD, World};
 
@@ -22,8 +23,8 @@ async fn a_user_is_found_by_any_part_of_a_name_and_by_what_logs_say() {
     let page = visitor.get("/search?q=OV%C3%81K").await.says(&format!("/users/{ben}\""));
     assert!(!page.text.contains("<b>Nov"), "{}", page.text);
     visitor.get(&format!("/search?q={}", ann.session)).await.says("<bdi>ann</bdi>").says("Session");
-    visitor.get(&format!("/search?q=user/{ben}")).await.says("Everything about");
-    let from = visitor.get("/search?q=198.51.100.7").await.says("Everything from 198.51.100.7");
+    visitor.get(&format!("/search?q=user/{ben}")).await.says("Events about");
+    let from = visitor.get("/search?q=198.51.100.7").await.says("Events from 198.51.100.7");
     assert!(from.text.contains("/audit?address=198.51.100.7"), "{}", from.text);
     visitor.get("/search?q=nobody").await.says("No results");
     account.send(&world, 1, "POST", "/groups", json!({"name": "Payroll"})).await.is(201);
@@ -33,7 +34,7 @@ async fn a_user_is_found_by_any_part_of_a_name_and_by_what_logs_say() {
     let found = visitor.get(&format!("/search?q=client/{client}")).await.says("<bdi>Pay slips</bdi>");
     found.says(&format!("/audit?about=client%2F{client}\""));
 
-    let list = visitor.get("/users").await.says("1 to 3 of 3").says("ben.novak@example.com");
+    let list = visitor.get("/users").await.says("1–3 of 3").says("ben.novak@example.com");
     assert!(list.text.len() < 30_000);
     for (filter, has_ann, has_ben) in [
         ("q=novak", false, true),
@@ -129,7 +130,7 @@ async fn who_waits_for_approval_is_counted_and_listed() {
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let list = "/users?state=waiting";
     admin.get("").await.says("1 person waits").says(list);
-    admin.get(list).await.says("1 to 1 of 1").says(&format!("users/{joan}\""));
+    admin.get(list).await.says("1–1 of 1").says(&format!("users/{joan}\""));
 }
 
 #[tokio::test]
@@ -139,19 +140,22 @@ async fn a_new_user_is_made_once_nothing_is_wrong_with_the_form() {
     account.role(&world, "writer", &["docs:write"]).await;
     account.user(&world, "ann", &["writer"]).await;
     let mut visitor = Visitor::sign_in(&world, &account, &account.email).await;
-    let once = visitor.get("/new-user").await.says("<h1>New user</h1>").field("once");
+    let once = visitor.get("/new-user").await.says("<h1>Create user</h1>").field("once");
     let typed = |name, like, password| {
         let (once, bob) = (("once", once.as_str()), ("first_name", "Bob"));
         [once, bob, ("name", name), ("like", like), ("password", password)]
     };
     let taken = visitor.post("/new-user", &typed("ann", "ann", PASSWORD)).await;
-    taken.answers(422, "Another user has this name.");
-    visitor.post("/new-user", &typed("bob", "anm", PASSWORD)).await.answers(422, "Is “");
+    taken.answers(422, "Another user has this username.");
+    visitor.post("/new-user", &typed("bob", "anm", PASSWORD)).await.answers(422, "Did you mean “");
     let short = visitor.post("/new-user", &typed("bob", "ann", "short")).await;
     let short = short.answers(422, "The password must have at least");
     assert!(short.text.contains("value=\"bob\"") && !short.text.contains("value=\"short\""));
     for _ in 0..2 {
-        visitor.post("/new-user", &typed("bob", "ann", PASSWORD)).await.says("Bob can sign in now.");
+        visitor
+            .post("/new-user", &typed("bob", "ann", PASSWORD))
+            .await
+            .says("was created and can sign in now.");
     }
     let bob = account.member(&world, "bob").await;
     let check = account.at("/check?permission=docs:write");
@@ -164,23 +168,23 @@ async fn people_are_invited_as_their_addresses_are_pasted() {
     let account = world.account().await;
     account.role(&world, "writer", &["docs:write"]).await;
     let mut visitor = Visitor::sign_in(&world, &account, &account.email).await;
-    visitor.get("/users").await.says("/invitations\">Invite</a>");
-    let page = visitor.get("/invitations").await.says("Nobody is invited at the moment");
-    let once = page.field("once");
-    let typed = |emails| [("once", once.as_str()), ("emails", emails), ("role", "writer")];
+    visitor.get("/users").await.says("Invite users</a>");
+    let page = visitor.get("/invitations").await.says("No pending invitations");
+    let once = page.says("No SMTP server is configured").says("Create invitation links").field("once");
+    let typed = |emails| [("once", once.as_str()), ("emails", emails), ("roles", "writer")];
     let wrong = visitor.post("/invitations/send", &typed("ann@x.example, bob")).await;
     wrong.answers(422, "Not an email address: bob.").answers(422, "ann@x.example, bob</textarea>");
     let taken = visitor.post("/invitations/send", &typed(&account.email)).await;
     taken.answers(422, "These already belong to users");
 
     let people = "Ann Lee <ann@x.example>;\r\n\"Bob\" <bob@x.example>";
-    let page = visitor.post("/invitations/send", &typed(people)).await.says("Hand on these links");
+    let page = visitor.post("/invitations/send", &typed(people)).await.says("Pass on these links");
     assert_eq!(page.text.matches(&format!("{OPENID_BASE}/oidc/")).count(), 2, "{}", page.text);
-    let page = visitor.get("/invitations").await.says("ann@x.example").says("invited by");
+    let page = visitor.get("/invitations").await.says("ann@x.example").says("Invited by");
     assert!(!page.text.contains("/link?t="), "links are shown once");
     let id = page.text.split("name=\"invitation\" value=\"").nth(1).unwrap().split('"').next().unwrap();
     let withdrawn = visitor.post("/invitations/withdraw", &[("invitation", id)]).await;
-    withdrawn.says("ann@x.example is no longer invited");
+    withdrawn.says("The invitation of ann@x.example was revoked");
     let left = account.ask(&world, 1, "GET", "/invitations").await.is(200);
     assert_eq!((left.items().len(), &left.items()[0]["email"]), (1, &json!("bob@x.example")));
 }
@@ -203,4 +207,50 @@ async fn whoever_may_not_read_users_neither_sees_nor_changes_them() {
     // Nor is it said which roles there are.
     let form = [("do", "add-role"), ("with", "reader"), ("all", "true")];
     visitor.post("/bulk/run", &form).await.answers(403, "Missing permission: iam:users:");
+}
+
+#[tokio::test]
+async fn a_new_user_gets_a_language_and_may_bring_a_password_hash() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "writer", &["docs:write"]).await;
+    let mut visitor = Visitor::sign_in(&world, &account, &account.email).await;
+    visitor.get("/new-user").await.says("<option value=\"ja\"");
+    let typed = [("name", "ann"), ("language", "ja"), ("roles", "writer"), ("password_hash", "$2b$secret")];
+    let page = visitor.post("/new-user", &typed).await.answers(422, "Invalid hash");
+    let page = page.answers(422, "lang=\"ja\" selected").answers(422, "value=\"writer\" checked");
+    assert!(!page.text.contains("$2b$secret"));
+    let both = [("name", "ann"), ("password", PASSWORD), ("password_hash", HASH)];
+    visitor.post("/new-user", &both).await.answers(422, "not both");
+    let unknown = [("name", "ann"), ("password", PASSWORD), ("language", "xx")];
+    visitor.post("/new-user", &unknown).await.answers(400, "language");
+
+    visitor
+        .post("/new-user", &[typed[0], typed[1], typed[2], ("password_hash", HASH)])
+        .await
+        .says("was created");
+    assert_eq!(account.ask(&world, 1, "GET", "/users/ann").await.is(200).json["language"], "ja");
+    visitor.get("/users?role=writer").await.says("<bdi>ann</bdi>");
+}
+
+#[tokio::test]
+async fn a_filter_keeps_the_others_and_the_one_by_group_requires_its_permission() {
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "reader", &["iam:users:read"]).await;
+    let ann = account.user(&world, "ann", &["reader"]).await;
+    let sales = account.send(&world, 0, "POST", "/groups", json!({"name": "Sales"})).await.is(201).text("id");
+    account.ask(&world, 1, "PUT", &format!("/groups/{sales}/members/users/ann")).await;
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+    let page = admin.get(&format!("/users?group={sales}")).await.says("1–1 of 1").says("2 in total");
+    let page = page.says(&format!("users/{}\"", ann.id)).says("Group: <bdi>Sales</bdi>");
+    page.says(&format!("href=\"users?group={sales}&#38;state=locked\""));
+
+    let mut reader = Visitor::sign_in(&world, &account, "ann").await;
+    assert!(!reader.get("/users").await.says("1–2 of 2").text.contains("Sales"));
+    for path in ["/users", "/users.csv"] {
+        reader.get(&format!("{path}?group={sales}")).await.answers(403, "iam:groups:read");
+    }
+    let export = [("group", sales.as_str()), ("all", "true"), ("do", "disable")];
+    reader.post("/bulk", &export).await.answers(403, "iam:groups:read");
 }

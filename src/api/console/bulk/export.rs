@@ -44,7 +44,9 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Exports all users that match the filters.
 pub(super) async fn all(page: &Page<'_>) -> Answer {
-    let filter = page.call.query::<Filters>()?.filter(page.now())?;
+    let filters: Filters = page.call.query()?;
+    filters.authorize(page)?;
+    let filter = filters.filter(page.now())?;
     let reading = page.begin_long_read()?;
     let (to, parts) = mpsc::channel(4);
     let (app, caller) = (Arc::clone(page.app), page.caller.clone());
@@ -53,9 +55,9 @@ pub(super) async fn all(page: &Page<'_>) -> Answer {
         // A stalled download must not block another one.
         drop(reading);
         if let Err(failure) = sent {
-            tracing::warn!(%failure, "an export of users broke off");
+            tracing::warn!(%failure, "an export of users was interrupted");
             // Otherwise the incomplete file would look complete.
-            drop(to.send(Err(io::Error::other("the export broke off"))).await);
+            drop(to.send(Err(io::Error::other("the export was interrupted"))).await);
         }
     });
     Ok(as_file(stream::reply(CSV, parts)))

@@ -1,5 +1,6 @@
 //! Texts for a change of many users: its name, its effect, and the reasons why users are skipped.
 
+use crate::api::console::members::quoted;
 use crate::api::console::numbers::grouped;
 use crate::app::console::bulk::{Change, Why};
 use crate::domain::Rejection;
@@ -17,10 +18,12 @@ pub(super) fn question(change: &Change, count: usize, is_partial: bool) -> Strin
         Change::Disable => format!("Disable {whom}?"),
         Change::Delete => format!("Delete {whom}?"),
         Change::Restore => format!("Restore {whom}?"),
-        Change::Assign(role) => format!("Give {whom} the role {role}?"),
-        Change::Unassign(role) => format!("Take the role {role} from {whom}?"),
+        Change::Assign(role) => format!("Assign the role {role} to {whom}?"),
+        Change::Unassign(role) => format!("Remove the role {role} from {whom}?"),
+        Change::Join(group) => format!("Add {whom} to {}?", quoted(group.name.as_str())),
+        Change::Leave(group) => format!("Remove {whom} from {}?", quoted(group.name.as_str())),
         Change::EndSessions => format!("Sign {whom} out everywhere?"),
-        Change::NewPassword => format!("Demand a new password of {whom}?"),
+        Change::NewPassword => format!("Force a password reset for {whom}?"),
     }
 }
 
@@ -31,10 +34,12 @@ pub(super) fn kind(change: &Change) -> String {
         Change::Disable => "Disabling users".to_owned(),
         Change::Delete => "Deleting users".to_owned(),
         Change::Restore => "Restoring users".to_owned(),
-        Change::Assign(role) => format!("Giving the role {role}"),
-        Change::Unassign(role) => format!("Taking the role {role}"),
+        Change::Assign(role) => format!("Assigning the role {role}"),
+        Change::Unassign(role) => format!("Removing the role {role}"),
+        Change::Join(group) => format!("Adding users to {}", quoted(group.name.as_str())),
+        Change::Leave(group) => format!("Removing users from {}", quoted(group.name.as_str())),
         Change::EndSessions => "Signing users out".to_owned(),
-        Change::NewPassword => "Demanding new passwords".to_owned(),
+        Change::NewPassword => "Resetting passwords".to_owned(),
     }
 }
 
@@ -46,10 +51,12 @@ pub(super) fn result(change: &Change, count: usize) -> String {
         Change::Disable => format!("{whom} disabled"),
         Change::Delete => format!("{whom} deleted"),
         Change::Restore => format!("{whom} restored"),
-        Change::Assign(role) => format!("Role {role} given to {whom}"),
-        Change::Unassign(role) => format!("Role {role} taken from {whom}"),
+        Change::Assign(role) => format!("Role {role} assigned to {whom}"),
+        Change::Unassign(role) => format!("Role {role} removed from {whom}"),
+        Change::Join(group) => format!("{whom} added to {}", quoted(group.name.as_str())),
+        Change::Leave(group) => format!("{whom} removed from {}", quoted(group.name.as_str())),
         Change::EndSessions => format!("{whom} signed out everywhere"),
-        Change::NewPassword => format!("New password demanded of {whom}"),
+        Change::NewPassword => format!("Password reset for {whom}"),
     }
 }
 
@@ -57,17 +64,23 @@ pub(super) fn result(change: &Change, count: usize) -> String {
 pub(super) fn warning(change: &Change, lasting: usize) -> String {
     let effect = match change {
         Change::Enable => "They can sign in again.",
-        Change::Disable => "They cannot sign in, and their sessions end for good.",
+        Change::Disable => "They cannot sign in, and their sessions are revoked.",
         Change::Delete => {
-            "They cannot sign in, and their sessions end for good. After 7 days nothing is left of them."
+            "They cannot sign in, and their sessions are revoked. After 7 days, they are deleted permanently."
         }
-        Change::Restore => "They are as they were before they were deleted, but signed out.",
-        Change::Assign(_) => "They may do all that the role allows, at once.",
-        Change::Unassign(_) => "They lose what no other role gives them, at once.",
-        Change::EndSessions => "They have to sign in again, everywhere. Ended sessions stay ended.",
+        Change::Restore => {
+            "They get back the status, roles and groups that they had, and must sign in again."
+        }
+        Change::Assign(_) => "They get the permissions of the role at once.",
+        Change::Unassign(_) => "They lose the permissions that no other role grants them, at once.",
+        Change::Join(_) => "They become members of the group. Their roles do not change.",
+        Change::Leave(_) => "They are no longer members of the group. Their roles do not change.",
+        Change::EndSessions => {
+            "All their sessions are revoked, and they must sign in again. This cannot be undone."
+        }
         Change::NewPassword => {
-            "Their passwords stop working, and their sessions end. Each gets a mail with a link for a new \
-             one. Nothing brings the old ones back."
+            "Their passwords stop working, and their sessions are revoked. Each user gets an email with a link to set a \
+             new password. This cannot be undone."
         }
     };
     match (change.opposite(), lasting) {
@@ -75,7 +88,7 @@ pub(super) fn warning(change: &Change, lasting: usize) -> String {
         (Some(_), 0) => format!("{effect} You can undo this."),
         (Some(_), _) => {
             let whom = users(lasting);
-            format!("{effect} You cannot undo this for {whom}: it would give them more than you may do.")
+            format!("{effect} You cannot undo this for {whom}: they have permissions that you lack.")
         }
     }
 }
@@ -83,13 +96,13 @@ pub(super) fn warning(change: &Change, lasting: usize) -> String {
 /// How many users are skipped, and why.
 pub(super) fn why_not(why: &Why, count: usize) -> String {
     let reason = match why {
-        Why::Yourself => "that is you".to_owned(),
-        Why::Root => "the root user only changes by itself".to_owned(),
-        Why::AlreadySo => "it is so already".to_owned(),
-        Why::Deleted => "deleted, and only \"Restore\" undoes that".to_owned(),
-        Why::ChangedSince => "changed again since".to_owned(),
-        Why::NoMail => "a mail with a link would not reach them".to_owned(),
-        Why::Forbidden(needed) => format!("you would need {needed}"),
+        Why::Yourself => "you cannot change yourself here".to_owned(),
+        Why::Root => "the root user cannot be changed here".to_owned(),
+        Why::AlreadySo => "no change needed".to_owned(),
+        Why::Deleted => "deleted, use \"Restore\" instead".to_owned(),
+        Why::ChangedSince => "changed again in the meantime".to_owned(),
+        Why::NoMail => "disabled, or without an email address".to_owned(),
+        Why::Forbidden(needed) => format!("requires the permission {needed}"),
     };
     format!("{}: {reason}", users(count))
 }
@@ -114,7 +127,7 @@ mod tests {
         assert_eq!(question(&Change::Disable, 1, false), "Disable 1 user?");
         assert_eq!(question(&Change::EndSessions, 4_213, true), "Sign more than 4,213 users out everywhere?");
         assert_eq!(result(&Change::Enable, 12), "12 users enabled");
-        assert_eq!(why_not(&Why::AlreadySo, 1), "1 user: it is so already");
+        assert_eq!(why_not(&Why::AlreadySo, 1), "1 user: no change needed");
         assert_eq!(warning(&Change::Enable, 0), "They can sign in again. You can undo this.");
         assert_eq!((text_of(1_200, 4_213).as_str(), text_of(3, 0).as_str()), ("1,200 of 4,213", "3"));
     }

@@ -40,12 +40,12 @@ struct GroupInput {
 }
 
 const BAD_NAME: &str = "A name has 1 to 200 characters, none of them invisible.";
-const TAKEN: &str = "There is a group of that name.";
-const BAD_DESCRIPTION: &str = "At most 200 characters, in one line.";
+const TAKEN: &str = "A group with this name already exists.";
+const BAD_DESCRIPTION: &str = "Use at most 200 characters, on one line.";
 
 impl GroupForm {
     fn new(page: &Page<'_>, group: Option<GroupId>, input: GroupInput) -> Result<Self, Problem> {
-        let title = if group.is_some() { "Edit group" } else { "New group" };
+        let title = if group.is_some() { "Edit group" } else { "Create group" };
         Ok(Self {
             frame: Frame::new(page, Section::Groups, title)?,
             here: page.call.path(),
@@ -103,7 +103,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     let mut form = GroupForm::new(page, None, page.form()?)?;
     let Some((name, description)) = form.validate() else { return page.invalid(&form) };
     let id = GroupId::new(page.app.draw_id(&request)?);
-    let message = format!("The group {} is there. Add its members.", quoted(name.as_str()));
+    let message = format!("The group {} was created.", quoted(name.as_str()));
     let new = NewGroup { id, name, description: Some(description) };
     let action = Action::Group(GroupCommand::Create(new));
     match page.submit(&request, action).await {
@@ -135,7 +135,7 @@ fn saved(page: &Page<'_>, group: GroupId, saved: &Done) -> Answer {
     let path = page_of(page, group);
     let is_changed = saved.reply != Reply::Changed(false);
     let undo = is_changed.then(|| undo_of(saved, format!("{path}/restore")));
-    page.done(&path, if is_changed { "The group is saved." } else { "Nothing was changed." }, undo)
+    page.done(&path, if is_changed { "The group was saved." } else { "Nothing was changed." }, undo)
 }
 
 /// Undoes the change of this revision.
@@ -147,14 +147,14 @@ pub(super) async fn restore(page: &Page<'_>) -> Answer {
     let changes = GroupChanges { name: Some(name), description: Some(description) };
     let action = Action::Group(GroupCommand::Update { group, changes });
     page.execute_if(Resource::Group(group), change.revision, action).await?;
-    page.done(&page_of(page, group), "The group is as it was before.", None)
+    page.done(&page_of(page, group), "The change was undone.", None)
 }
 
 pub(super) async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let stored = existing(&page.permit()?, page.call)?;
     let question = format!("Delete the group {}?", quoted(stored.value.name.as_str()));
     let frame = Frame::new(page, Section::Groups, question)?;
-    let text = "Its members stay, and keep their roles. Applications no longer find the group.";
+    let text = "Its members are not deleted, and keep their roles. Applications that look up the group will no longer find it.";
     let group = stored.value.id;
     let same = by_api(&frame, "DELETE", &format!("groups/{group}"));
     ask_first(page, frame, text, "Delete group", page_of(page, group), same)

@@ -42,7 +42,7 @@ const showTimes = (root) => {
 // Tells users of screen readers what a list contains now. An open dialog has its own element for that, which is the
 // last.
 const tell = (list) => {
-  const rows = `Rows: ${list.querySelectorAll("tbody tr").length}.`;
+  const rows = `Rows: ${list.querySelectorAll("tbody tr, .list > li").length}.`;
   const said = [list.querySelector(".empty")?.textContent ?? rows, list.querySelector(".pager span")?.textContent];
   [...document.querySelectorAll("[data-told]")].at(-1).textContent = said.join(" ");
 };
@@ -92,6 +92,9 @@ const replace = async (id, address, isNew) => {
     part.tabIndex = -1;
   }
   (next ?? part).focus({ preventScroll: true });
+  if (next !== field && next?.type === "search") {
+    next.setSelectionRange(next.value.length, next.value.length);
+  }
   if (isNew) {
     history.pushState({ part: id }, "", address);
     current = here();
@@ -120,7 +123,7 @@ const ask = async (address) => {
     asked += 1;
     dialog.remove();
   });
-  document.querySelector("dialog")?.close();
+  document.querySelector("dialog[open]")?.close();
   document.body.append(dialog);
   dialog.showModal();
   // Does not focus the button of an irreversible command.
@@ -129,7 +132,7 @@ const ask = async (address) => {
 
 // data-dialog: a link to a question, which opens as a dialog above this page.
 document.addEventListener("click", (event) => {
-  const link = event.target.closest("a[data-part], a[data-dialog], dialog .actions a");
+  const link = event.target.closest("a[data-part], a[data-dialog], dialog[open] .actions a");
   if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.button !== 0) {
     return;
   }
@@ -244,6 +247,29 @@ document.addEventListener("change", (event) => {
   for (const shown of form?.querySelectorAll("[data-selected]") ?? []) {
     shown.textContent = `${form.querySelectorAll("tbody input[type=checkbox]:checked").length} selected`;
   }
+});
+
+// data-picks="ID": a field that narrows the buttons of a picker. A list with data-search="URL" asks the server.
+let typing;
+document.addEventListener("input", ({ target }) => {
+  const list = document.getElementById(target.dataset.picks);
+  if (!list) {
+    return;
+  }
+  const text = target.value.trim().toLowerCase();
+  if (!list.dataset.search) {
+    for (const pick of list.querySelectorAll("button")) {
+      pick.hidden = !pick.textContent.toLowerCase().includes(text);
+    }
+    return;
+  }
+  clearTimeout(typing);
+  typing = setTimeout(async () => {
+    const found = (await loadLast(list.dataset.search + encodeURIComponent(text)))?.getElementById(list.id);
+    if (found) {
+      list.replaceChildren(...found.childNodes);
+    }
+  }, 200);
 });
 
 // data-copy="ID": copies the text of an element.

@@ -1,4 +1,4 @@
-//! The form of a role. Before it saves, it shows who gains or loses which permission, and which permission may be misspelt.
+//! The form of a role. Before it saves, it shows who gains or loses which permission, and which permission may be misspelled.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ use crate::http::problem::Problem;
 #[template(path = "role_form.html", config = "src/api/console/pages/askama.toml")]
 struct RoleForm {
     frame: Frame,
-    /// The address of this page.
+    /// The URL of this page.
     here: String,
     back: String,
     back_label: String,
@@ -84,7 +84,7 @@ impl RoleForm {
             (format!("Edit {role}"), format!("{path}/edit"), path, role.to_string())
         } else {
             let back = format!("{console}/roles");
-            ("New role".to_owned(), format!("{console}/new-role"), back, "Roles".to_owned())
+            ("Create role".to_owned(), format!("{console}/new-role"), back, "Roles".to_owned())
         };
         let permit = page.current_permit::<ReadRoles>()?;
         Ok(Self {
@@ -104,7 +104,7 @@ impl RoleForm {
 
     /// The new values of the role, if all fields are valid. Permissions that the role already has are always valid.
     fn validate(&mut self, had: &BTreeSet<Permission>) -> Option<RoleContent> {
-        let rule = "At most 200 characters, in one line.";
+        let rule = "Use at most 200 characters, on one line.";
         let description = Label::parse(self.input.description.trim()).map_err(|_| rule);
         let description = self.errors.check("description", description);
         let permissions = self.errors.check("permissions", permissions(&self.input.permissions, had));
@@ -166,8 +166,7 @@ fn permissions(text: &str, had: &BTreeSet<Permission>) -> Result<BTreeSet<Permis
     for word in text.split([',', ';']).flat_map(str::split_whitespace) {
         let parsed = Permission::parse(word).map_err(|_| {
             format!(
-                "{} is no permission. One has ASCII letters, digits and _ - . : / only; at the end, :* stands for all \
-                 that begin so.",
+                "{} is not a valid permission. Use ASCII letters, digits and _ - . : / only, and :* at the end as a wildcard.",
                 quoted(word)
             )
         });
@@ -175,7 +174,7 @@ fn permissions(text: &str, had: &BTreeSet<Permission>) -> Result<BTreeSet<Permis
     }
     if let Some((unknown, nearest)) = misspelt(given.difference(had)) {
         let (unknown, nearest) = (quoted(unknown.as_str()), quoted(&nearest));
-        return Err(format!("{unknown} is no permission of Conclave. Is {nearest} meant?"));
+        return Err(format!("{unknown} is not a built-in permission. Did you mean {nearest}?"));
     }
     Ok(given)
 }
@@ -206,14 +205,14 @@ fn doubts(
 fn errors_of(failure: &Failure, given: &BTreeSet<Permission>) -> Option<Errors> {
     let Failure::Rejected(rejection) = failure else { return None };
     if *rejection == Rejection::RoleExists {
-        return Some(Errors::one("name", "There is a role of that name."));
+        return Some(Errors::one("name", "A role with this name already exists."));
     }
     let text = if let Rejection::Forbidden(lacking) = rejection
         && given.iter().any(|permission| permission.as_str() == lacking)
     {
-        format!("You can only give what you may do yourself, and {} is not among that.", quoted(lacking))
+        format!("You can only grant permissions that you have yourself, and you lack {}.", quoted(lacking))
     } else if let Rejection::LimitReached { limit, .. } = rejection {
-        format!("A role has at most {limit} permissions. Make two of it.")
+        format!("A role has at most {limit} permissions. Split it into two roles.")
     } else {
         return None;
     };
@@ -255,7 +254,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     };
     let path = page_of(page, &name);
     let undo = undo_of(&made, format!("{path}/delete"));
-    page.done(&path, &format!("The role {name} is there. Add those who are to have it."), Some(undo))
+    page.done(&path, &format!("The role {name} was created."), Some(undo))
 }
 
 pub(super) async fn edit_form(page: &Page<'_>, name: &str) -> Answer {
@@ -311,7 +310,7 @@ pub(super) async fn update(page: &Page<'_>, name: &str) -> Answer {
     let path = page_of(page, &role);
     let undo = undo_of(&saved, format!("{path}/restore"));
     let undo = offered(page, &saved.view, &back, undo, None);
-    page.done(&path, &format!("The role {role} is saved."), undo)
+    page.done(&path, &format!("The role {role} was saved."), undo)
 }
 
 /// Undoes the change of this revision.
@@ -323,7 +322,7 @@ pub(super) async fn restore(page: &Page<'_>, name: &str) -> Answer {
     let role = before.value.name;
     let action = Action::UpdateRole { role: role.clone(), changes };
     page.execute_if(Resource::Role(role.clone()), change.revision, action).await?;
-    page.done(&page_of(page, &role), &format!("The role {role} is as it was before."), None)
+    page.done(&page_of(page, &role), &format!("The change to the role {role} was undone."), None)
 }
 
 #[cfg(test)]
@@ -338,7 +337,7 @@ mod tests {
     fn permissions_are_read_as_people_write_them() {
         let none = BTreeSet::new();
         assert_eq!(permissions(" a:b\r\na:b, c:*;d\n", &none), Ok(set(&["a:b", "c:*", "d"])));
-        for (text, says) in [("orders!", "no permission"), ("iam:user:read", "iam:users:read")] {
+        for (text, says) in [("orders!", "not a valid permission"), ("iam:user:read", "iam:users:read")] {
             assert!(permissions(text, &none).unwrap_err().contains(says), "{text}");
         }
         // Permissions that the role already has stay valid.

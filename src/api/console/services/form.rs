@@ -36,6 +36,8 @@ struct ServiceInput {
     name: String,
     /// Separated by commas or spaces.
     roles: String,
+    /// `uuid` for clients that accept only a UUID as a key.
+    key_form: String,
 }
 
 #[derive(Template)]
@@ -43,7 +45,7 @@ struct ServiceInput {
 struct NewKey<'k> {
     frame: Frame,
     key: &'k str,
-    /// The service account, and the address of its page.
+    /// The service account, and the URL of its page.
     name: String,
     back: String,
 }
@@ -51,12 +53,15 @@ struct NewKey<'k> {
 #[derive(Deserialize)]
 struct KeyInput {
     label: Option<String>,
+    /// In seconds.
+    expires_in: Option<u64>,
+    /// Sent by pages that were opened before an upgrade.
     days: Option<u64>,
 }
 
 impl ServiceForm {
     fn new(page: &Page<'_>, input: ServiceInput) -> Result<Self, Problem> {
-        let frame = Frame::new(page, Section::Services, "New service account")?;
+        let frame = Frame::new(page, Section::Services, "Create service account")?;
         let known = some_roles(page, page.view)?;
         Ok(Self { frame, input, errors: Errors::default(), known })
     }
@@ -77,13 +82,15 @@ impl ServiceForm {
 /// The errors of the form, if a rule rejected one of its fields.
 fn errors_of(failure: &Failure) -> Option<Errors> {
     if *failure == Failure::Rejected(Rejection::NameTaken) {
-        return Some(Errors::one("name", "There is a service account of that name."));
+        return Some(Errors::one("name", "A service account with this name already exists."));
     }
     let Failure::Rejected(Rejection::Forbidden(lacking)) = failure else {
         return Errors::of(failure, &["name"]);
     };
-    let why =
-        format!("You can only give roles that allow what you may do. You may not do {}.", quoted(lacking));
+    let why = format!(
+        "You can only assign roles whose permissions you have yourself, and you lack {}.",
+        quoted(lacking)
+    );
     Some(Errors::one("roles", why)).filter(|_| lacking != permission::WRITE_SERVICES)
 }
 
@@ -95,7 +102,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     let request = page.request()?;
     let mut form = ServiceForm::new(page, page.form()?)?;
     let Some((name, roles)) = form.validate(page)? else { return page.invalid(&form) };
-    let key_form = ApiKeyForm::Prefixed;
+    let key_form = if form.input.key_form == "uuid" { ApiKeyForm::Uuid4 } else { ApiKeyForm::Prefixed };
     let made =
         page.app.create_service_account(page.caller, name.clone(), roles, key_form, None, &request).await;
     let (id, key, _) = match made {
@@ -113,16 +120,17 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
 
 /// The response to the form contains the key. It can be seen again only by sending the same form again.
 fn show_key(page: &Page<'_>, minted: &MintedKey, name: String, back: String) -> Answer {
-    let frame = Frame::new(page, Section::Services, "New API key")?;
+    let frame = Frame::new(page, Section::Services, "Copy your API key")?;
     page.show(&NewKey { frame, key: minted.key.expose(), name, back })
 }
 
 pub(super) async fn add_key(page: &Page<'_>) -> Answer {
     let service = existing(&page.current_permit()?, page.call)?;
     let request = page.request()?;
-    let KeyInput { label, days } = page.form()?;
+    let KeyInput { label, expires_in, days } = page.form()?;
     let label = given(label.as_deref(), Label::parse)?;
-    let lifetime = days.map(|days| Lifetime::from_secs(days.max(1).saturating_mul(86_400)));
+    let lifetime = expires_in.or_else(|| days.map(|days| days.max(1).saturating_mul(86_400)));
+    let lifetime = lifetime.map(|seconds| Lifetime::from_secs(seconds.max(1)));
     let made = page.app.add_api_key(page.caller, service.id, label, lifetime, &request).await;
     let (key, _) = made.map_err(|failure| page.problem(failure))?;
     show_key(page, &key, service.name.to_string(), page_of(&service, page.account))
@@ -144,8 +152,8 @@ pub(super) async fn ask_to_revoke(page: &Page<'_>) -> Answer {
     let name = quoted(service.name.as_str());
     let frame = Frame::new(page, Section::Services, format!("Revoke the API key{label}?"))?;
     let text = format!(
-        "Programs that use it are locked out for good. All sessions of {name} end at once; programs with \
-         another key sign in again."
+        "Clients that use it can no longer sign in. All sessions of {name} end at once; clients with another key can \
+         sign in again."
     );
     let same = by_api(&frame, "DELETE", &format!("service-accounts/{}/keys/{}", service.id, key.id));
     ask_first(page, frame, text, "Revoke key", page_of(&service, page.account), same)
@@ -155,14 +163,14 @@ pub(super) async fn revoke(page: &Page<'_>) -> Answer {
     let (service, key) = key_in(page)?;
     let action = Action::RevokeApiKey { service: service.id, key: key.id };
     page.execute(action).await?;
-    page.done(&page_of(&service, page.account), "The key is revoked, on all nodes.", None)
+    page.done(&page_of(&service, page.account), "The API key was revoked.", None)
 }
 
 pub(super) async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let service = existing(&page.permit()?, page.call)?;
     let question = format!("Delete the service account {}?", quoted(service.name.as_str()));
     let frame = Frame::new(page, Section::Services, question)?;
-    let text = "Its keys and sessions end at once. To lock it out for a time, disable it instead.";
+    let text = "Its API keys and sessions are revoked at once. To block it temporarily, disable it instead.";
     let same = by_api(&frame, "DELETE", &format!("service-accounts/{}", service.id));
     ask_first(page, frame, text, "Delete service account", page_of(&service, page.account), same)
 }

@@ -1,6 +1,6 @@
 //! The buttons on the page of a user that act at once.
 
-use super::{page_of, user_in};
+use super::{page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::frame::Undo;
@@ -14,7 +14,7 @@ use crate::http::problem::Problem;
 use crate::http::query;
 
 pub(super) async fn disable(page: &Page<'_>) -> Answer {
-    let message = "Disabled. All sessions have ended.";
+    let message = "The user was disabled. All sessions have ended.";
     set_status(page, [UserStatus::Disabled, UserStatus::Active], (message, "enable")).await
 }
 
@@ -24,10 +24,10 @@ pub(super) async fn enable(page: &Page<'_>) -> Answer {
         page.require(permission::WRITE_USERS)?;
         let rows = page.rows()?;
         if deletion::find(&rows, page.account, user_in(page.call)?)?.is_some() {
-            return Err(Problem::precondition_failed("Somebody has deleted this user since."));
+            return Err(Problem::precondition_failed("Someone has deleted this user in the meantime."));
         }
     }
-    let message = "Enabled. Signing in works again.";
+    let message = "The user was enabled and can sign in again.";
     set_status(page, [UserStatus::Active, UserStatus::Disabled], (message, "disable")).await
 }
 
@@ -51,7 +51,7 @@ async fn set_status(
 pub(super) async fn unlock(page: &Page<'_>) -> Answer {
     let user = user_in(page.call)?;
     page.execute(Action::Unlock { user }).await?;
-    page.done(&page_of(page, user), "Unlocked. Wrong passwords and codes are counted anew.", None)
+    page.done(&page_of(page, user), "The user was unlocked. The count of failed attempts was reset.", None)
 }
 
 pub(super) async fn end_session(page: &Page<'_>) -> Answer {
@@ -59,7 +59,7 @@ pub(super) async fn end_session(page: &Page<'_>) -> Answer {
     let (given, _) = query::split_off(page.call.form_text()?, "session");
     let session = given.first().and_then(|session| session.parse().ok()).ok_or_else(bad_id)?;
     page.execute(Action::EndSession { session }).await?;
-    page.done(&page_of(page, user), "The session has ended, on all nodes.", None)
+    page.done(&tab_of(page, user, "sessions"), "The session was revoked.", None)
 }
 
 /// Users who end all their own sessions stay signed in with this browser.
@@ -69,9 +69,9 @@ pub(super) async fn end_sessions(page: &Page<'_>) -> Answer {
     let except = (principal == page.caller.principal()).then(|| page.caller.session());
     page.execute(Action::EndSessions { principal, except }).await?;
     let text = if except.is_some() {
-        "Signed out everywhere else. No browser is remembered any more."
+        "All other sessions were revoked, and remembered browsers forgotten."
     } else {
-        "Signed out everywhere. No browser is remembered any more."
+        "All sessions were revoked, and remembered browsers forgotten."
     };
     page.done(&page_of(page, user), text, None)
 }
@@ -83,5 +83,5 @@ pub(super) async fn forget_devices(page: &Page<'_>) -> Answer {
     let device = given.first().map(|device| device.parse().map_err(|_| bad_id())).transpose()?;
     let action = Action::Factor(FactorCommand::RemoveDevices { user, device });
     page.execute(action).await?;
-    page.done(&page_of(page, user), "The second factor is asked for there again.", None)
+    page.done(&tab_of(page, user, "security"), "The next sign-in there requires MFA again.", None)
 }

@@ -95,8 +95,8 @@ fn stored(user: &User) -> [(&'static str, &'static str, String); 4] {
     [
         ("first_name", "First name", first_name.as_ref().map(ToString::to_string)),
         ("last_name", "Last name", last_name.as_ref().map(ToString::to_string)),
-        ("name", "User name", name.as_ref().map(ToString::to_string)),
-        ("email", "E-mail address", email.as_ref().map(|email| readable(email.as_str()))),
+        ("name", "Username", name.as_ref().map(ToString::to_string)),
+        ("email", "Email address", email.as_ref().map(|email| readable(email.as_str()))),
     ]
     .map(|(field, label, text)| (field, label, text.unwrap_or_default()))
 }

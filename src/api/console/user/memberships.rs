@@ -1,52 +1,25 @@
 //! The roles and groups of a user, and the forms that change them.
 
-use super::{About, InvalidInput, page_of, permit_for, show_user, user_in};
+use super::{About, InvalidInput, page_of, show_user, user_in};
 use crate::api::Answer;
 use crate::api::call::{Call, bad_id};
 use crate::api::console::frame::Undo;
-use crate::api::console::members::{Adding, FieldInput, find_role, quoted, some_roles};
+use crate::api::console::groups::groups_of;
+use crate::api::console::members::{FieldInput, find_role, quoted};
 use crate::api::console::page::Page;
+use crate::api::console::picker::{self, Picker, find_group};
 use crate::api::console::undo::Reversible;
-use crate::app::permit::ReadGroups;
 use crate::domain::authority::permission;
-use crate::domain::group::{self, GroupCommand};
+use crate::domain::group::GroupCommand;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::{Action, GroupId, Principal, Resource, RoleName, UserId, membership};
 use crate::http::problem::Problem;
 use crate::http::query;
 
-pub(super) struct Roles {
-    pub(super) list: Vec<RoleName>,
-    /// `None` if the signed-in user may not change them; the same for the other fields here.
-    pub(super) adding: Option<Adding>,
-    /// The field for another user whose roles are copied.
-    pub(super) copying: Option<FieldInput>,
-}
-
 pub(super) struct Groups {
     pub(super) list: Vec<(GroupId, String)>,
-    pub(super) adding: Option<Adding>,
-}
-
-/// The maximum number of groups to choose from.
-const OFFERED: usize = 200;
-
-impl Roles {
-    pub(super) fn new(about: &About<'_>, invalid: &mut Option<InvalidInput>) -> Result<Self, Problem> {
-        let (rows, account, principal) = (about.permit.rows(), about.permit.account(), about.principal());
-        let list = membership::roles_of(rows, account, &principal)?;
-        if !about.may(&Action::SetRoles { principal, roles: Vec::new() })? {
-            return Ok(Self { list, adding: None, copying: None });
-        }
-        let adding = Adding {
-            to: format!("{}/add-role", page_of(about.page, about.user.id)),
-            field: "role",
-            label: "Add a role",
-            input: InvalidInput::at("role", invalid),
-            known: some_roles(about.page, rows)?,
-        };
-        Ok(Self { list, adding: Some(adding), copying: Some(InvalidInput::at("colleague", invalid)) })
-    }
+    /// `None` if the signed-in user may not change them.
+    pub(super) picker: Option<Picker>,
 }
 
 impl Groups {
@@ -55,26 +28,20 @@ impl Groups {
         about: &About<'_>,
         invalid: &mut Option<InvalidInput>,
     ) -> Result<Option<Self>, Problem> {
-        let Some(permit) = permit_for::<ReadGroups>(about.page)? else { return Ok(None) };
-        let (rows, account) = (permit.rows(), permit.account());
-        let mut list = Vec::new();
-        for id in group::groups_of(rows, account, &about.principal())? {
-            let found = group::find(rows, account, id)?;
-            list.extend(found.map(|row| (id, row.value.name.to_string())));
+        if !about.page.holds(permission::READ_GROUPS)? {
+            return Ok(None);
         }
-        let adding = if about.page.holds(permission::WRITE_GROUPS)? {
-            let known = group::list(rows, account, None, OFFERED)?;
-            Some(Adding {
-                to: format!("{}/add-group", page_of(about.page, about.user.id)),
-                field: "group",
-                label: "Add to a group",
-                input: InvalidInput::at("group", invalid),
-                known: known.into_iter().map(|row| row.value.name.to_string()).collect(),
-            })
-        } else {
-            None
-        };
-        Ok(Some(Self { list, adding }))
+        let list = groups_of(about.page, &about.principal())?;
+        if !about.page.holds(permission::WRITE_GROUPS)? {
+            return Ok(Some(Self { list, picker: None }));
+        }
+        let mut picks = picker::groups(about.page)?;
+        picks.retain(|pick| list.iter().all(|(_, name)| *name != pick.name));
+        let (to, input) = (format!("{}/add-group", about.path), InvalidInput::at("group", invalid));
+        Ok(Some(Self {
+            list,
+            picker: Some(Picker { to, texts: &picker::GROUP, input, picks, search: None }),
+        }))
     }
 }
 
@@ -103,7 +70,7 @@ async fn set_role(page: &Page<'_>, user: UserId, (role, is_given): (RoleName, bo
     let give = Action::AssignRole { principal, role: role.clone() };
     let take = Action::UnassignRole { principal, role: role.clone() };
     let (action, opposite, verb, message) = if is_given {
-        (give, take, "remove-role", format!("The role {role} was added."))
+        (give, take, "remove-role", format!("The role {role} was assigned."))
     } else {
         (take, give, "add-role", format!("The role {role} was removed."))
     };
@@ -119,11 +86,13 @@ pub(super) async fn same_roles(page: &Page<'_>) -> Answer {
     let error = match named::user(&rows, account, Some(page.caller.principal()), &text) {
         Ok(colleague) if Principal::User(colleague).exists(&rows, account)? => {
             let roles = membership::roles_of(&rows, account, &Principal::User(colleague))?;
-            let message = format!("The roles are those of {} now.", quoted(&text));
+            let message = format!("The user now has the same roles as {}.", quoted(&text));
             return replace_roles(page, roles, message).await;
         }
         Ok(_) | Err(NotNamed::Missing) => format!("There is no user {}.", quoted(&text)),
-        Err(NotNamed::Ambiguous(_)) => format!("{} means two. Enter an id.", quoted(&text)),
+        Err(NotNamed::Ambiguous(_)) => {
+            format!("{} has more than one match. Enter the ID instead.", quoted(&text))
+        }
         Err(NotNamed::Rejected(rejection)) => return Err(rejection.into()),
     };
     let input = FieldInput { text, error: Some(error), nearest: None };
@@ -134,7 +103,7 @@ pub(super) async fn same_roles(page: &Page<'_>) -> Answer {
 pub(super) async fn set_roles(page: &Page<'_>) -> Answer {
     let (given, _) = query::split_off(page.call.form_text()?, "role");
     let roles = given.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
-    replace_roles(page, roles, "The roles are as they were before.".to_owned()).await
+    replace_roles(page, roles, "The previous roles were restored.".to_owned()).await
 }
 
 async fn replace_roles(page: &Page<'_>, roles: Vec<RoleName>, message: String) -> Answer {
@@ -152,23 +121,10 @@ async fn replace_roles(page: &Page<'_>, roles: Vec<RoleName>, message: String) -
 }
 
 pub(super) async fn add_group(page: &Page<'_>) -> Answer {
-    let text = field(page.call, "group")?;
-    // "Undo" contains the id, because another group may have the name by now. A name may also look like an id.
-    let with_id = match text.parse() {
-        Ok(id) => group::find(page.view, page.account, id)?,
-        Err(_) => None,
-    };
-    let error = match (with_id, group::find_named(page.view, page.account, &text)?) {
-        (Some(one), Some(other)) if one.value.id != other.value.id => {
-            format!("{} means two groups: rename one of them.", quoted(&text))
-        }
-        (Some(found), _) | (None, Some(found)) => {
-            return set_group(page, found.value.id, true).await;
-        }
-        (None, None) => format!("There is no group {}.", quoted(&text)),
-    };
-    let input = FieldInput { error: Some(error), text, nearest: None };
-    show_user(page, Some(InvalidInput { field: "group", input })).await
+    match find_group(page, &field(page.call, "group")?)? {
+        Ok(group) => set_group(page, group.id, true).await,
+        Err(input) => show_user(page, Some(InvalidInput { field: "group", input })).await,
+    }
 }
 
 pub(super) async fn remove_group(page: &Page<'_>) -> Answer {
@@ -182,9 +138,9 @@ async fn set_group(page: &Page<'_>, group: GroupId, is_joined: bool) -> Answer {
     let join = Action::Group(GroupCommand::AddMember { group, member });
     let leave = Action::Group(GroupCommand::RemoveMember { group, member });
     let (action, opposite, verb, message) = if is_joined {
-        (join, leave, "remove-group", "Added to the group.")
+        (join, leave, "remove-group", "The user was added to the group.")
     } else {
-        (leave, join, "add-group", "Removed from the group.")
+        (leave, join, "add-group", "The user was removed from the group.")
     };
     let (path, message) = (page_of(page, user), message.to_owned());
     let fields = vec![("group".to_owned(), group.to_string())];

@@ -17,7 +17,7 @@ use crate::domain::user::{self, UserStatus};
 use crate::domain::{Action, DeviceId, FactorId, Origin, SessionId, UserId, level, lockout, mail, openid};
 use crate::http::problem::Problem;
 
-/// A command that runs at once: the last part of the form's address, and the label of the button.
+/// A command that runs at once: the last part of the form's URL, and the label of the button.
 pub(super) struct Button {
     pub(super) verb: &'static str,
     pub(super) label: &'static str,
@@ -48,8 +48,8 @@ pub(super) enum Trust {
 impl Trust {
     pub(super) const fn tag(self) -> Option<&'static str> {
         match self {
-            Self::Unverified => Some("not confirmed"),
-            Self::Vouched => Some("verified by an administrator"),
+            Self::Unverified => Some("Not verified"),
+            Self::Vouched => Some("Verified by an administrator"),
             Self::Confirmed => None,
         }
     }
@@ -70,6 +70,8 @@ pub(super) struct ListedFactor {
     pub(super) id: FactorId,
     pub(super) label: String,
     pub(super) kind: &'static str,
+    pub(super) icon: &'static str,
+    pub(super) added: Moment,
     pub(super) used: Option<Moment>,
 }
 
@@ -82,6 +84,7 @@ pub(super) struct ListedSession {
     pub(super) id: SessionId,
     /// The browser or the application, such as `Firefox, Windows`.
     pub(super) what: String,
+    pub(super) icon: &'static str,
     pub(super) address: Option<String>,
     pub(super) opened: Moment,
     pub(super) used: Moment,
@@ -112,7 +115,7 @@ pub(super) fn buttons(about: &About<'_>) -> Result<Vec<Button>, Problem> {
     Ok(buttons)
 }
 
-/// The button for a link to set a new password: by mail, or without a mail server as a link to pass on.
+/// The button for a link to set a new password: by email, or without an SMTP server as a link to pass on.
 pub(super) fn password_button(about: &About<'_>) -> Result<Option<Button>, Problem> {
     let (user, rows) = (about.user.id, about.permit.rows());
     if about.user.email.is_none() || !about.user.is_active() {
@@ -120,10 +123,10 @@ pub(super) fn password_button(about: &About<'_>) -> Result<Option<Button>, Probl
     }
     if mail::is_configured(rows)? {
         let may_mail = about.page.holds(permission::WRITE_USERS)?;
-        return Ok(may_mail.then_some(Button { verb: "mail-password", label: "Mail password link" }));
+        return Ok(may_mail.then_some(Button { verb: "mail-password", label: "Reset password" }));
     }
     let may_see = about.may(&Action::Link(LinkCommand::CreatePasswordLink { user }))?;
-    Ok(may_see.then_some(Button { verb: "password-link", label: "Make password link" }))
+    Ok(may_see.then_some(Button { verb: "password-link", label: "Reset password" }))
 }
 
 impl Profile {
@@ -177,14 +180,21 @@ impl Factors {
 
 impl ListedFactor {
     fn new(about: &About<'_>, factor: &Factor) -> Option<Self> {
-        let kind = match &factor.kind {
-            FactorKind::Totp(_) if factor.is_active_totp() => "Authenticator app",
-            FactorKind::Passkey(Passkey { is_security_key: true, .. }) => "Security key",
-            FactorKind::Passkey(_) => "Passkey",
+        let (icon, kind) = match &factor.kind {
+            FactorKind::Totp(_) if factor.is_active_totp() => ("phone", "Authenticator app"),
+            FactorKind::Passkey(Passkey { is_security_key: true, .. }) => ("key", "Security key"),
+            FactorKind::Passkey(_) => ("passkey", "Passkey"),
             FactorKind::Totp(_) | FactorKind::RecoveryCodes(_) => return None,
         };
         let used = factor.used_at.map(|at| about.moment(at));
-        Some(Self { id: factor.id, label: factor.label.to_string(), kind, used })
+        Some(Self {
+            id: factor.id,
+            label: factor.label.to_string(),
+            kind,
+            icon,
+            added: about.moment(factor.created_at),
+            used,
+        })
     }
 }
 
@@ -219,14 +229,15 @@ impl ListedSession {
             TokenProfile::OpenId => application_of(about, session),
             TokenProfile::Native | TokenProfile::Keystone => client.or(origin.agent),
         };
-        let unknown = match session.grant.profile {
-            TokenProfile::Browser => "Browser",
-            TokenProfile::OpenId => "Application",
-            TokenProfile::Native | TokenProfile::Keystone => "API",
+        let (icon, unknown) = match session.grant.profile {
+            TokenProfile::Browser => ("browser", "Browser"),
+            TokenProfile::OpenId => ("apps", "Application"),
+            TokenProfile::Native | TokenProfile::Keystone => ("terminal", "API"),
         };
         Self {
             id: session.id,
             what: what.unwrap_or_else(|| unknown.to_owned()),
+            icon,
             address: origin.address,
             opened: about.moment(session.opened_at),
             used: about.moment(session.used_at),
@@ -266,7 +277,7 @@ impl ListedDevice {
         let label = device.label.to_string();
         Self {
             id: device.id,
-            label: if label.is_empty() { "A browser".to_owned() } else { label },
+            label: if label.is_empty() { "Browser".to_owned() } else { label },
             since: about.moment(device.created_at),
             until: about.moment(device.expires_at),
         }

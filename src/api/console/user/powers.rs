@@ -18,7 +18,7 @@ pub(super) struct Powers {
     pub(super) answer: Option<CheckResult>,
 }
 
-/// The answer to "May this user do that?"
+/// The result of a permission check.
 pub(super) struct CheckResult {
     pub(super) input: String,
     pub(super) is_yes: bool,
@@ -59,10 +59,10 @@ fn answer(about: &About<'_>, permit: &Permit<Check>, input: String) -> Result<Ch
     let target = format!("{permission} for {}", about.principal());
     about.page.audit("check.permission", target, is_yes);
     let why = match verdict {
-        Verdict::Root => "Yes: the root user may do everything.".to_owned(),
-        Verdict::Roles(roles) if roles.is_empty() => "No: none of the roles gives it.".to_owned(),
-        Verdict::Roles(roles) => format!("Yes, by {}.", joined(&roles)),
-        Verdict::Disabled => "No: who is disabled may do nothing.".to_owned(),
+        Verdict::Root => "The root user has all permissions".to_owned(),
+        Verdict::Roles(roles) if roles.is_empty() => "No role grants it".to_owned(),
+        Verdict::Roles(roles) => format!("Granted by {}", joined(&roles)),
+        Verdict::Disabled => "The user is disabled".to_owned(),
     };
     Ok(CheckResult { input, is_yes, why })
 }

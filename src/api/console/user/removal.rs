@@ -4,7 +4,7 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::{About, activity, page_of, user_in};
+use super::{About, activity, credentials, page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::assets;
@@ -69,26 +69,25 @@ impl OneFactor {
 pub(super) async fn ask_about_factor(page: &Page<'_>) -> Answer {
     let about = About::to_change(page)?;
     let (rows, account, user) = (about.permit.rows(), about.permit.account(), about.user.id);
-    let id = page.call.query::<OneFactor>()?.id()?;
-    let missing = || Problem::not_found("This second factor was removed already.");
-    let factor = factor::find(rows, account, user, id)?.ok_or_else(missing)?;
+    let factor = credentials::existing(&about, &page.call.query::<OneFactor>()?.factor)?;
+    let id = factor.id;
     let others = factor::usable(rows, account, user)?.iter().filter(|other| other.id != id).count();
     let rest = if factor::is_required_because_of(rows, account, &about.user, id, about.now)? {
-        "From then on the password alone is enough to sign in."
+        "The password alone will then be enough."
     } else if others == 0 {
-        "No other one is left. Recovery codes end too."
+        "It is the last factor, so the recovery codes are removed too."
     } else {
-        "The other second factors stay."
+        "The other factors keep working."
     };
     let text = format!("{} can no longer be used to sign in. {rest}", quoted(factor.label.as_str()));
-    let frame = Frame::new(page, Section::Users, "Remove this second factor?")?;
+    let frame = Frame::new(page, Section::Users, "Remove this factor?")?;
     let same = by_api(&frame, "DELETE", &format!("users/{user}/factors/{id}"));
     let template = Irreversible {
         frame,
         text,
         preview: None,
         fields: vec![("factor", id.to_string())],
-        button: "Remove",
+        button: "Remove factor",
         back: page_of(page, user),
         same,
     };
@@ -100,28 +99,28 @@ pub(super) async fn remove_factor(page: &Page<'_>) -> Answer {
     let factor = page.form::<OneFactor>()?.id()?;
     let action = Action::Factor(FactorCommand::Remove { user, factor });
     page.execute(action).await?;
-    page.done(&page_of(page, user), "The second factor was removed.", None)
+    page.done(&tab_of(page, user, "security"), "The factor was removed.", None)
 }
 
 pub(super) async fn ask_about_factors(page: &Page<'_>) -> Answer {
     let about = About::to_change(page)?;
     let name = quoted(&called(&about.user));
     let text = format!(
-        "For {name}, who has lost them: authenticator apps, passkeys and recovery codes are removed, and all sessions \
-         end. Until a new one is added, the password alone opens the account, so be sure who is asking."
+        "This removes all authenticator apps, passkeys and recovery codes of {name}, and ends all sessions. Until a new factor \
+         is added, the password alone is enough to sign in, so verify the identity of the person who asks."
     );
-    let (user, title) = (about.user.id, "Remove all second factors?");
+    let (user, title) = (about.user.id, "Reset MFA?");
     let frame = Frame::new(page, Section::Users, title)?;
     let same = by_api(&frame, "POST", &format!("users/{user}/factors/reset"));
-    ask_first(page, frame, text, "Remove all", page_of(page, user), same)
+    ask_first(page, frame, text, "Reset MFA", page_of(page, user), same)
 }
 
 pub(super) async fn reset_factors(page: &Page<'_>) -> Answer {
     let user = user_in(page.call)?;
     let action = Action::Factor(FactorCommand::Reset { user });
     page.execute(action).await?;
-    let text = "All second factors were removed, and all sessions have ended.";
-    page.done(&page_of(page, user), text, None)
+    let text = "MFA was reset. All sessions have ended.";
+    page.done(&tab_of(page, user, "security"), text, None)
 }
 
 impl Leaving {
@@ -148,7 +147,7 @@ pub(super) async fn delete(page: &Page<'_>) -> Answer {
     let path = page_of(page, user);
     let change = Reversible {
         action: schedule(user),
-        message: "Deleted. For 7 days, this user can be restored.".to_owned(),
+        message: "The user was deleted, and can be restored for 7 days.".to_owned(),
         opposite: status(user, UserStatus::Active),
         undo: Undo { action: format!("{path}/restore"), fields: Vec::new() },
         resource: Some(Resource::User(user)),
@@ -161,12 +160,15 @@ pub(super) async fn restore(page: &Page<'_>) -> Answer {
     let path = page_of(page, user);
     let rows = page.rows()?;
     if deletion::find(&rows, page.account, user)?.is_none() {
-        return page.done(&path, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "No changes were needed.", None);
     }
     let action = restoring(&rows, page.account, user)?;
     let is_disabled = matches!(action, Action::Transaction(_));
-    let message =
-        if is_disabled { "Restored, and still disabled." } else { "Restored. Signing in works again." };
+    let message = if is_disabled {
+        "The user was restored, and is still disabled."
+    } else {
+        "The user was restored and can sign in again."
+    };
     let change = Reversible {
         action,
         message: message.to_owned(),
@@ -195,7 +197,7 @@ fn delete_page(page: &Page<'_>, input: Option<String>) -> Answer {
         };
         ("Close this account?".to_owned(), Some(users))
     } else {
-        (format!("Delete {} now?", quoted(&name)), None)
+        (format!("Delete {} permanently?", quoted(&name)), None)
     };
     let status = if input.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let template = DeletePage {
@@ -224,5 +226,9 @@ pub(super) async fn delete_now(page: &Page<'_>) -> Answer {
         return html(StatusCode::OK, &Closed { style: assets::STYLE.path(), account: page.account });
     }
     let users = format!("/console/{}/users", page.account);
-    page.done(&users, "Deleted. The name and the address can be used again.", None)
+    page.done(
+        &users,
+        "The user was deleted permanently. The username and the email address are available again.",
+        None,
+    )
 }

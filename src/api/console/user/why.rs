@@ -36,7 +36,7 @@ impl Why {
                 out("The account was closed", " by its root user".to_owned(), at(since), None)
             }
             Obstacle::AwaitsApproval { since } => {
-                out("Waiting for approval", ", registered".to_owned(), at(since), enabling(about, "Let in")?)
+                out("Pending approval", ", registered".to_owned(), at(since), enabling(about, "Approve")?)
             }
             Obstacle::Disabled { by: None } => {
                 out("Disabled", String::new(), None, enabling(about, "Enable")?)
@@ -48,26 +48,27 @@ impl Why {
             }
             Obstacle::Locked { until, failures, from, is_open_to_known } => {
                 let (tries, from) = (counted(failures, "wrong password"), source(&from));
-                let spared = if is_open_to_known { ", but not where they have signed in before" } else { "" };
-                let more = format!(" after {tries}{from}{spared}. The lock ends");
+                let spared =
+                    if is_open_to_known { ", except where the user has signed in before" } else { "" };
+                let more = format!(" after {tries}{from}{spared}. The lockout expires");
                 out("Locked out", more, at(until), unlocking(about)?)
             }
             Obstacle::CodesLocked { until: Some(until), from } => {
-                let more = format!(" after too many wrong codes{}. The lock ends", source(&from));
+                let more = format!(" after too many wrong codes{}. The lockout expires", source(&from));
                 out("Locked out", more, at(until), unlocking(about)?)
             }
             Obstacle::CodesLocked { until: None, from } => {
-                let more = format!(" after a hundred wrong codes{}, until unlocked", source(&from));
+                let more = format!(" after 100 wrong codes{}, until unlocked", source(&from));
                 out("Locked out", more, None, unlocking(about)?)
             }
-            Obstacle::NoPassword => out("There is no password", String::new(), None, password_button(about)?),
+            Obstacle::NoPassword => out("No password is set", String::new(), None, password_button(about)?),
             Obstacle::PasswordExpired { set_at } => {
                 let more = ": the sign-in page asks for a new one. It was set".to_owned();
                 out("The password has expired", more, at(set_at), password_button(about)?)
             }
             Obstacle::FactorMissing { since } => {
-                let more = ": the sign-in page asks for one, other programs refuse. It is required since";
-                out("A second factor is missing", more.to_owned(), at(since), None)
+                let more = ": the sign-in page asks for a factor, and the API rejects sign-ins. The requirement took effect";
+                out("MFA is required but not set up", more.to_owned(), at(since), None)
             }
             Obstacle::WrongPasswords { failures, from } => {
                 let more = format!(" in a row{}", source(&from));
@@ -95,13 +96,13 @@ fn counted(count: u32, what: &str) -> String {
     if count == 1 { format!("1 {what}") } else { format!("{count} {what}s") }
 }
 
-/// The addresses as a part of a sentence.
+/// The IP addresses as a part of a sentence.
 fn source(addresses: &[String]) -> String {
     match addresses {
         [] => String::new(),
         [one] => format!(" from {one}"),
         [one, other] => format!(" from {one} and {other}"),
-        [one, others @ ..] => format!(" from {one} and {} other addresses", others.len()),
+        [one, others @ ..] => format!(" from {one} and {} other IP addresses", others.len()),
     }
 }
 
@@ -115,7 +116,7 @@ mod tests {
             (0, ""),
             (1, " from 10.0.0.0"),
             (2, " from 10.0.0.0 and 10.0.0.1"),
-            (4, " from 10.0.0.0 and 3 other addresses"),
+            (4, " from 10.0.0.0 and 3 other IP addresses"),
         ] {
             let addresses: Vec<String> = (0..count).map(|last| format!("10.0.0.{last}")).collect();
             assert_eq!(source(&addresses), text);

@@ -2,62 +2,107 @@
 
 use serde::Deserialize;
 
+use super::with;
 use crate::api::console::members::quoted;
+use crate::api::console::page::Page;
+use crate::api::console::picker::Pick;
 use crate::app::user_list::{State, Wanted};
+use crate::domain::authority::permission;
 use crate::domain::search::Search;
-use crate::domain::{Rejection, RoleName, Timestamp};
+use crate::domain::{GroupId, Rejection, RoleName, Timestamp};
 use crate::http::problem::Problem;
 
 /// All filters are optional.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(in crate::api::console) struct Filters {
-    /// A part of a name or an e-mail address.
+    /// A part of a name or an email address.
     pub(super) q: Option<String>,
     state: Option<String>,
+    /// The ID of a group.
+    group: Option<String>,
     role: Option<String>,
     factor: Option<String>,
     /// The number of days without a sign-in.
     unused: Option<String>,
 }
 
-/// A field with one of a few values.
-pub(super) struct Choice {
+/// A filter in the bar above the list. Its options are links that keep the other filters.
+pub(super) struct Chip {
     pub(super) name: &'static str,
     pub(super) label: &'static str,
-    /// Each value with its label, and whether it is selected.
-    pub(super) values: Vec<(String, String, bool)>,
+    /// The label of the selected option.
+    pub(super) chosen: Option<String>,
+    /// The URL without this filter.
+    pub(super) cleared: String,
+    /// The URL and the label of each option.
+    pub(super) options: Vec<(String, String)>,
 }
 
-const STATES: [(&str, &str); 6] = [
-    ("", "Any state"),
+const STATES: [(&str, &str); 5] = [
     ("active", "Active"),
-    ("disabled", "Disabled"),
-    ("waiting", "Waiting for approval"),
     ("locked", "Locked"),
-    ("leaving", "Deleted, can be restored"),
+    ("disabled", "Disabled"),
+    ("waiting", "Pending approval"),
+    ("leaving", "Deleted"),
 ];
-const FACTORS: [(&str, &str); 2] = [("", "Any second factor"), ("none", "No second factor")];
-const UNUSED: [(&str, &str); 4] = [
-    ("", "Any last sign-in"),
-    ("30", "Unused for 30 days"),
-    ("90", "Unused for 90 days"),
-    ("365", "Unused for a year"),
-];
+const FACTORS: [(&str, &str); 1] = [("none", "No MFA")];
+const UNUSED: [(&str, &str); 3] =
+    [("30", "Over 30 days ago"), ("90", "Over 90 days ago"), ("365", "Over a year ago")];
 
-pub(super) fn choice(
-    name: &'static str,
-    label: &'static str,
-    chosen: Option<&str>,
-    values: &[(&str, &str)],
-) -> Choice {
-    let values = values.iter().map(|(value, label)| {
-        let is_chosen = *value == chosen.unwrap_or_default();
-        ((*value).to_owned(), (*label).to_owned(), is_chosen)
-    });
-    Choice { name, label, values: values.collect() }
+impl Chip {
+    /// The filters of the list with this query. Those without options are left out.
+    pub(super) fn all(query: &[(&'static str, String)], groups: &[Pick], roles: &[Pick]) -> Vec<Self> {
+        let of_picks = |name, label, picks: &[Pick]| {
+            let options: Vec<(&str, &str)> =
+                picks.iter().map(|pick| (pick.value.as_str(), pick.name.as_str())).collect();
+            Self::new(name, label, query, &options)
+        };
+        let all = [
+            Self::new("state", "Status", query, &STATES),
+            of_picks("group", "Group", groups),
+            of_picks("role", "Role", roles),
+            Self::new("factor", "MFA", query, &FACTORS),
+            Self::new("unused", "Last sign-in", query, &UNUSED),
+        ];
+        all.into_iter().filter(|chip| chip.chosen.is_some() || !chip.options.is_empty()).collect()
+    }
+
+    /// `options` has values and labels. The query may contain another value.
+    pub(super) fn new(
+        name: &'static str,
+        label: &'static str,
+        query: &[(&'static str, String)],
+        options: &[(&str, &str)],
+    ) -> Self {
+        let link = |value: Option<&str>| {
+            let mut pairs: Vec<_> = query.iter().filter(|(other, _)| *other != name).cloned().collect();
+            pairs.extend(value.map(|value| (name, value.to_owned())));
+            with("users", &pairs)
+        };
+        let value = query.iter().find(|(other, _)| *other == name).map(|(_, value)| value.as_str());
+        Self {
+            name,
+            label,
+            chosen: known(options, value),
+            cleared: link(None),
+            options: options.iter().map(|(value, label)| (link(Some(value)), (*label).to_owned())).collect(),
+        }
+    }
+}
+
+/// The label of a value, or else the value itself.
+fn known(options: &[(&str, &str)], chosen: Option<&str>) -> Option<String> {
+    let chosen = chosen?;
+    let label = options.iter().find(|(value, _)| *value == chosen);
+    Some(label.map_or(chosen, |(_, label)| *label).to_owned())
 }
 
 impl Filters {
+    /// The filter by group reveals its members, so it requires the permission to read groups.
+    pub(in crate::api::console) fn authorize(&self, page: &Page<'_>) -> Result<(), Problem> {
+        if self.group.is_some() { page.require(permission::READ_GROUPS) } else { Ok(()) }
+    }
+
     pub(in crate::api::console) fn filter(&self, now: Timestamp) -> Result<Wanted, Problem> {
         let state = match self.state.as_deref() {
             None => None,
@@ -73,9 +118,11 @@ impl Filters {
         };
         let days = self.unused.as_deref().map(str::parse::<u64>).transpose();
         let days = days.map_err(|_| Rejection::invalid("unused", "a number of days"))?;
+        let group = self.group.as_deref().map(str::parse::<GroupId>).transpose();
         Ok(Wanted {
             search: self.q.as_deref().map(Search::new),
             role: self.role.as_deref().map(RoleName::parse).transpose()?,
+            group: group.map_err(|_| Rejection::invalid("group", "the ID of a group"))?,
             state,
             lacks_factor: self.factor.is_some(),
             unused_since: days.map(|days| Timestamp(now.0.saturating_sub(days.saturating_mul(86_400_000)))),
@@ -87,6 +134,7 @@ impl Filters {
         let all = [
             ("q", self.q.clone()),
             ("state", self.state.clone()),
+            ("group", self.group.clone()),
             ("role", self.role.clone()),
             ("factor", self.factor.clone()),
             ("unused", self.unused.clone()),
@@ -94,30 +142,13 @@ impl Filters {
         all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
 
-    pub(super) fn choices(&self, roles: &[String]) -> Vec<Choice> {
-        let mut names: Vec<(&str, &str)> = vec![("", "Any role")];
-        // The list offers only the first roles, but the query may contain another one.
-        let other = self.role.as_deref().filter(|role| !roles.iter().any(|known| known == role));
-        names.extend(other.into_iter().chain(roles.iter().map(String::as_str)).map(|role| (role, role)));
-        vec![
-            choice("state", "State", self.state.as_deref(), &STATES),
-            choice("role", "Role", self.role.as_deref(), &names),
-            choice("factor", "Second factor", self.factor.as_deref(), &FACTORS),
-            choice("unused", "Last sign-in", self.unused.as_deref(), &UNUSED),
-        ]
-    }
-
     /// Each active filter as text, with the other filters.
     pub(super) fn each(&self) -> Vec<(String, Self)> {
-        let known = |values: &[(&str, &str)], chosen: Option<&str>| {
-            let chosen = chosen?;
-            let label = values.iter().find(|(value, _)| *value == chosen);
-            Some(label.map_or(chosen, |(_, label)| *label).to_owned())
-        };
         let all = [
             (self.q.as_deref().map(quoted), Self { q: None, ..self.clone() }),
             (known(&STATES, self.state.as_deref()), Self { state: None, ..self.clone() }),
-            (self.role.as_ref().map(|role| format!("Role {role}")), Self { role: None, ..self.clone() }),
+            (self.group.as_ref().map(|_| "the group".to_owned()), Self { group: None, ..self.clone() }),
+            (self.role.as_ref().map(|role| format!("the role {role}")), Self { role: None, ..self.clone() }),
             (known(&FACTORS, self.factor.as_deref()), Self { factor: None, ..self.clone() }),
             (known(&UNUSED, self.unused.as_deref()), Self { unused: None, ..self.clone() }),
         ];
@@ -128,7 +159,6 @@ impl Filters {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::console::users::with;
 
     #[test]
     fn filters_are_named_and_each_can_be_left_out() {
@@ -139,14 +169,16 @@ mod tests {
         let each: Vec<(String, String)> = each.collect();
         let expected = [(quoted("a&b"), "/users?state=locked"), ("Locked".to_owned(), "/users?q=a%26b")];
         assert_eq!(each, expected.map(|(label, to)| (label, to.to_owned())));
-        let chosen = filters.choices(&["ops".to_owned()]);
-        let chosen = chosen.iter().flat_map(|choice| &choice.values).filter(|(.., is_chosen)| *is_chosen);
-        let chosen: Vec<&str> = chosen.map(|(_, label, _)| label.as_str()).collect();
-        assert_eq!(chosen, ["Locked", "Any role", "Any second factor", "Any last sign-in"]);
+        let chips = Chip::all(&filters.pairs(), &[], &[]);
+        let chosen: Vec<_> = chips.iter().map(|chip| (chip.label, chip.chosen.as_deref())).collect();
+        assert_eq!(chosen, [("Status", Some("Locked")), ("MFA", None), ("Last sign-in", None)]);
+        assert_eq!(chips[0].cleared, "users?q=a%26b");
+        assert_eq!(chips[0].options[0].0, "users?q=a%26b&state=active");
+        assert_eq!(chips[1].options[0].0, "users?q=a%26b&state=locked&factor=none");
     }
 
     #[test]
-    fn what_is_no_filter_is_refused() {
+    fn an_invalid_filter_is_rejected() {
         let now = Timestamp(100 * 86_400_000);
         let unused = |days: &str| Filters { unused: Some(days.to_owned()), ..Filters::default() };
         assert_eq!(unused("30").filter(now).unwrap().unused_since, Some(Timestamp(70 * 86_400_000)));

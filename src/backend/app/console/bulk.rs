@@ -20,13 +20,14 @@ use crate::auth::mint::ApiKeyForm;
 use crate::auth::password::Password;
 use crate::domain::audit::search::{By, Order, Pattern, page};
 use crate::domain::audit::{self, AuditHead, Trail};
+use crate::domain::group::Group;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::list::changed_at;
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{
-    AccountId, Action, Actor, MAX_TRANSACTION, PasswordHash, Rejection, RoleName, SessionId, Timestamp,
-    UserId, level, mail,
+    AccountId, Action, Actor, MAX_TRANSACTION, PasswordHash, Rejection, Resource, RoleName, SessionId,
+    Timestamp, UserId, level, mail,
 };
 use crate::replica::Consistency;
 pub use judge::restoring;
@@ -42,6 +43,8 @@ pub enum Change {
     Restore,
     Assign(RoleName),
     Unassign(RoleName),
+    Join(Group),
+    Leave(Group),
     EndSessions,
     /// Replaces the password by an unknown one, and mails a link to set a new one.
     NewPassword,
@@ -123,6 +126,8 @@ impl Change {
             Self::Restore => Some(Self::Delete),
             Self::Assign(role) => Some(Self::Unassign(role.clone())),
             Self::Unassign(role) => Some(Self::Assign(role.clone())),
+            Self::Join(group) => Some(Self::Leave(group.clone())),
+            Self::Leave(group) => Some(Self::Join(group.clone())),
             Self::EndSessions | Self::NewPassword => None,
         }
     }
@@ -420,6 +425,8 @@ fn recorded(change: &Change) -> (&'static str, String) {
         Change::Delete => ("user.schedule-delete", "user/".to_owned()),
         Change::Assign(role) => ("role.assign", format!("role/{role} to user/")),
         Change::Unassign(role) => ("role.unassign", format!("role/{role} from user/")),
+        Change::Join(group) => ("group.add-member", format!("{} user/", Resource::Group(group.id))),
+        Change::Leave(group) => ("group.remove-member", format!("{} user/", Resource::Group(group.id))),
         Change::EndSessions => ("session.end-all", "user/".to_owned()),
         Change::NewPassword => ("user.set-password", "user/".to_owned()),
     }

@@ -6,6 +6,7 @@ use super::{Change, Why};
 use crate::app::permit::ReadUsers;
 use crate::app::{Caller, Permit};
 use crate::domain::console::ConsoleCommand;
+use crate::domain::group::{self, GroupCommand};
 use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::user::list::was_disabled;
 use crate::domain::user::{User, UserStatus};
@@ -49,6 +50,12 @@ impl<'r> Judge<'r> {
             Change::Restore => restoring(self.rows, self.account, user)?,
             Change::Assign(role) => Action::AssignRole { principal, role: role.clone() },
             Change::Unassign(role) => Action::UnassignRole { principal, role: role.clone() },
+            Change::Join(group) => {
+                Action::Group(GroupCommand::AddMember { group: group.id, member: principal })
+            }
+            Change::Leave(group) => {
+                Action::Group(GroupCommand::RemoveMember { group: group.id, member: principal })
+            }
             Change::EndSessions => Action::EndSessions { principal, except: None },
             Change::NewPassword => {
                 let (password, history) = password.clone();
@@ -67,10 +74,12 @@ impl<'r> Judge<'r> {
     /// Why the user is skipped, if so.
     pub(super) fn why_not(&self, change: &Change, user: &User) -> Result<Option<Why>, Rejection> {
         let (rows, account, principal) = (self.rows, self.account, Principal::User(user.id));
-        if principal == self.me {
+        // A group grants no permissions, so nobody can be locked out by it.
+        let is_harmless = matches!(change, Change::Join(_) | Change::Leave(_));
+        if principal == self.me && !is_harmless {
             return Ok(Some(Why::Yourself));
         }
-        if user.is_root {
+        if user.is_root && !is_harmless {
             return Ok(Some(Why::Root));
         }
         let is_so = match change {
@@ -81,6 +90,8 @@ impl<'r> Judge<'r> {
             Change::Disable => !user.is_active(),
             Change::Assign(role) => membership::is_member(rows, account, &principal, role),
             Change::Unassign(role) => !membership::is_member(rows, account, &principal, role),
+            Change::Join(to) => group::is_member(rows, account, to.id, &principal),
+            Change::Leave(from) => !group::is_member(rows, account, from.id, &principal),
             Change::EndSessions => session::list(rows, account, &principal, self.now)?.is_empty(),
             Change::NewPassword if user.email.is_none() || !user.is_active() => return Ok(Some(Why::NoMail)),
             Change::NewPassword => false,

@@ -1,0 +1,99 @@
+//! Pickers: dialogs in which a role, a group or a member is chosen from a list, or typed by its name.
+
+use super::members::{FieldInput, quoted};
+use super::page::Page;
+use crate::domain::authority::permission;
+use crate::domain::group::{self, Group};
+use crate::domain::{GroupId, role};
+use crate::http::problem::Problem;
+
+/// A form with one field. After an error, the page shows it in place, because only a script could open the dialog.
+pub(super) struct Picker {
+    /// The URL of the form.
+    pub(super) to: String,
+    pub(super) texts: &'static Texts,
+    pub(super) input: FieldInput,
+    pub(super) picks: Vec<Pick>,
+    /// For lists that are too long to send: the URL that has the picks for a typed text, which is appended.
+    pub(super) search: Option<String>,
+}
+
+/// The name of a picker's field, and its labels.
+pub(super) struct Texts {
+    pub(super) field: &'static str,
+    pub(super) label: &'static str,
+    /// The title of the dialog, and the label of its button.
+    pub(super) action: &'static str,
+    pub(super) hint: &'static str,
+}
+
+/// An entry of a picker's list.
+pub(super) struct Pick {
+    pub(super) value: String,
+    pub(super) name: String,
+    pub(super) about: String,
+}
+
+pub(super) const ROLE: Texts = Texts {
+    field: "role",
+    label: "Role",
+    action: "Assign role",
+    hint: "Choose a role or type its name. Its permissions apply at once.",
+};
+pub(super) const GROUP: Texts = Texts {
+    field: "group",
+    label: "Group",
+    action: "Add to group",
+    hint: "Choose a group or type its name.",
+};
+
+/// The maximum number of roles or groups in a list. Others can be typed.
+pub(super) const MAX_PICKS: usize = 200;
+
+/// The first roles; none if the user may not see them.
+pub(super) fn roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
+    if !page.holds(permission::READ_ROLES)? {
+        return Ok(Vec::new());
+    }
+    let found = role::list(page.view, page.account, None, MAX_PICKS)?;
+    let picks = found.into_iter().map(|row| Pick {
+        value: row.value.name.to_string(),
+        name: row.value.name.to_string(),
+        about: row.value.description.map(String::from).unwrap_or_default(),
+    });
+    Ok(picks.collect())
+}
+
+/// The first groups, sorted by name; none if the user may not see them.
+pub(super) fn groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
+    if !page.holds(permission::READ_GROUPS)? {
+        return Ok(Vec::new());
+    }
+    let found = group::list(page.view, page.account, None, MAX_PICKS)?;
+    let picks = found.into_iter().map(|row| Pick {
+        value: row.value.id.to_string(),
+        name: row.value.name.to_string(),
+        about: row.value.description.map(String::from).unwrap_or_default(),
+    });
+    let mut picks: Vec<Pick> = picks.collect();
+    picks.sort_by_cached_key(|pick| pick.name.to_lowercase());
+    Ok(picks)
+}
+
+/// The group that a text names, by its name or its ID. A name may look like the ID of another group.
+pub(super) fn find_group(page: &Page<'_>, text: &str) -> Result<Result<Group, FieldInput>, Problem> {
+    page.require(permission::READ_GROUPS)?;
+    let text = text.trim();
+    let with_id = match text.parse::<GroupId>() {
+        Ok(id) => group::find(page.view, page.account, id)?,
+        Err(_) => None,
+    };
+    let error = match (with_id, group::find_named(page.view, page.account, text)?) {
+        (Some(one), Some(other)) if one.value.id != other.value.id => {
+            format!("{} matches two groups. Rename one of them.", quoted(text))
+        }
+        (Some(found), _) | (None, Some(found)) => return Ok(Ok(found.value)),
+        (None, None) => format!("There is no group {}.", quoted(text)),
+    };
+    Ok(Err(FieldInput { text: text.to_owned(), error: Some(error), nearest: None }))
+}
