@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import gzip
 import html
 import math
 import os
@@ -139,15 +140,15 @@ def pages(bench: Any, table: Table, few: Site, many: Site) -> None:
 
 
 def sizes(table: Table, site: Site) -> None:
-    """What a browser gets that has nothing yet."""
+    """What a browser gets that has nothing yet, compressed as it travels."""
     page = site.read(f"{site.path}/users")
     linked = re.findall(r'<(?:link|script|img)\b[^>]* (?:href|src)="([^"]+)"', page)
-    table.add(f"list of {PAGE} users", ratio=len(page.encode()) / 1000, at_most=30, unit="KB")
-    for label, ending, most in (("style sheet", ".css", 16), ("script", ".js", 12)):
+    table.add(f"list of {PAGE} users", ratio=len(gzip.compress(page.encode())) / 1000, at_most=15, unit="KB")
+    for label, ending, most in (("style sheet", ".css", 8), ("script", ".js", 6)):
         files = [send(site.lead.url, "GET", file)[1] for file in linked if file.endswith(ending)]
         if not files:
             raise Failed(f"the list of users has no {label}")
-        table.add(label, ratio=sum(map(len, files)) / 1000, at_most=most, unit="KB")
+        table.add(label, ratio=sum(len(gzip.compress(file)) for file in files) / 1024, at_most=most, unit="KB")
     table.add("requests for a page", ratio=1 + len(linked), at_most=3, unit="")
 
 

@@ -41,30 +41,34 @@ PEOPLE = {
 
 def named(address: str, cluster: Cluster) -> str:
     """What a picture of that page is called."""
-    path = address.removeprefix(cluster.base).split("?")[0].replace(cluster.account, "")
+    path = address.removeprefix(cluster.base).replace("?tab=", "-").split("?")[0].replace(cluster.account, "")
     return re.sub(r"[^a-z-]+", "-", re.sub(r"[0-9a-f]{8}-[0-9a-f-]{27}", "one", path)).strip("-") or "start"
 
 
 def walk(visitor: Visitor, of: str = "/") -> list[str]:
     """Looks at all pages that the navigation leads to, at the first thing in each list, and at what their headings offer."""
-    visitor.open(f"/me/{visitor.account}")
-    links = visitor.links("nav.side a[href^='/console/'], nav.side a[href^='/me/']")
+    visitor.open("/")
+    # The brand leads to the start page, which the navigation has too.
+    links = visitor.links("nav.side a[href^='/console/']:not(.brand)")
+    links.append(f"{visitor.cluster.base}/me/{visitor.account}")
     sections = [link for link in links if of in link]
     expect(bool(sections), f"{visitor.login} sees nothing of {of}")
     seen: set[str] = set()
     for section in sections:
-        near = [(section, True)]
-        for address, has_list in near:
-            page = re.split("[?#]", address)[0]
+        near = [(section, 0)]
+        for address, depth in near:
+            page = address if "?tab=" in address else re.split("[?#]", address)[0]
             if page in seen:
                 continue
             seen.add(page)
             status = visitor.open(address)
             expect(status == 200, f"{visitor.login} gets {status} at {address}")
             visitor.look(f"{visitor.login}-{named(address, visitor.cluster)}")
-            if has_list:
-                near += [(link, False) for link in visitor.links("main td.name a")[:1]]
-                near += [(link, False) for link in visitor.links("main .head a.button:not([download]), main nav a")]
+            if depth == 0:
+                near += [(link, 1) for link in visitor.links("main td.name a")[:1]]
+                near += [(link, 1) for link in visitor.links("main .head a.button:not([download]), main nav a")]
+            elif depth == 1:
+                near += [(link, 2) for link in visitor.links("main nav.tabs a")]
     return sections
 
 
@@ -107,7 +111,8 @@ def use_script(visitor: Visitor) -> None:
         page.keyboard.press("/")
         expect(bool(page.evaluate("document.activeElement.id === 'search'")), "the key / does not lead to the search")
         # A filter applies as it is chosen.
-        page.select_option("[name=state]", "locked")
+        visitor.press("Status")
+        page.get_by_role("link", name="Locked", exact=True).click()
         rows.nth(1).wait_for(state="detached")
         visitor.is_told(" ".join(PEOPLE["olu"]))
     page.go_back()
@@ -116,7 +121,7 @@ def use_script(visitor: Visitor) -> None:
     visitor.open(f"{console}/roles")
     page.set_viewport_size(PHONE)
     with visitor.stays():
-        for name in ("Menu", "Close"):
+        for name in ("Menu", "Close menu"):
             page.get_by_role("link", name=name, exact=True).click()
     page.set_viewport_size(DESK)
 
@@ -133,14 +138,20 @@ def use_script(visitor: Visitor) -> None:
 
     visitor.find("anna.meyer", "Anna Meyer")
     with visitor.stays():
-        visitor.press("Delete now", "link")
+        # A picker narrows its list as you type.
+        visitor.press("Assign role")
+        visitor.fill(role="deploy")
+        expect(page.locator("#picks-role button:visible").count() == 1, "the picker does not narrow its list")
         page.keyboard.press("Escape")
-        page.locator("dialog").wait_for(state="detached")
+        visitor.press("More actions")
+        visitor.press("Delete permanently", "link")
+        page.keyboard.press("Escape")
+        page.locator("dialog[open]").wait_for(state="detached")
         page.keyboard.press("Control+k")
         page.locator("dialog[open]").wait_for()
         visitor.fill(q="greta")
         page.keyboard.press("Enter")
-        page.locator("dialog").get_by_role("link", name="Greta Gone").wait_for()
+        page.locator("dialog[open]").get_by_role("link", name="Greta Gone").wait_for()
     visitor.open(f"{console}/search?q=e")
     visitor.look(f"{visitor.login}-search")
 
@@ -210,18 +221,18 @@ def open_user(visitor: Visitor) -> None:
 
 
 def invite(visitor: Visitor) -> None:
-    """Invite a user by mail."""
+    """Invite a user by email."""
     visitor.press("Users", "link", "nav.side")
-    visitor.press("Invite", "link", "main")
+    visitor.press("Invite users", "link", "main")
     visitor.fill(emails="new@example.com")
-    visitor.press("Invite", within="main")
+    visitor.press("Send invitations", within="main")
     visitor.is_told("new@example.com")
 
 
 def send_link(visitor: Visitor) -> None:
     """Send a password reset link."""
     visitor.find("anna.meyer@", "Anna Meyer")
-    visitor.press(re.compile("password link$"))
+    visitor.press("Reset password")
     visitor.is_told("is on its way to")
 
 
@@ -235,33 +246,34 @@ def disable(visitor: Visitor) -> None:
 def delete(visitor: Visitor) -> None:
     """Delete a user."""
     visitor.find("greta", "Greta Gone")
-    visitor.press("Delete this user")
+    visitor.press("More actions")
+    visitor.press("Delete user")
     visitor.is_told("Deleted")
 
 
 def give_role(visitor: Visitor) -> None:
-    """Give a user a role."""
+    """Assign a role to a user."""
     visitor.find("anna", "Anna Meyer")
-    visitor.fill(role="deployer")
-    visitor.press("Add", within="form[action$='/add-role']")
-    visitor.is_told("deployer")
+    visitor.press("Assign role")
+    visitor.press(re.compile("^deployer"))
+    visitor.is_told("The role deployer was assigned")
 
 
 def delete_several(visitor: Visitor) -> None:
     """Delete several users at once."""
     visitor.press("Users", "link", "nav.side")
-    visitor.choose("Anna Meyer")
-    visitor.choose("Greta Gone")
-    visitor.select("do", "Delete")
-    visitor.press("Go on")
-    visitor.press("Go on")
+    visitor.choose("Select Anna Meyer")
+    visitor.choose("Select Greta Gone")
+    visitor.press("All actions")
+    visitor.press("Delete")
+    visitor.press("Delete")
     visitor.is_told("2 users deleted")
 
 
 def create_role(visitor: Visitor) -> None:
     """Create a role."""
     visitor.press("Roles", "link", "nav.side")
-    visitor.press("New role", "link")
+    visitor.press("Create role", "link")
     visitor.fill(name="bookkeeper", permissions="invoices:read")
     visitor.press("Create role")
     expect(visitor.page.url.endswith("/roles/bookkeeper"), f"the role is not there: {visitor.page.url}")
@@ -271,15 +283,15 @@ def end_sessions(visitor: Visitor) -> None:
     """End all sessions of a user."""
     visitor.find(READER, READER)
     visitor.press("Sign out everywhere")
-    visitor.is_told("Signed in nowhere")
+    visitor.is_told("No active sessions")
 
 
 def remove_factor(visitor: Visitor) -> None:
-    """Remove a lost second factor."""
+    """Remove a lost MFA factor."""
     visitor.find(READER, READER)
     visitor.press(re.compile("^Remove Authenticator"), "link")
-    visitor.press("Remove")
-    visitor.is_told("The second factor was removed")
+    visitor.press("Remove factor")
+    visitor.is_told("The factor was removed")
 
 
 def unlock(visitor: Visitor) -> None:
@@ -287,13 +299,13 @@ def unlock(visitor: Visitor) -> None:
     visitor.find("olu", " ".join(PEOPLE["olu"]))
     visitor.is_told("Locked out")
     visitor.press("Unlock")
-    visitor.is_told("Unlocked")
+    visitor.is_told("was unlocked")
 
 
 def see_activity(visitor: Visitor) -> None:
     """See what a user did."""
     visitor.find(READER, READER)
-    visitor.press("What this user did", "link")
+    visitor.press("Activity", "link", "main")
     visitor.is_told("Second factor confirmed")
 
 
@@ -342,10 +354,10 @@ def add_webhook(visitor: Visitor) -> None:
 
 
 def ask(visitor: Visitor) -> None:
-    """May this user do that?"""
-    visitor.press("Check", "link", "nav.side")
+    """Check whether a user has a permission."""
+    visitor.press("Check access", "link", "nav.side")
     visitor.fill(who="ben", permission="deploy:prod")
-    visitor.press("Ask")
+    visitor.press("Check")
     visitor.is_told("deployer")
 
 
@@ -476,9 +488,13 @@ def main(pictures: Path | None) -> None:
         for way in (Way.KEYBOARD, Way.NO_SCRIPT):
             do_otherwise(browser, cluster, way)
         # Whoever changes the cluster has shown a second factor.
-        operator.open("/me/default")
+        operator.open("/")
+        operator.open_own_page()
         add_authenticator(operator)
         do(OF_OPERATORS, operator)
+        operator.sign_out()
+        operator.open("/console/cluster")
+        expect("/console/cluster" not in operator.page.url.split("?")[0], "the operator is still signed in")
         browser.close()
 
 

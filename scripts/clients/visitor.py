@@ -13,11 +13,11 @@ from playwright.sync_api import Browser, ConsoleMessage, Locator, Request
 from cluster import Cluster, Failed, expect
 
 # Budgets of a page with a full list. Those of its files are in src/api/console/assets.rs.
-MAX_HTML = 30_000
+MAX_GZIPPED_HTML = 15_000
 MAX_REQUESTS = 3
 
-# As it was sent. What the page has now, scripts have changed.
-SENT = "() => performance.getEntriesByType('navigation')[0].decodedBodySize"
+# As it was sent, compressed. What the page has now, scripts have changed.
+SENT = "() => performance.getEntriesByType('navigation')[0].encodedBodySize"
 
 # What is wrong with a page beside what axe finds.
 FAULTS = """() => {
@@ -37,10 +37,14 @@ FAULTS = """() => {
     while (texts.nextNode()) {
         const text = texts.currentNode, node = text.parentElement, range = document.createRange();
         // Some is only read aloud, and some is scrolled out of sight.
-        const isHidden = !node.checkVisibility() || node.closest('.only-read, .choices, option, pre, textarea');
+        const isHidden = !node.checkVisibility() || node.closest('.only-read, .boxes, .picks, option, pre, textarea');
         if (isHidden || !text.data.trim()) continue;
         range.selectNodeContents(text);
-        lines.push(...[...range.getClientRects()].map((box) => ({ node, box })));
+        // A long name is cut off at the edge of its box.
+        const edge = node.closest('.cut, .tag')?.getBoundingClientRect() ?? { left: -Infinity, right: Infinity };
+        const seen = ({ left, right, top, bottom }) =>
+            ({ left: Math.max(left, edge.left), right: Math.min(right, edge.right), top, bottom });
+        lines.push(...[...range.getClientRects()].map((box) => ({ node, box: seen(box) })));
     }
     const shared = (one, other, from, to) => Math.min(one[to], other[to]) - Math.max(one[from], other[from]);
     // The boxes of lines are a little higher than their letters.
@@ -135,10 +139,24 @@ class Visitor:
         self.press("Sign in")
         expect(self.page.url.endswith(f"/me/{self.account}"), f"the sign-in has led to {self.page.url}")
 
+    def open_own_page(self) -> None:
+        """Opens "My account" from the account menu of the console."""
+        self.press(re.compile("account menu$"))
+        self.press("My account", "link")
+
+    def sign_out(self) -> None:
+        """Signs out from the account menu of the console."""
+        self.press(re.compile("account menu$"))
+        self.press("Sign out")
+
     def press(self, name: str | re.Pattern[str], role: Any = "button", within: str = "body") -> None:
         """Uses what has that name, and waits for the page or the question that follows. Each call is one click."""
         self.clicks += 1
         target = self._place(within).get_by_role(role, name=name, exact=isinstance(name, str)).first
+        if popover := target.get_attribute("popovertarget"):
+            self.activate(target)
+            self.page.locator(f"#{popover}").wait_for()
+            return
         if self.way is not Way.NO_SCRIPT and target.get_attribute("data-dialog") is not None:
             self.activate(target)
             self.page.locator("dialog[open]").wait_for()
@@ -147,8 +165,8 @@ class Visitor:
             self.activate(target)
 
     def _place(self, within: str = "body") -> Locator:
-        """While a question stands above the page, nothing else can be used."""
-        question = self.page.locator("dialog[open]")
+        """While a dialog or a menu stands above the page, nothing else is used."""
+        question = self.page.locator("dialog[open], [popover]:popover-open")
         return question if question.count() else self.page.locator(within)
 
     def activate(self, target: Locator) -> None:
@@ -197,16 +215,6 @@ class Visitor:
                     self.page.keyboard.press("ArrowDown")
         expect(target.is_checked(), f"{label} cannot be chosen {self.way.value}")
 
-    def select(self, name: str, option: str) -> None:
-        """Takes an option of a list. It is one click."""
-        self.clicks += 1
-        field = self.page.locator(f"select[name={name}]")
-        if self.way is Way.KEYBOARD:
-            self.reach(field)
-            self.page.keyboard.type(option)
-        else:
-            field.select_option(label=option)
-
     def find(self, text: str, name: str) -> None:
         """Searches for a part of a name or an address, and opens the user."""
         if self.way is Way.KEYBOARD:
@@ -235,8 +243,8 @@ class Visitor:
         faults = self._complaints[:]
         self._complaints.clear()
         length = self.page.evaluate(SENT)
-        if length > MAX_HTML:
-            faults.append(f"{length} bytes of HTML")
+        if length > MAX_GZIPPED_HTML:
+            faults.append(f"{length} bytes of compressed HTML")
         if len(self._requests) > MAX_REQUESTS:
             faults.append(f"{len(self._requests)} requests: {self._requests}")
         self.page.evaluate(AXE)
