@@ -37,13 +37,19 @@ pub(super) enum Change {
     GuessPasswords(std::ops::Range<usize>),
 }
 
-const FIRST_NAMES: &str = "Maya Ben Amara Carla Daniel Elif Farid Grace Hannah Ivan Júlia Kenji Lena Mateo Nadia Omar Priya \
-    Quentin Rosa Samuel Tomás Uma Viktor Wei Ximena Yusuf Zoë Anders Bianca Chidi Dara Emma Felix Gita Hugo Ines Jonas Keira \
-    Luca Mei";
-const LAST_NAMES: &str = "Lindqvist Novak Okafor Rossi Kim Yılmaz Haddad Liu Schmidt Petrov Santos Tanaka Fischer García \
-    Rahman Aziz Nair Moreau Almeida Mensah Silva Patel Horvat Zhang Torres Demir Bakker Berg Conti Eze Murphy Walsh Weber Rao \
-    Martin Costa Nielsen Byrne Bruno Chen";
-const NAMES: usize = 40;
+/// The lengths of the two lists have no common divisor, so no two employees get the same name.
+const FIRST_NAMES: &str = "\
+    Maya Ben Amara Carla Daniel Elif Farid Grace Hannah Ivan Júlia Kenji Lena Mateo Nadia Omar Priya Quentin Rosa Samuel \
+    Tomás Uma Viktor Wei Ximena Yusuf Zoë Anders Bianca Chidi Dara Emma Felix Gita Hugo Ines Jonas Keira Luca Mei Aaron \
+    Abena Adam Aiko Alice Amir Ana Arjun Astrid Ayla Beatriz Bruno Caleb Camille Chloe Clara David Diego Dmitri Eitan \
+    Elena Eric Esther Eva Fatima Finn Freya Gabriel Giulia Hana Hassan Helen Henrik Ibrahim Imani Isaac Isla Jacob Jana \
+    Javier Jin Karim Kate Kofi Lars Laura Leila Leo Liam Lina Marco Marta Milan Mira Naomi Nils Nina Noah Olga Oliver \
+    Pablo Petra Rafael Ravi Rita Ruth Sara Simon Sofia Stefan Tariq Tessa Theo Valeria Vera William Yara Yuki Zainab Zara";
+const LAST_NAMES: &str = "\
+    Lindqvist Novak Okafor Rossi Kim Yılmaz Haddad Liu Schmidt Petrov Santos Tanaka Fischer García Rahman Aziz Nair Moreau \
+    Almeida Mensah Silva Patel Horvat Zhang Torres Demir Bakker Berg Conti Eze Murphy Walsh Weber Rao Martin Costa Nielsen \
+    Byrne Bruno Chen Levin Owusu Kowalski Sato Dubois Farouk Pereira Mehta Larsen Kaya Lopes Keller Wright Laurent Evans \
+    Hoffmann Cohen Vargas Sokolov";
 
 const ENGINEERING: &[&str] = &["gitlab", "grafana", "gitlab", "wiki", "argo-cd"];
 
@@ -113,11 +119,11 @@ pub(super) const CHANGES: [(u64, Change); 9] = [
 
 impl Employee {
     pub(super) fn first_name(self) -> &'static str {
-        FIRST_NAMES.split(' ').nth(self.0 % NAMES).unwrap_or_default()
+        FIRST_NAMES.split(' ').cycle().nth(self.0).unwrap_or_default()
     }
 
     pub(super) fn last_name(self) -> &'static str {
-        LAST_NAMES.split(' ').nth((self.0 + self.0 / NAMES * 7) % NAMES).unwrap_or_default()
+        LAST_NAMES.split(' ').cycle().nth(self.0).unwrap_or_default()
     }
 
     pub(super) fn username(self) -> String {
@@ -154,7 +160,6 @@ impl Employee {
         let kind = if self.roll("kind", 0, 5) < 3 { Mfa::Passkey } else { Mfa::AuthenticatorApp };
         match self.roll("adopts", 0, 100) {
             _ if self == MAYA => None,
-            _ if self == BEN => Some((Mfa::Passkey, DAYS)),
             0..65 => Some((kind, DAYS)),
             65..93 => Some((kind, self.roll("adopted", 0, DAYS))),
             _ => None,

@@ -62,7 +62,7 @@ impl<'a> Staff<'a> {
     /// Creates the groups, and the employees who were there before the history begins.
     pub(super) async fn hire(app: &'a App) -> Result<Self, Failure> {
         let mut staff = Self { app, groups: BTreeMap::new() };
-        let maya = staff.sign_in(MAYA).await?.ok_or("the administrator is locked out")?;
+        let maya = staff.administrator(MAYA).await?;
         let teams = TEAMS.iter().map(|team| (team.name, team.description));
         for (name, description) in teams.chain(CIRCLES.map(|(name, description, _)| (name, description))) {
             let id = GroupId::new(random_id()?);
@@ -73,6 +73,7 @@ impl<'a> Staff<'a> {
         }
         let first = (1..EMPLOYEES).map(Employee).filter(|employee| employee.hired_days_ago() == DAYS);
         try_join_all(first.map(|employee| staff.create(maya, employee))).await?;
+        staff.adopt(staff.administrator(BEN).await?, Mfa::Passkey).await?;
         Ok(staff)
     }
 
@@ -84,7 +85,7 @@ impl<'a> Staff<'a> {
             return Ok(());
         }
         if self.user(employee)?.is_none() {
-            let ben = self.sign_in(BEN).await?.ok_or("the administrator is locked out")?;
+            let ben = self.administrator(BEN).await?;
             self.create(ben, employee).await?;
         }
         if employee != BEN && employee.roll("mistypes", slot.ago, 30) == 0 {
@@ -120,7 +121,7 @@ impl<'a> Staff<'a> {
                     .map(drop);
             }
         };
-        self.act(self.sign_in(BEN).await?.ok_or("the administrator is locked out")?, action).await
+        self.act(self.administrator(BEN).await?, action).await
     }
 
     /// Creates a user with the administrator's password.
@@ -188,6 +189,10 @@ impl<'a> Staff<'a> {
             user: user.id,
             session,
         }))
+    }
+
+    async fn administrator(&self, employee: Employee) -> Result<Browser, Failure> {
+        Ok(self.sign_in(employee).await?.ok_or("an administrator is locked out")?)
     }
 
     async fn fail_sign_in(&self, employee: Employee, origin: &Origin) -> Result<(), Failure> {
