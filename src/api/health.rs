@@ -23,12 +23,19 @@ pub fn routes() -> Vec<Route> {
 
 pub(super) fn operations() -> Section {
     let operations = vec![
-        route!(GET "/ping", open => ping).local("getPing", "Liveness probe").gives::<Pong>(),
+        route!(GET "/ping", open => ping)
+            .local("getPing", "Liveness probe")
+            .about("Succeeds while the process runs, also without a leader.")
+            .gives::<Pong>(),
         route!(GET "/health", open => is_healthy)
             .local("getHealth", "Liveness probe: the process is running")
+            .about("Succeeds without a leader too. Also shows the release.")
             .gives::<Health>(),
         route!(GET "/ready", open => is_ready)
             .local("getReady", "Readiness probe: this node can serve a linearizable read now")
+            .about(
+                "Use it for load balancers: it fails with 503 while the node starts, stops or has no leader.",
+            )
             .stamped()
             .gives::<Ready>()
             .refuses(&[503]),
@@ -40,6 +47,7 @@ pub(super) fn operations() -> Section {
             .refuses(&[503]),
         route!(GET "/metrics", open => metrics)
             .local("getMetrics", "Prometheus metrics")
+            .about("The metrics of this node, in a text format that Prometheus scrapes.")
             .gives_text(Metrics::CONTENT_TYPE),
     ];
     Section {

@@ -82,21 +82,22 @@ pub(super) fn operations() -> Section {
     .concat();
     operations.extend([
         route!(GET "/iam/v1/users/{user}", Signed => get_user, user)
-            .read("iamGetUser", "Shows a user, by uuid or KRN")
+            .read("iamGetUser", "Shows a user, by UUID or KRN")
+            .about("Users can read themselves; the root user can read every user of the account.")
             .gives_tagged::<UserRecord>(),
         route!(PUT "/iam/v1/users/{user}", Writer<Varied> => put_user, user)
-            .write("iamUpdateUser", "Changes a user, by uuid or KRN")
+            .write("iamUpdateUser", "Changes a user, by UUID or KRN")
             .about("Users change their own `password` here only with a token from a sign-in at `/iam/v1`.")
             .guarded()
             .takes::<Changes>(json!({"firstName": "Alice"}))
             .gives_tagged::<UserRecord>()
             .refuses(&[409]),
         route!(DELETE "/iam/v1/users/{user}", Writer<Varied> => delete_user, user)
-            .write("iamDeleteUser", "Deletes a user, by uuid or KRN")
+            .write("iamDeleteUser", "Deletes a user, by UUID or KRN")
             .about(
-                "This needs the root user's token. **A root user who deletes itself closes the whole account**: nobody can sign \
-                 in, and all tokens are invalid. For 30 days, an operator can open it again with all its data (`conclave \
-                 account reopen`).",
+                "This needs the root user's token. **A root user who deletes itself closes the whole account**: \
+                 nobody can sign in, and all tokens are invalid. For 30 days, an operator can reopen it with all \
+                 its data (`conclave account reopen`).",
             )
             .guarded()
             .gives::<Message>(),
@@ -108,7 +109,8 @@ pub(super) fn operations() -> Section {
 fn sign_up_root_operation(route: Route, id: &'static str) -> Operation {
     let example = json!({"email": "admin@example.com", "password": "SecurePass123", "firstName": "Alice"});
     route
-        .write(id, "Opens an account with its root user")
+        .write(id, "Creates an account with its root user")
+        .about("The root user has all permissions in the account. No other root user can have the same email address.")
         .takes::<NewRoot>(example)
         .gives_new::<UserRecord>()
         .refuses(&[403, 409])
@@ -118,6 +120,7 @@ fn sign_in_root_operation(route: Route, id: &'static str) -> Operation {
     let example = json!({"email": "admin@example.com", "password": "SecurePass123"});
     route
         .write(id, "Signs a root user in")
+        .about("The email address identifies the account. This API does not support MFA.")
         .takes::<RootCredentials>(example)
         .gives::<SignedIn<'_>>()
         .refuses(&[401, 403])
@@ -137,6 +140,7 @@ fn sign_in_iam_operation(route: Route, id: &'static str) -> Operation {
     let example = json!({"accountId": "123456789012", "email": "dev@example.com", "password": "DevPass456"});
     route
         .write(id, "Signs an IAM user in")
+        .about("Requires the account ID. This API does not support MFA.")
         .takes::<IamCredentials>(example)
         .gives::<SignedIn<'_>>()
         .refuses(&[401, 403])

@@ -1,4 +1,4 @@
-//! The API document against the routes, and against the rules of `OpenAPI` 3.1.
+//! The OpenAPI specification against the routes, and against the rules of `OpenAPI` 3.1.
 
 use std::collections::BTreeSet;
 
@@ -35,6 +35,48 @@ fn document_and_routes_agree() {
     assert!(routes.len() > 60, "{}", routes.len());
     assert_eq!(told.difference(&routes).collect::<Vec<_>>(), Vec::<&String>::new(), "told but not routed");
     assert_eq!(routes.difference(&told).collect::<Vec<_>>(), Vec::<&String>::new(), "routed but not told");
+}
+
+/// The description of a field or parameter. That of an optional reference is in one of its alternatives.
+fn description(field: &Value) -> Option<&str> {
+    let alternatives = field["oneOf"].as_array().into_iter().flatten();
+    std::iter::once(field).chain(alternatives).find_map(|schema| schema["description"].as_str())
+}
+
+#[test]
+fn every_operation_parameter_and_field_is_described() {
+    let document = document();
+    let (mut missing, mut count) = (BTreeSet::new(), 0);
+    let mut check = |place: &str, name: &str, described: &Value| {
+        let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+        let text = letters(description(described).unwrap_or_default());
+        // A description that only repeats the name says nothing.
+        if text.is_empty() || text.strip_prefix("the").unwrap_or(&text) == letters(name) {
+            missing.insert(format!("{place}: {name}"));
+        }
+        count += 1;
+    };
+    let mut places = Vec::new();
+    for (method, path, operation) in operations(&document) {
+        check(path, method, operation);
+        places.push((path, operation));
+    }
+    for kind in ["schemas", "parameters"] {
+        let components = document["components"][kind].as_object().unwrap();
+        places.extend(components.iter().map(|(name, component)| (name.as_str(), component)));
+    }
+    for (place, part) in places {
+        walk(part, &mut |value| {
+            if let (Some(name), true) = (value["name"].as_str(), value["in"].is_string()) {
+                check(place, name, value);
+            }
+            for (name, field) in value["properties"].as_object().into_iter().flatten() {
+                check(place, name, field);
+            }
+        });
+    }
+    assert!(missing.is_empty(), "add a doc comment, or `.about(…)` for an operation: {missing:#?}");
+    assert!(count > 1_000, "{count}");
 }
 
 #[test]
@@ -146,7 +188,7 @@ fn check_replies(document: &Value, place: &str, operation: &Value) {
     }
 }
 
-fn walk(value: &Value, see: &mut impl FnMut(&Value)) {
+pub(crate) fn walk(value: &Value, see: &mut impl FnMut(&Value)) {
     see(value);
     match value {
         Value::Object(members) => members.values().for_each(|member| walk(member, see)),

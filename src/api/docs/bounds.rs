@@ -1,4 +1,4 @@
-//! The bounds of request members and parameters for the API document: length, count and pattern, by name. The server
+//! The bounds of request members and parameters for the OpenAPI specification: length, count and pattern, by name. The server
 //! must accept all that the document allows. A test compares the patterns with the domain rules.
 
 use serde_json::{Map, Value, json};

@@ -1,4 +1,4 @@
-//! Assembles the API document.
+//! Assembles the OpenAPI specification.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The API document and its browser, both served by this node from the binary.
+//! The OpenAPI specification and its browser, both served by this node from the binary.
 //!
 //! # Why
 //! - Schemas are derived from the types that handlers read and write, so they cannot drift. The rest is declared at the

@@ -1,4 +1,4 @@
-//! One operation of the API document.
+//! One operation of the OpenAPI specification.
 //!
 //! A module lists its routes, each with the types that its handler reads and writes. This module adds what follows from
 //! the kind of the operation (headers, error responses) and from its access rule.
@@ -243,7 +243,7 @@ impl Operation {
 
     /// 200 with a complete list of texts.
     pub(in crate::api) fn lists_names(self) -> Self {
-        let items = json!({"type": "array", "items": {"type": "string"}});
+        let items = json!({"type": "array", "description": "All names; this list has no pages.", "items": {"type": "string"}});
         self.gives_schema(json!({"type": "object", "required": ["items"], "properties": {"items": items}}))
     }
 

@@ -135,6 +135,6 @@ pub(super) fn reply_headers() -> Value {
             "description": "When the limit resets, in Unix time (seconds).",
             "schema": {"type": "integer", "minimum": 0},
         },
-        "WWW-Authenticate": {"description": "`Bearer`.", "schema": {"type": "string"}},
+        "WWW-Authenticate": {"description": "The authentication scheme: `Bearer`.", "schema": {"type": "string"}},
     })
 }

@@ -91,9 +91,9 @@ pub(super) fn schemas() -> [(String, Value); 4] {
         "type": "object",
         "required": ["id", "kind", "label"],
         "properties": {
-            "id": {"type": "string", "format": "uuid"},
-            "kind": {"type": "string", "description": "`totp` (an authenticator app) or `recovery_codes`."},
-            "label": {"type": "string"},
+            "id": {"type": "string", "format": "uuid", "description": "The factor's ID."},
+            "kind": {"type": "string", "description": "`totp` (an authenticator app), `passkey`, `security_key` or `recovery_codes`."},
+            "label": {"type": "string", "description": "The name that the user gave it."},
         },
     });
     let problem = json!({
@@ -101,9 +101,12 @@ pub(super) fn schemas() -> [(String, Value); 4] {
         "description": "An error (RFC 9457). Some codes have more fields, such as `field` or `revision`.",
         "required": ["type", "title", "status", "detail", "code", "request_id"],
         "properties": {
-            "type": {"type": "string", "format": "uri", "examples": ["urn:conclave:problem:email_taken"]},
-            "title": {"type": "string", "examples": ["Conflict"]},
-            "status": {"type": "integer", "minimum": 400, "maximum": 599},
+            "type": {
+                "type": "string", "format": "uri", "examples": ["urn:conclave:problem:email_taken"],
+                "description": "The error code as a URN.",
+            },
+            "title": {"type": "string", "examples": ["Conflict"], "description": "The reason phrase of the status."},
+            "status": {"type": "integer", "minimum": 400, "maximum": 599, "description": "The HTTP status."},
             "detail": detail,
             "code": code,
             "request_id": request_id,
@@ -150,7 +153,7 @@ pub(super) fn schemas() -> [(String, Value); 4] {
         "properties": {
             "error": {"type": "string", "description": "A stable, machine-readable error code.", "examples": ["invalid_grant"]},
             "error_description": {"type": "string", "description": "A human-readable message. It may change between releases."},
-            "timestamp": {"type": "string", "format": "date-time"},
+            "timestamp": {"type": "string", "format": "date-time", "description": "When the error occurred."},
             "path": {"type": "string", "description": "The path of the request."},
             "details": {"description": "Everything that is wrong with the request.", "allOf": [texts]},
         },
@@ -166,11 +169,11 @@ pub(super) fn schemas() -> [(String, Value); 4] {
         "description": "An error, in the form that clients of `/api` expect.",
         "required": ["success", "code", "message", "details", "timestamp"],
         "properties": {
-            "success": {"type": "boolean", "enum": [false]},
-            "code": {"type": "integer", "minimum": 400, "maximum": 599},
+            "success": {"type": "boolean", "enum": [false], "description": "Always `false`."},
+            "code": {"type": "integer", "minimum": 400, "maximum": 599, "description": "The HTTP status."},
             "message": detail,
             "details": details,
-            "timestamp": {"type": "string", "description": "In UTC, without a time zone."},
+            "timestamp": {"type": "string", "description": "When the error occurred, in UTC, without a time zone."},
         },
     });
     [("Problem", problem), ("IamProblem", iam), ("KeystoneProblem", keystone), ("AuthzProblem", authz)]

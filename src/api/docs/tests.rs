@@ -148,7 +148,7 @@ fn routes_that_pages_name_exist() {
 
 const METHODS: [&str; 5] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 
-/// The headers that handlers read, by the API document and the names below.
+/// The headers that handlers read, by the OpenAPI specification and the names below.
 #[test]
 fn pages_may_send_each_header_that_is_read() {
     use crate::api::call::{CONSISTENCY, IDEMPOTENCY_KEY};

@@ -35,20 +35,20 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/api/v1/admin/clients", Scoped<AdminClients> => list)
             .read("keystoneListClients", "Lists the clients")
-            .about("Never their secrets.")
+            .about("Secrets are never included.")
             .query::<ClientQuery>()
             .gives::<ClientPage>(),
         route!(POST "/api/v1/admin/clients", Scoped<AdminClients> => create)
-            .write("keystoneCreateClient", "Makes a client with its secret")
+            .write("keystoneCreateClient", "Creates a client with its secret")
             .about(
-                "The secret is shown in this reply and never again; it does not expire. `clientId` has 3 to 57 \
-             letters, digits, or any of `_ - .`, and is unique in any case of letters.",
+                "The secret is shown only in this response; it does not expire. `clientId` has 3 to 57 letters, \
+                 digits, or any of `_ - .`, and is unique, ignoring case.",
             )
             .takes::<NewClientBody>(client)
             .creates::<CreatedView<'_>>()
             .refuses(&[409]),
         route!(GET "/api/v1/admin/clients/{client_id}", Scoped<AdminClients> => show, client_id)
-            .read("keystoneGetClient", "Shows a client, by its id")
+            .read("keystoneGetClient", "Shows a client, by its ID")
             .gives_tagged::<ClientView>(),
         route!(PUT "/api/v1/admin/clients/{client_id}", Scoped<AdminClients> => change, client_id)
             .write("keystoneUpdateClient", "Changes a client")
@@ -61,10 +61,10 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("keystoneDeleteClient", "Deletes a client, its secrets and its tokens")
             .guarded(),
         route!(POST "/api/v1/admin/clients/{client_id}/rotate-secret", Scoped<AdminClients> => rotate_secret, client_id)
-            .write("keystoneRotateSecret", "Gives a client a new secret")
+            .write("keystoneRotateSecret", "Rotates a client's secret")
             .about(
-                "The old secret stays valid until the next rotation, or ends at once with `revokeOld`. When \
-                 a secret ends, the client's tokens end too.",
+                "The old secret stays valid until the next rotation, or is revoked at once with `revokeOld`. \
+                 Revoking a secret also revokes the client's tokens.",
             )
             .may_take::<Rotation>(json!({"revokeOld": false}))
             .gives_tagged::<CreatedView<'_>>(),

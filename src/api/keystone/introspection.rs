@@ -24,10 +24,10 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/api/v1/auth/introspect", Asker => introspect)
             .read("keystoneIntrospect", "Shows the owner and the claims of an access token")
             .about(
-                "RFC 7662. A client can introspect any access token of its account; a user can introspect \
-                 their own, and with `admin:system` any. For all other tokens, including refresh tokens, \
-                 the reply is only `{\"active\": false}`. Instead of an access token, a client can send its \
-                 id and secret, by HTTP Basic or in the body. The body is JSON or a form.",
+                "RFC 7662. A client can introspect any access token of its account; a user can introspect their \
+                 own, and with `admin:system` any. For all other tokens, including refresh tokens, the response \
+                 is only `{\"active\": false}`. Instead of an access token, a client can send its ID and secret, \
+                 by HTTP Basic or in the body. The body is JSON or a form.",
             )
             .takes::<TokenForm>(json!({"token": "an access token"}))
             .gives_either::<Introspection<'_>, Inactive>(),

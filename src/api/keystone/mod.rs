@@ -68,11 +68,15 @@ pub(super) fn operations() -> Vec<Section> {
          or forms.";
     vec![
         section("API v1 tokens", about, tokens.concat()),
-        section("API v1 users", "Registering, and one's own profile.", users.concat()),
-        section("API v1 administration", "People, for those with `admin:users`.", admin_users::operations()),
+        section("API v1 users", "Self-service registration, and the caller's own profile.", users.concat()),
+        section(
+            "API v1 administration",
+            "User management, with the scope `admin:users`.",
+            admin_users::operations(),
+        ),
         section(
             "API v1 clients",
-            "OAuth clients, for those with `admin:clients`.",
+            "OAuth client management, with the scope `admin:clients`.",
             admin_clients::operations(),
         ),
     ]

@@ -36,7 +36,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[404]),
         route!(PUT "/api/v1/users/profile", Scoped<WriteProfile> => change)
             .write("keystoneUpdateProfile", "Changes the caller")
-            .about("Users cannot change their own name, id and roles.")
+            .about("Users cannot change their own username, ID and roles.")
             .guarded()
             .takes::<Changes>(names)
             .gives_tagged::<ProfileView>()

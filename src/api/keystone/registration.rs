@@ -28,7 +28,10 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(POST "/api/v1/users/register", open => register)
             .write("keystoneRegister", "Registers a user")
-            .about("The account's setting `registration` must be open. It also has the user's roles.")
+            .about(
+                "The account's setting `registration` must be open. It also lists the roles that the user is \
+                assigned.",
+            )
             .takes::<Registration>(person)
             .gives_new::<UserView>()
             .refuses(&[403, 409]),

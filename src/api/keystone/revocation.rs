@@ -20,11 +20,11 @@ pub(super) fn operations() -> Vec<Operation> {
     let token = json!({"token": "an access or refresh token", "token_type_hint": "refresh_token"});
     vec![
         route!(POST "/api/v1/auth/revoke", Revoker => revoke)
-            .write("keystoneRevoke", "Ends the session of a token")
+            .write("keystoneRevoke", "Revokes a token, and ends its session")
             .about(
-                "All tokens of the session become invalid. For an invalid token, the status is 200 too (RFC 7009). Instead of \
-                 an access token, a client can send its id and secret, by HTTP Basic or in the body. To revoke a refresh token, \
-                 the token itself is enough. The body is JSON or a form.",
+                "All tokens of the session become invalid. For an invalid token, the status is 200 too (RFC \
+                 7009). Instead of an access token, a client can send its ID and secret, by HTTP Basic or in the \
+                 body. To revoke a refresh token, the token itself is enough. The body is JSON or a form.",
             )
             .takes::<TokenForm>(token)
             .gives::<Message>(),

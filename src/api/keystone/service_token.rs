@@ -22,10 +22,11 @@ pub(super) fn operations() -> Vec<Operation> {
     });
     vec![
         route!(POST "/api/v1/auth/service-token", open => service_token)
-            .write("keystoneServiceToken", "Gives a token to a client for its secret")
+            .write("keystoneServiceToken", "Issues a token to a client (client credentials)")
             .about(
-                "Takes JSON or a form; id and secret may come by HTTP Basic instead. There is no refresh token: the \
-             secret is good for the next one. Asking only for what the client does not have is 400 `invalid_scope`.",
+                "Accepts JSON or a form; the client ID and secret may be sent by HTTP Basic instead. There is no \
+                 refresh token: request the next token with the secret. If the client holds none of the requested \
+                 scopes, the error is 400 `invalid_scope`.",
             )
             .takes::<ServiceTokenRequest>(credentials)
             .gives::<TokenResponse<'_>>()

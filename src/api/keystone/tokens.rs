@@ -36,16 +36,16 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/api/v1/auth/token", open => token)
             .write("keystoneToken", "Signs a user in by password")
             .about(
-                "`username` is a name or an e-mail address. Takes JSON or a form. The token has the \
-                 requested scopes that the user holds; without `scope`, all of them. 403 `account_disabled` \
-                 and 423 `account_locked` are returned only if the password is right. Users with a second \
-                 factor get 401 `invalid_grant`, with a text that names the page to sign in on.",
+                "`username` is a name or an email address. Takes JSON or a form. The token has the requested \
+                 scopes that the user holds; without `scope`, all of them. 403 `account_disabled` and 423 \
+                 `account_locked` are returned only if the password is right. Users with MFA get 401 \
+                 `invalid_grant`, with a text that names the page to sign in on.",
             )
             .takes::<TokenRequest>(credentials)
             .gives::<TokenResponse<'_>>()
             .refuses(&[401, 403, 423]),
         route!(POST "/api/v1/auth/refresh", open => refresh)
-            .write("keystoneRefresh", "Gives new tokens for a refresh token")
+            .write("keystoneRefresh", "Exchanges a refresh token for new tokens")
             .about(
                 "A refresh token works once, even if several nodes get it at the same time. If it is used again, the \
              session ends. `scope` may ask for less than before, never for more.",

@@ -34,6 +34,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[403, 409]),
         route!(GET "/v1/accounts/{account}", Signed => show)
             .read("getAccount", "Shows the account")
+            .about("Every signed-in user and service account of the account may call it.")
             .gives_tagged::<AccountView>(),
         route!(GET "/v1/accounts/{account}/jwks.json", open => jwks, account)
             .read("getSigningKeys", "Shows the public keys for the account's tokens")
@@ -57,14 +58,21 @@ pub(super) fn operations() -> Vec<Operation> {
 }
 
 fn jwks_schema() -> serde_json::Value {
-    let text = json!({"type": "string"});
+    let text = |about: &str| json!({"type": "string", "description": about});
     json!({
         "type": "object",
         "required": ["keys"],
-        "properties": {"keys": {"type": "array", "items": {
+        "properties": {"keys": {"type": "array", "description": "The public keys.", "items": {
             "type": "object",
             "required": ["kty", "crv", "alg", "use", "kid", "x"],
-            "properties": {"kty": text, "crv": text, "alg": text, "use": text, "kid": text, "x": text},
+            "properties": {
+                "kty": text("The key type: `OKP`."),
+                "crv": text("The curve: `Ed25519`."),
+                "alg": text("The signing algorithm: `EdDSA`."),
+                "use": text("Always `sig`."),
+                "kid": text("The key ID, which tokens have in their header."),
+                "x": text("The public key, in base64url."),
+            },
         }}},
     })
 }

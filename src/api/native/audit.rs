@@ -46,6 +46,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[404]),
         route!(GET "/v1/cluster/audit/head", operator => show_head_for_operator)
             .read("getClusterAuditHead", "Shows the first and the last record of an audit log, to an operator")
+            .about("Keep the `hash` elsewhere to prove later that the log was not rewritten.")
             .query::<OperatorHeadQuery>()
             .gives::<HeadView>()
             .refuses(&[404]),

@@ -29,6 +29,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives::<MembersView>(),
         route!(GET "/v1/cluster/accounts", operator => list_accounts)
             .read("listAccounts", "Lists all accounts, including closed ones")
+            .about("The list is paginated. A closed account can be reopened for 30 days.")
             .query::<PageQuery>()
             .lists::<ListedAccount>(),
     ]

@@ -28,6 +28,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[409]),
         route!(DELETE "/v1/cluster/join-tokens/{token}", operator => revoke)
             .write("revokeJoinToken", "Revokes a join token")
+            .about("No node can join with it afterwards. A node that has already joined stays a member.")
             .refuses(&[404]),
     ]
 }

@@ -25,22 +25,22 @@ use conclave_cluster::state::View;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/mail", Reader<ReadUsers> => list)
-            .read("listMails", "Lists the mails to users, the newest first")
+            .read("listMails", "Lists the account's emails, newest first")
             .about(
-                "Sent mails are listed for a day at least, others for a week. `answer` is what the mail server said \
-                 last, or why it could not be asked. The state `shown` means that no mail is sent: an administrator got the \
-                 link instead.",
+                "Sent emails are listed for at least a day, others for a week. `answer` is the SMTP server's last \
+                 response, or why it could not be reached. The state `shown` means that no email is sent: an \
+                 administrator got the link instead.",
             )
             .query::<PageQuery>()
             .lists::<MailView>(),
         route!(POST "/v1/accounts/{account}/mail/test", Writer<WriteSettings> => test)
-            .write("sendTestMail", "Sends a mail to yourself, to see whether mails arrive")
+            .write("sendTestMail", "Sends a test email to yourself")
             .may_take::<TestMail>(json!({"language": "en"}))
             .gives::<MailView>()
             .refuses(&[409]),
         route!(POST "/v1/accounts/{account}/mail/{mail}/retry", Writer<WriteUsers> => retry, mail)
-            .write("retryMail", "Sends a mail now that failed, or waits for its next attempt")
-            .about("A mail whose link is no longer valid is refused: its user has to ask for a new one.")
+            .write("retryMail", "Retries a failed or queued email now")
+            .about("An email whose link has expired is rejected: its user must request a new one.")
             .gives::<MailView>()
             .refuses(&[400, 409]),
     ]
@@ -54,23 +54,24 @@ pub(super) fn cluster_operations() -> Vec<Operation> {
     });
     vec![
         route!(GET "/v1/cluster/mail", operator => show_server)
-            .local("getClusterMail", "Shows the mail server and the delivery status of mails")
+            .local("getClusterMail", "Shows the SMTP server and the email delivery status")
             .about("Works without a leader too.")
             .stamped()
             .gives::<ClusterMailView>(),
         route!(PUT "/v1/cluster/mail", operator => set_server)
-            .local("setMailServer", "Sets the server that takes mails")
+            .local("setMailServer", "Configures the SMTP server")
             .about(
                 "`url` is `smtps://host`, `smtp://host` (with STARTTLS) or, for a server on the same machine, \
-                 `smtp+plain://localhost`. The password is never shown again. You can leave it out if `url` and `user` are as \
-                 before. The node opens a connection to the server: if it cannot, `answer` says why.",
+                 `smtp+plain://localhost`. The password is never shown again. You can omit it if `url` and `user` \
+                 are unchanged. The node tests the connection: if that fails, `answer` says why.",
             )
             .stamped()
             .takes::<MailServerRequest>(server)
             .refuses(&[400, 503])
             .gives::<ClusterMailView>(),
         route!(DELETE "/v1/cluster/mail", operator => remove_server)
-            .local("removeMailServer", "Removes the mail server: from now on, no mails are sent")
+            .local("removeMailServer", "Removes the SMTP server")
+            .about("From now on, no emails are sent.")
             .stamped()
             .refuses(&[400, 503])
             .gives::<Changed>(),

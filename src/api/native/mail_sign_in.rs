@@ -20,23 +20,23 @@ use crate::secret::Secret;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(POST "/v1/accounts/{account}/sign-in/email", open => ask, account)
-            .write("requestSignInCode", "Mails a code to a user, to sign in without a password")
+            .write("requestSignInCode", "Emails a code to a user, to sign in without a password")
             .about(
-                "Only where the account has set `sign_in_by_mail`. The reply is the same whether there is such a user or not. The \
-                 code works for 10 minutes, and only with this `flow`. A user gets at most 3 unused codes in 15 minutes, and 10 in \
-                 a day; after that, the next one when the last has expired. An address that users have entered themselves gets \
-                 codes only when it is confirmed.",
+                "Only if the account has enabled `sign_in_by_mail`. The response is the same whether or not the \
+                 user exists. The code is valid for 10 minutes, and only with this `flow`. A user gets at most 3 \
+                 unused codes in 15 minutes, and 10 in a day; after that, a new one is sent only when the last \
+                 has expired. An email address that users entered themselves gets codes only once it is verified.",
             )
             .takes::<MailCodeRequest>(json!({"login": "dev@example.com"}))
             .accepts::<MailCodeFlow>()
             .unstamped()
             .refuses(&[409]),
         route!(POST "/v1/accounts/{account}/sign-in/email/code", open => sign_in, account)
-            .write("signInWithMailCode", "Signs a user in with the code from the mail")
+            .write("signInWithMailCode", "Signs a user in with the emailed code")
             .about(
-                "After a wrong code (`bad_credentials`), send another with the same `flow`. After 5 wrong ones, no code works any \
-                 more: ask for a new mail. So too if the code of the error is `sign_in_expired`. A user with a second factor also \
-                 needs that, as after a password.",
+                "After a wrong code (`bad_credentials`), send another with the same `flow`. After 5 wrong codes, \
+                 or the error `sign_in_expired`, request a new email. A user with MFA must also complete it, as \
+                 after a password.",
             )
             .takes::<MailCode>(json!({"flow": "the flow of the request", "code": "12345678"}))
             .gives::<TokensView<'_>>()

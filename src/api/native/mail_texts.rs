@@ -22,25 +22,25 @@ pub(super) fn operations() -> Vec<Operation> {
     });
     vec![
         route!(GET "/v1/accounts/{account}/mail/texts/{kind}/{language}", Reader<ReadSettings> => show, kind, language)
-            .read("getMailText", "Shows the text of a kind of mails")
+            .read("getMailText", "Shows an email template")
             .about(KINDS)
             .gives::<MailTextView>(),
         route!(PUT "/v1/accounts/{account}/mail/texts/{kind}/{language}", Writer<WriteSettings> => set, kind, language)
-            .write("setMailText", "Changes the text of a kind of mails")
+            .write("setMailText", "Customizes an email template")
             .about(
-                "Texts are plain: each line is a paragraph. Values such as `{{site}}` are put in for you; `placeholders` of \
-                 the text lists those that there are. `{{link}}` becomes the button, and `{{code}}` the code. Where the text \
-                 lists them, each must have a line of its own, `{{code}}` directly below `{{link}}`. Links and e-mail \
-                 addresses of your own are refused, also in the subject.",
+                "Templates are plain text: each line is a paragraph. Placeholders such as `{{site}}` are filled \
+                 in; `placeholders` lists the available ones. `{{link}}` becomes the button, and `{{code}}` the \
+                 code. Where the template lists them, each must be on a line of its own, `{{code}}` directly \
+                 below `{{link}}`. Your own links and email addresses are rejected, also in the subject.",
             )
             .takes::<NewMailText>(example.clone())
             .gives::<MailTextView>(),
         route!(DELETE "/v1/accounts/{account}/mail/texts/{kind}/{language}", Writer<WriteSettings> => reset, kind, language)
-            .write("resetMailText", "Goes back to the built-in text of a kind of mails")
+            .write("resetMailText", "Restores the built-in email template")
             .gives::<MailTextView>(),
         route!(POST "/v1/accounts/{account}/mail/texts/{kind}/{language}/preview", Writer<WriteSettings> => preview, kind, language)
-            .write("previewMailText", "Shows how a mail looks with a text, before you save it")
-            .about("The link in it leads nowhere. With `send`, your own e-mail address must be confirmed.")
+            .write("previewMailText", "Previews an email template before you save it")
+            .about("The link in the preview leads nowhere. With `send`, your own email address must be verified.")
             .takes::<TriedMailText>(example)
             .gives::<MailPreviewView>()
             .refuses(&[409]),

@@ -110,7 +110,7 @@ pub(super) fn operations() -> Vec<Section> {
         section("Tokens", "Refresh, validate, introspect, revoke.", tokens::operations()),
         section("Transactions", "Several changes, applied atomically.", transactions::operations()),
         section(
-            "Mails",
+            "Emails",
             "Email delivery status and templates.",
             [mail::operations(), mail_texts::operations()].concat(),
         ),

@@ -43,6 +43,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives::<Certificates>(),
         route!(POST "/v1/cluster/members/{node}/certificates/rotate", operator => rotate)
             .local("rotateCertificate", "Rotates a node's certificate and private key")
+            .about("The node keeps running. Its previous certificates stay valid until they expire or are revoked.")
             .stamped()
             .gives::<Rotated>()
             .refuses(&[400, 409, 503]),

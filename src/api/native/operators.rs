@@ -14,6 +14,7 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/operators", operator => list)
             .read("listOperators", "Lists the operators: users who may view the cluster in the console")
+            .about("Each has the rights `read` or `operate`.")
             .gives::<Operators>(),
         route!(PUT "/v1/cluster/operators/{user}", operator => set)
             .write(
@@ -25,6 +26,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[404, 409]),
         route!(DELETE "/v1/cluster/operators/{user}", operator => remove)
             .write("removeOperator", "Revokes a user's operator rights")
+            .about("The user is not deleted, and keeps their roles.")
             .refuses(&[404, 409]),
     ]
 }

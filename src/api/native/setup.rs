@@ -26,6 +26,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[409, 503]),
         route!(POST "/v1/setup", open => set_up)
             .write("setUp", "Creates the first administrator of the account `default`")
+            .about("Requires the secret of a setup link, which works once.")
             .takes::<Setup>(example)
             .gives_new::<FirstAdmin>()
             .refuses(&[401]),

@@ -99,20 +99,29 @@ impl PartialSchema for Step {
                 .fold(action, |step, (field, schema)| step.property(*field, schema.clone()).required(*field));
             step.additional_properties(Some(AdditionalProperties::FreeForm(false))).build()
         };
-        let text = String::schema;
-        let changes = |name: &str| RefOr::Ref(Ref::from_schema_name(name));
+        let text = |name: &'static str, about: &str| -> (&str, RefOr<Schema>) {
+            (name, Object::builder().schema_type(Type::String).description(Some(about)).into())
+        };
+        let user = || text("user", "The user's ID, username or email address.");
+        let role = || text("role", "The role's name.");
+        let principal = || text("principal", "`users/{user}` or `service-accounts/{service}`.");
+        let changes = |name: &str| {
+            let mut changes = Ref::from_schema_name(name);
+            "The changes, as in a `PATCH` request.".clone_into(&mut changes.description);
+            ("changes", RefOr::Ref(changes))
+        };
         let steps = [
             whole("create_user", NewUser::schema()),
-            of("update_user", &[("user", text()), ("changes", changes("UserPatch"))]),
-            of("disable_user", &[("user", text())]),
-            of("enable_user", &[("user", text())]),
-            of("delete_user", &[("user", text())]),
+            of("update_user", &[user(), changes("UserPatch")]),
+            of("disable_user", &[user()]),
+            of("enable_user", &[user()]),
+            of("delete_user", &[user()]),
             whole("create_role", NewRole::schema()),
-            of("update_role", &[("role", text()), ("changes", changes("RolePatch"))]),
-            of("delete_role", &[("role", text())]),
-            of("assign_role", &[("principal", text()), ("role", text())]),
-            of("unassign_role", &[("principal", text()), ("role", text())]),
-            of("end_sessions", &[("principal", text())]),
+            of("update_role", &[role(), changes("RolePatch")]),
+            of("delete_role", &[role()]),
+            of("assign_role", &[principal(), role()]),
+            of("unassign_role", &[principal(), role()]),
+            of("end_sessions", &[principal()]),
         ];
         let about = "One action. `principal` is `users/{user}` or `service-accounts/{service}`.";
         let either = OneOfBuilder::new().description(Some(about));
@@ -128,7 +137,11 @@ impl ToSchema for Step {
 }
 
 fn constant(name: &str) -> RefOr<Schema> {
-    Object::builder().schema_type(Type::String).enum_values(Some([name])).into()
+    Object::builder()
+        .schema_type(Type::String)
+        .enum_values(Some([name]))
+        .description(Some("The kind of action."))
+        .into()
 }
 
 /// The result of an action.

@@ -27,12 +27,13 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("listWebhooks", "Lists the webhooks")
             .lists::<WebhookView>(),
         route!(POST "/v1/accounts/{account}/webhooks", Writer<WriteWebhooks> => create)
-            .write("createWebhook", "Creates a webhook: an address that gets the events of the account")
+            .write("createWebhook", "Creates a webhook: a URL that receives the account's events")
             .about(
-                "An event is a new record of the audit log, so the caller also needs `iam:audit:read`. `types` are the actions \
-                 that you want, such as `user.create` or `user.*`; without any, you get all, beginning with `webhook.create`. \
-                 A type that matches no action is rejected, and the error has the `nearest` one. \
-                 Events are signed with the `secret` (Standard Webhooks), which only this reply has.",
+                "An event is a new record of the audit log, so the caller also needs `iam:audit:read`. `types` \
+                 are the event types that you want, such as `user.create` or `user.*`; without any, you get all, \
+                 beginning with `webhook.create`. A type that matches no event is rejected, and the error has the \
+                 `nearest` one. Events are signed with the `secret` (Standard Webhooks), which is shown only in \
+                 this response.",
             )
             .takes::<WebhookRequest>(new)
             .creates::<NewWebhookView<'_>>(),
@@ -42,9 +43,9 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(PATCH "/v1/accounts/{account}/webhooks/{webhook}", Writer<WriteWebhooks> => change, webhook)
             .write("updateWebhook", "Changes, pauses or resumes a webhook")
             .about(
-                "While it is `paused`, its events wait in the audit log. With `active`, it gets them, also if the cluster has \
-                 disabled it; if the receiver did not answer, it is tried at once. To change `url` or `types`, the caller also \
-                 needs `iam:audit:read`.",
+                "While it is `paused`, its events wait in the audit log. `active` resumes delivery, also if the \
+                 cluster has disabled the webhook; a failing receiver is retried at once. To change `url` or \
+                 `types`, the caller also needs `iam:audit:read`.",
             )
             .guarded()
             .takes::<WebhookPatch>(json!({"state": "paused"}))
@@ -53,22 +54,23 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("deleteWebhook", "Deletes a webhook")
             .guarded(),
         route!(POST "/v1/accounts/{account}/webhooks/{webhook}/secret", Writer<WriteWebhooks> => replace_secret, webhook)
-            .write("replaceWebhookSecret", "Gives a webhook a new secret")
+            .write("replaceWebhookSecret", "Rotates a webhook's signing secret")
             .about("For 24 hours, events are also signed with the old one.")
             .hands_out::<SecretView<'_>>(),
         route!(POST "/v1/accounts/{account}/webhooks/{webhook}/test", Writer<WriteWebhooks> => test, webhook)
-            .write("testWebhook", "Sends the event `webhook.test`, and shows what the receiver answers")
+            .write("testWebhook", "Sends the event `webhook.test`, and shows the receiver's response")
             .gives::<TriedView>(),
         route!(GET "/v1/accounts/{account}/webhooks/{webhook}/dead-letters", Reader<ReadWebhooks> => list_dead_letters, webhook)
-            .read("listDeadLetters", "Lists the events that the receiver has refused four times")
+            .read("listDeadLetters", "Lists the dead letters: events that the receiver rejected four times")
             .about("The oldest first. The last 1000 are kept.")
             .query::<PageQuery>()
             .lists::<DeadLetterView>(),
         route!(POST "/v1/accounts/{account}/webhooks/{webhook}/replay", Writer<WriteWebhooks> => replay, webhook)
-            .write("replayWebhook", "Sends a part of the audit log again")
+            .write("replayWebhook", "Replays a range of the audit log")
             .about(
-                "All events from the record `from` to the record `to` (`sequence` in the audit log), or to the last one. They \
-                 have the same ids as before, and come when nothing new is to be sent. The caller also needs `iam:audit:read`.",
+                "All events from the record `from` to the record `to` (`sequence` in the audit log), or to the \
+                 newest. They have the same IDs as before, and are sent when no new events are waiting. The \
+                 caller also needs `iam:audit:read`.",
             )
             .takes::<ReplayRequest>(json!({"from": 1, "to": 100}))
             .accepts::<WebhookView>(),

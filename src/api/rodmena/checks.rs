@@ -19,17 +19,18 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         wraps::<Verdict>(
             route!(GET "/api/has_permission/{user}/{permission}", Reader => has_permission, user, permission)
-                .read("authzUserHasPermission", "Whether a user has a permission"),
+                .read("authzUserHasPermission", "Checks whether a user has a permission"),
         )
         .about("An unknown user has no permissions; this is not an error."),
         wraps::<UserPermissions>(
             route!(GET "/api/user_permissions/{user}", Reader => list, user)
-                .read("authzListUserPermissions", "Lists what a user may do"),
+                .read("authzListUserPermissions", "Lists a user's permissions"),
         )
         .about("A permission that is held through two roles is listed once."),
         lists::<RoleName>(
             route!(GET "/api/which_roles_can/{permission}", Reader => which_roles, permission)
-                .read("authzWhichRolesCan", "Lists the roles that have a permission"),
+                .read("authzWhichRolesCan", "Lists the roles that have a permission")
+                .about("One entry for each role that grants the permission."),
         ),
         lists::<MembershipView>(
             route!(GET "/api/which_users_can/{permission}", Reader => which_users, permission)

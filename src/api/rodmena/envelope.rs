@@ -108,7 +108,17 @@ pub(super) fn wraps_list<T: ToSchema>(operation: Operation) -> Operation {
 }
 
 fn bare_schema(result: &Value) -> Value {
+    let result =
+        described(result, "The requested list, the result of a check, or whether a write succeeded.");
     json!({"type": "object", "required": ["result"], "properties": {"result": result}})
+}
+
+fn described(schema: &Value, about: &str) -> Value {
+    let mut schema = schema.clone();
+    if let Some(members) = schema.as_object_mut() {
+        members.insert("description".to_owned(), about.into());
+    }
+    schema
 }
 
 fn envelope_schema(data: &Value) -> Value {
@@ -116,11 +126,11 @@ fn envelope_schema(data: &Value) -> Value {
         "type": "object",
         "required": ["success", "code", "message", "data", "timestamp"],
         "properties": {
-            "success": {"type": "boolean", "enum": [true]},
-            "code": {"type": "integer", "enum": [200]},
-            "message": {"type": "string"},
-            "data": data,
-            "timestamp": {"type": "string", "description": "In UTC, without a letter that says so."},
+            "success": {"type": "boolean", "enum": [true], "description": "Always `true`."},
+            "code": {"type": "integer", "enum": [200], "description": "The HTTP status."},
+            "message": {"type": "string", "description": "A human-readable summary."},
+            "data": described(data, "The result of the request."),
+            "timestamp": {"type": "string", "description": "When the response was created, in UTC, without a time zone."},
         },
     })
 }

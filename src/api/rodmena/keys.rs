@@ -21,7 +21,7 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         wraps::<Rotated>(
             route!(POST "/api/keys/rotate", Writer => rotate)
-                .write("authzRotateKey", "Replaces the client key by a new one"),
+                .write("authzRotateKey", "Rotates the client key"),
         )
         .about(
             "Takes no body. The old key stops working. Send an `Idempotency-Key`, so that a retry \
@@ -38,9 +38,9 @@ pub(super) fn operations() -> Vec<Operation> {
         .refuses_with::<Conflict<'_>>(409, "The rotate key was returned before."),
         wraps::<Recovered>(
             route!(POST "/api/keys/recover", open => recover)
-                .write("authzRecoverKey", "Replaces a lost client key, by the rotate key"),
+                .write("authzRecoverKey", "Replaces a lost client key, using the rotate key"),
         )
-        .about("Takes no client key. The rotate key works once; the reply has a new one.")
+        .about("Takes no client key. The rotate key works once; the response has a new one.")
         .takes::<Recovery>(recovery)
         .refuses(&[401]),
     ]

@@ -18,26 +18,29 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         answers(
             route!(POST "/api/membership/{user}/{role}", Writer => add, user, role)
-                .write("authzAddMembership", "Gives a user a role"),
+                .write("authzAddMembership", "Assigns a role to a user"),
         )
-        .about("Takes no body. `false` where there is no such role.")
-        .refuses_with::<Conflict<'_>>(409, "`strict_users` is on, and the user has no live key of its own."),
+        .about("Takes no body. Returns `false` if there is no such role.")
+        .refuses_with::<Conflict<'_>>(409, "`strict_users` is on, and the user has no active API key."),
         wraps::<Verdict>(
             route!(GET "/api/membership/{user}/{role}", Reader => check, user, role)
-                .read("authzHasMembership", "Whether a user has a role"),
+                .read("authzHasMembership", "Checks whether a user has a role")
+                .about("The result is in `has_permission`."),
         ),
         answers(
             route!(DELETE "/api/membership/{user}/{role}", Writer => remove, user, role)
-                .write("authzRemoveMembership", "Takes a role from a user"),
+                .write("authzRemoveMembership", "Removes a role from a user"),
         )
-        .about("`true` also where it had none."),
+        .about("Returns `true` also if the user did not have it."),
         lists::<MembershipView>(
             route!(GET "/api/user_roles/{user}", Reader => list_roles, user)
-                .read("authzListUserRoles", "Lists the roles of a user"),
+                .read("authzListUserRoles", "Lists the roles of a user")
+                .about("One entry for each role that is assigned to the user."),
         ),
         lists::<MembershipView>(
             route!(GET "/api/members/{role}", Reader => list_members, role)
-                .read("authzListRoleMembers", "Lists who has a role"),
+                .read("authzListRoleMembers", "Lists the members of a role")
+                .about("One entry for each user who has the role."),
         )
         .refuses(&[422]),
     ]

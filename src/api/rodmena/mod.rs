@@ -52,8 +52,9 @@ pub(super) fn operations() -> Section {
         audit::operations(),
     ]
     .concat();
-    let about = "Roles, permissions and memberships under `/api`, in the account that belongs to the client key: a \
-         UUID of version 4 that the client generates. A write that has nothing to change answers 200 with `false`.";
+    let about = "Roles, permissions and memberships under `/api`, in the account that belongs to the client key: \
+        a UUID of version 4 that the client generates. A write that has nothing to change responds with 200 with \
+        `false`.";
     Section { tag: "Authorization by client key", about, operations }
 }
 

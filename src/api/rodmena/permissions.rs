@@ -16,21 +16,23 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         answers(
             route!(POST "/api/permission/{role}/{permission}", Writer => add, role, permission)
-                .write("authzAddPermission", "Gives a role a permission"),
+                .write("authzAddPermission", "Adds a permission to a role"),
         )
-        .about("Takes no body. `false` where there is no such role."),
+        .about("Takes no body. Returns `false` if there is no such role."),
         answers(
             route!(GET "/api/permission/{role}/{permission}", Reader => check, role, permission)
-                .read("authzRoleHasPermission", "Whether a role has a permission"),
+                .read("authzRoleHasPermission", "Checks whether a role has a permission")
+                .about("Returns `false` if there is no such role."),
         ),
         answers(
             route!(DELETE "/api/permission/{role}/{permission}", Writer => remove, role, permission)
-                .write("authzRemovePermission", "Takes a permission from a role"),
+                .write("authzRemovePermission", "Removes a permission from a role"),
         )
-        .about("`true` also where it had none."),
+        .about("Returns `true` also if the role did not have it."),
         wraps_list::<PermissionView>(
             route!(GET "/api/role_permissions/{role}", Reader => list, role)
-                .read("authzListRolePermissions", "Lists the permissions of a role"),
+                .read("authzListRolePermissions", "Lists the permissions of a role")
+                .about("One entry for each permission."),
         ),
     ]
 }

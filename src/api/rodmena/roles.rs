@@ -15,10 +15,15 @@ use crate::domain::{Action, Noun, Rejection};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
-        lists::<RoleView>(route!(GET "/api/roles", Reader => list).read("authzListRoles", "Lists the roles"))
-            .refuses(&[422]),
+        lists::<RoleView>(
+            route!(GET "/api/roles", Reader => list)
+                .read("authzListRoles", "Lists the roles")
+                .about("All roles of the client key's account, with their descriptions."),
+        )
+        .refuses(&[422]),
         answers(
-            route!(POST "/api/role/{role}", Writer => create, role).write("authzCreateRole", "Makes a role"),
+            route!(POST "/api/role/{role}", Writer => create, role)
+                .write("authzCreateRole", "Creates a role"),
         )
         .about("Takes no body. An existing role does not change.")
         .refuses(&[403]),

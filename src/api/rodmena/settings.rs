@@ -19,7 +19,8 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         wraps::<SettingsView>(
             route!(GET "/api/settings", Reader => show)
-                .read("authzGetSettings", "Shows the settings of the account"),
+                .read("authzGetSettings", "Shows the settings of the account")
+                .about("The only setting is `strict_users`."),
         ),
         wraps::<SettingsView>(
             route!(PUT "/api/settings", Writer => change)

@@ -27,34 +27,42 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         wraps::<MadeKey>(
             route!(POST "/api/apikeys/user/{user}", Writer => create, user)
-                .write("authzCreateUserKey", "Makes a key for a user"),
+                .write("authzCreateUserKey", "Creates an API key for a user"),
         )
-        .about("The key is shown once. A user has at most 25 live ones.")
+        .about("The key is shown only once. A user can have at most 25 active keys.")
         .may_take::<NewKey>(json!({"label": "laptop"}))
         .refuses(&[403]),
         wraps::<UserKeys>(
             route!(GET "/api/apikeys/user/{user}", Reader => list, user)
-                .read("authzListUserKeys", "Lists the keys of a user, revoked and expired ones too"),
+                .read("authzListUserKeys", "Lists the keys of a user, revoked and expired ones too")
+                .about("The keys themselves cannot be shown again."),
         ),
         wraps::<KeyView>(
             route!(PATCH "/api/apikeys/user/{user}/{key}", Writer => shorten, user, key)
-                .write("authzShortenUserKey", "Makes a key of a user expire earlier"),
+                .write("authzShortenUserKey", "Shortens the lifetime of a user's API key")
+                .about("The expiry can only move to an earlier time."),
         )
         .takes::<NewEnd>(json!({"expires_at": "2027-01-01T00:00:00"}))
         .refuses(&[404]),
         wraps::<Revoked>(
             route!(DELETE "/api/apikeys/user/{user}/{key}", Writer => revoke, user, key)
-                .write("authzRevokeUserKey", "Revokes a key of a user"),
+                .write("authzRevokeUserKey", "Revokes a key of a user")
+                .about("Revoking it again is not an error: `already_revoked` is then `true`."),
         )
         .refuses(&[404]),
         wraps::<Validated>(
             route!(POST "/api/apikeys/validate", Reader => validate)
-                .read("authzValidateUserKey", "Shows the user of a key, if the key is valid"),
+                .read("authzValidateUserKey", "Shows the user of a key, if the key is valid")
+                .about("For an unknown, revoked or expired key, `valid` is `false` and `reason` says which."),
         )
         .takes::<PresentedKey>(json!({"api_key": key})),
         wraps::<Checked>(
             route!(POST "/api/apikeys/check_permission", Reader => check_permission)
-                .read("authzCheckUserKey", "Shows the user of a key, and whether the user has a permission"),
+                .read("authzCheckUserKey", "Shows the user of a key, and whether the user has a permission")
+                .about(
+                    "Validates the API key and checks the permission in one request. For an invalid key, \
+                    `valid` is `false`.",
+                ),
         )
         .takes::<KeyQuestion>(json!({"api_key": key, "permission": "manage_users"})),
     ]

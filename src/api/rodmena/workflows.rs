@@ -22,12 +22,14 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         wraps::<WorkflowUsers>(
             route!(GET "/api/workflow/users/{workflow}", Reader => users_of_one, workflow)
-                .read("authzWorkflowUsers", "Lists who may run a workflow, and by which role"),
+                .read("authzWorkflowUsers", "Lists who may run a workflow, and by which role")
+                .about("A workflow is a permission of the same name."),
         )
         .refuses(&[422]),
         wraps::<Verdict>(
             route!(GET "/api/workflow/user/{user}/can_run/{workflow}", Reader => can_run_one, user, workflow)
-                .read("authzUserCanRun", "Whether a user may run a workflow"),
+                .read("authzUserCanRun", "Checks whether a user may run a workflow")
+                .about("A workflow is a permission of the same name."),
         ),
         wraps::<Runners>(
             route!(POST "/api/workflows/users", Reader => users_of_all)
@@ -37,10 +39,13 @@ pub(super) fn operations() -> Vec<Operation> {
             "1 to 50 steps, each a permission. At most 1000 users; `truncated` says that there may be more.",
         )
         .takes::<WorkflowSteps>(steps.clone()),
-        wraps::<StepsVerdict>(route!(POST "/api/workflows/user/{user}", Reader => can_run_all, user).read(
-            "authzUserCanRunSteps",
-            "Whether a user may do every step of a workflow, and which one stops it",
-        ))
+        wraps::<StepsVerdict>(
+            route!(POST "/api/workflows/user/{user}", Reader => can_run_all, user)
+                .read("authzUserCanRunSteps", "Checks whether a user may do every step of a workflow")
+                .about(
+                    "1 to 50 steps, each a permission. `stopped_by` is the first one that the user lacks.",
+                ),
+        )
         .takes::<WorkflowSteps>(steps),
     ]
 }
