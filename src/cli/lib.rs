@@ -40,7 +40,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, CommandFactory, Parser, Subcommand};
 use conclave_backend::{app, auth, clock, config, replica, secret, telemetry};
 use conclave_domain as domain;
 use conclave_http as http;
@@ -238,6 +238,11 @@ pub type Serve = fn(Config, Stop) -> LocalBoxFuture<'static, Result<(), Failure>
 #[doc(hidden)]
 pub fn check_export(bytes: &[u8]) {
     drop(audit::verify::check(bytes, None));
+}
+
+/// All commands and their arguments, from which the manual's reference is generated.
+pub fn command() -> clap::Command {
+    Cli::command()
 }
 
 /// Runs the command of the process's arguments.
@@ -463,8 +468,6 @@ impl StartArgs {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
 
     #[test]

@@ -48,6 +48,7 @@ mod passwords;
 mod processes;
 mod races;
 mod raw;
+mod reference;
 mod release;
 mod requests;
 mod revocation;

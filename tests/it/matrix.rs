@@ -161,7 +161,7 @@ async fn keystone_tokens(world: &World, account: &Account, things: &Things) -> [
 }
 
 /// What is no longer as the file says, line by line.
-fn differs(name: &str, now: &str) -> Option<String> {
+pub(crate) fn differs(name: &str, now: &str) -> Option<String> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it").join(name);
     if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
         fs::write(&path, now).unwrap();

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// README.md and all pages below docs/, without their blocks of code.
-fn pages() -> BTreeMap<PathBuf, String> {
+pub(crate) fn pages() -> BTreeMap<PathBuf, String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).canonicalize().unwrap();
     let (mut waiting, mut pages) = (vec![root.join("README.md"), root.join("docs")], BTreeMap::new());
     while let Some(path) = waiting.pop() {
