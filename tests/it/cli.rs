@@ -134,8 +134,8 @@ async fn commands_find_the_cluster_of_dev_and_all_its_nodes_end_with_it() {
     // What programs that rotate logs send ends nothing.
     for (signal, says) in [
         (Signal::HUP, "told all nodes"),
-        (Signal::USR1, "SIGUSR1 does nothing"),
-        (Signal::USR2, "SIGUSR2 does nothing"),
+        (Signal::USR1, "SIGUSR1 is ignored"),
+        (Signal::USR2, "SIGUSR2 is ignored"),
     ] {
         dev.signal(signal);
         said.find(|line| line.contains(says)).unwrap();

@@ -206,7 +206,7 @@ async fn the_accounts_own_policy_counts_on_every_surface_and_node_at_once() {
         let refused = world.post(node, path).by(&account.token).json(&iam("qwertyuiop")).await;
         let refused = refused.says(400, "weak_password");
         // Its clients see the detail only, so that tells all.
-        for part in ["at least 20", "upper-case", "a digit", "contain one of", "start with", "keyboard row"] {
+        for part in ["at least 20", "uppercase", "a digit", "contain one of", "start with", "keyboard row"] {
             assert!(refused.text("detail").contains(part), "{part}: {}", refused.json);
         }
         let body = json!({"name": "zed", "password": PASSWORD});

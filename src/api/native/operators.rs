@@ -35,7 +35,6 @@ pub(super) fn operations() -> Vec<Operation> {
 #[serde(deny_unknown_fields)]
 struct NewOperator {
     /// `read` views the cluster; `operate` also manages its nodes and operators.
-    #[schema(inline)]
     rights: RightsName,
 }
 
@@ -62,7 +61,6 @@ struct OperatorView {
     /// The user's username or email address.
     login: String,
     /// `read` views the cluster; `operate` also manages its nodes and operators.
-    #[schema(inline)]
     rights: RightsName,
 }
 

@@ -165,7 +165,6 @@ struct WebhookPatch {
     #[schema(value_type = Option<Vec<String>>)]
     types: Patch<Vec<String>>,
     /// `paused` holds events back; `active` resumes delivery.
-    #[schema(inline)]
     state: Option<WantedState>,
 }
 

@@ -384,7 +384,7 @@ mod tests {
         for (ahead_ms, health, remedy) in [
             (300, Health::Ok, ""),
             (-7_200_000, Health::Warn, "it follows"),
-            (7_200_000, Health::Warn, "right in 9 days"),
+            (7_200_000, Health::Warn, "matches them, in 9 days"),
             (365 * 86_400_000, Health::Fail, "backup"),
         ] {
             let found = check(Some(ahead_ms)).unwrap();
