@@ -2,6 +2,7 @@
 # image and makes the secrets when they are missing. By hand, with both there:
 #
 #   docker compose -f docker-compose.cluster.yml up -d
+#   docker compose -f docker-compose.cluster.yml exec node-1 /conclave setup    # its link closes public sign-up
 #
 # The nodes find each other by the names in CONCLAVE_DISCOVER and make one cluster, in whatever order they start; with
 # data they just go on. All of them hold the same two secrets, files that `conclave init-secrets` makes once.

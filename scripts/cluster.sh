@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A cluster of three containers on this machine, as docker-compose.cluster.yml describes it.
 #
-#   scripts/cluster.sh up                  builds and makes what is missing, starts, waits until all nodes are ready
+#   scripts/cluster.sh up                  builds and makes what is missing, starts the nodes, prints the setup link
 #   scripts/cluster.sh status              containers, who is ready, who is cut off, members
 #   scripts/cluster.sh logs [N]            what the nodes log, or node N; ends with Ctrl-C
 #   scripts/cluster.sh kill N              kills node N at once, as a power cut would; it stays down until `heal`
@@ -166,12 +166,10 @@ up() {
   say ""
   members
   say "The nodes: $(url 1) $(url 2) $(url 3)
-Sign up as the first user of an account, on any of them:
-
-  curl $(url 1)/iam/v1/SignUpAsRootUser -H 'content-type: application/json' \\
-    -d '{\"email\":\"you@example.com\",\"password\":\"...\"}'
-
-The API is at $(url 1)/docs."
+The API reference is at $(url 1)/docs.
+"
+  # This fails once the cluster has an administrator.
+  docker exec "$(container 1)" /conclave setup 2> /dev/null || say "Sign in at http://localhost:$port."
 }
 
 down() {
@@ -219,7 +217,7 @@ partition() {
   id=$(chosen "${1:-}")
   ! is_cut_off "$id" || die "node $1 is cut off already"
   docker network disconnect "$peers" "$id"
-  say "cut node $1 off; it still answers at $(url "$1"), and 'scripts/cluster.sh heal' ends the cut"
+  say "node $1 is partitioned from its peers, but still listens at $(url "$1"); 'scripts/cluster.sh heal' reconnects it"
 }
 
 heal() {
@@ -229,7 +227,7 @@ heal() {
     id=$(container "$node")
     if is_cut_off "$id"; then
       docker network connect --alias "peer-$node" "$peers" "$id"
-      say "node $node is among its peers again"
+      say "reconnected node $node"
     fi
     if [ "$(state "$id")" != running ]; then
       docker start "$id" > /dev/null

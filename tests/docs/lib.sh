@@ -79,6 +79,14 @@ hosted_sign_in() {
     --data-urlencode "password=${3:-$PASSWORD}" "${@:4}"
 }
 
+# The parameters of the authorization code flow, with the PKCE example of RFC 7636.
+# shellcheck disable=SC2034
+CODE_REQUEST=(-d response_type=code -d code_challenge_method=S256 -d code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM) \
+  CODE_EXCHANGE=(-d grant_type=authorization_code -d code_verifier=dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk)
+
+# code_of_redirect: prints the authorization code in the response headers on standard input.
+code_of_redirect() { sed -n 's/^location: .*?code=\([^&]*\)&.*/\1/p'; }
+
 # start_smtp: starts the SMTP mock.
 start_smtp() {
   mkdir "$SCRATCH/emails"
@@ -87,7 +95,7 @@ start_smtp() {
 }
 
 start_cluster() {
-  local line root
+  local line
   export CONCLAVE_CONFIG=$SCRATCH/conclave.toml URL=http://localhost:8080 ACCOUNT TOKEN
   touch "$CONCLAVE_CONFIG"
   for line in "data_dir = \"$SCRATCH/data\"" 'http_listen = "127.0.0.1:8080"' 'peer_listen = "127.0.0.1:9080"' \
@@ -99,9 +107,47 @@ start_cluster() {
   eventually conclave health || { cat "$SCRATCH/node.log"; return 1; }
   conclave openid base "$URL"
   conclave mail set smtp+plain://127.0.0.1:8089 --from 'Fernway <id@example.com>'
+  create_account
+}
 
-  root="{\"email\": \"admin@example.com\", \"password\": \"$PASSWORD\"}"
+# create_account: sets $ACCOUNT and $TOKEN.
+create_account() {
+  local root="{\"email\": \"admin@example.com\", \"password\": \"$PASSWORD\"}"
   ACCOUNT=$(curl -fsS "$URL/v1/accounts" --json "$root" | jq -er .account.id)
   TOKEN=$(curl -fsS "$URL/v1/sign-in" --json "$root" | jq -er .access_token)
   api PATCH openid '{"brand": {"name": "Fernway"}}'
+}
+
+# configure_node N: writes node-N.toml, for a node on the Nth pair of ports.
+configure_node() {
+  local http=127.0.0.1:8080 peer=127.0.0.1:9080
+  printf '%s\n' "data_dir = \"node-$1\"" "http_listen = \"127.0.0.1:$((${http#*:} + $1 - 1))\"" \
+    "peer_listen = \"127.0.0.1:$((${peer#*:} + $1 - 1))\"" > "node-$1.toml"
+}
+
+# run_node N [COMMAND...]: runs `conclave start`, or another command, as node N in the background.
+run_node() {
+  local node=$1; shift
+  conclave "${@:-start}" --config "node-$node.toml" >> "node-$node.log" 2>&1 &
+  node_pids[node]=$!
+}
+
+# stop_node N [SIGNAL]
+stop_node() { kill "-${2:-TERM}" "${node_pids[$1]}" && { wait "${node_pids[$1]}" || true; } 2> /dev/null; }
+
+# members_show REGEX: whether the list of members has such a line.
+members_show() { conclave members | grep -E "$1"; }
+
+# start_three_nodes: for pages with `own_nodes`. Commands without --config reach node 1.
+start_three_nodes() {
+  local node
+  export CONCLAVE_CONFIG=$PWD/node-1.toml
+  for node in 1 2 3; do configure_node "$node"; done
+  run_node 1
+  eventually conclave health
+  for node in 2 3; do
+    run_node "$node" join "$(conclave token create 2> /dev/null)"
+    eventually members_show "^$node "
+  done
+  eventually members_show '^3 voters, can lose 1'
 }

@@ -1,8 +1,11 @@
-# Three nodes in the namespace that it is applied to. docs/operate/containers.md tells the steps:
+# Three nodes in the namespace that it is applied to. docs/operate/containers.md has all steps:
 #
 #   conclave init-secrets ./cluster-secrets
 #   kubectl create secret generic conclave --from-file=./cluster-secrets
 #   kubectl apply -k scripts/deploy/kubernetes
+#   kubectl exec conclave-0 -- /conclave setup --organization NAME --url https://id.example.com --username NAME
+#
+# Until the last command, anybody who reaches the service can sign up: add the Ingress after it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

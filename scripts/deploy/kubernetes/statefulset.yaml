@@ -85,6 +85,9 @@ spec:
             # Endpoints lag behind: requests go on coming for a moment after the signal.
             - name: CONCLAVE_SHUTDOWN_GRACE
               value: 3s
+            # The pod network of the ingress controller. Without it, all users share one rate limit.
+            # - name: CONCLAVE_TRUSTED_PROXIES
+            #   value: 10.42.0.0/16
             - name: CONCLAVE_LOG_FORMAT
               value: json
           ports:

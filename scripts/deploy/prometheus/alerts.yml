@@ -19,7 +19,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          runbook: docs/operate/monitoring.md#a-node-is-down
+          runbook: docs/operate/monitoring.md#node-down
 
       - alert: ConclaveNodeNotReady
         expr: conclave_ready{job="conclave"} == 0
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} runs and cannot answer"
           description: It has not caught up, or hears no leader.
-          runbook: docs/operate/monitoring.md#a-node-is-down
+          runbook: docs/operate/monitoring.md#node-down
 
       - alert: ConclaveNoTolerance
         expr: >-
@@ -53,7 +53,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: A member is {{ $value }} entries behind the leader
-          runbook: docs/operate/monitoring.md#a-node-lags
+          runbook: docs/operate/monitoring.md#replication-lag
 
       - alert: ConclaveRevisionsDiverge
         expr: >-
@@ -68,7 +68,7 @@ groups:
           description: >-
             That is more than a minute's writes. Its answers are right all the same: linearizable reads wait or are
             refused, bounded ones are refused.
-          runbook: docs/operate/monitoring.md#a-node-lags
+          runbook: docs/operate/monitoring.md#replication-lag
 
       - alert: ConclaveDiskSlow
         expr: >-
@@ -78,7 +78,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: A sync of the log on {{ $labels.instance }} takes {{ $value | humanizeDuration }}
-          runbook: docs/operate/monitoring.md#a-slow-disk
+          runbook: docs/operate/monitoring.md#slow-disk
 
       - alert: ConclaveDiskFills
         expr: >-
@@ -88,7 +88,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: The disk of {{ $labels.instance }} is or will soon be full
-          runbook: docs/operate/monitoring.md#a-full-disk
+          runbook: docs/operate/monitoring.md#disk-full
 
       - alert: ConclaveCertificateExpires
         expr: conclave_certificate_expiry_seconds{job="conclave"} < 14 * 86400
@@ -97,7 +97,7 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.instance }} is good for only {{ $value | humanizeDuration }}
           description: Certificates are renewed by themselves long before that, so something keeps this one from it.
-          runbook: docs/operate/monitoring.md#a-certificate-expires
+          runbook: docs/operate/monitoring.md#node-certificate-expires
 
       - alert: ConclaveHttpCertificateExpires
         # One that lives for days is always in its last week: it counts when a quarter of its life is left, or less. Of one
@@ -111,7 +111,7 @@ groups:
         annotations:
           summary: The HTTP certificate of {{ $labels.instance }} is good for only {{ $value | humanizeDuration }}
           description: Nodes do not renew it themselves. Clients refuse the node as soon as it has ended.
-          runbook: docs/operate/monitoring.md#the-http-certificate-expires
+          runbook: docs/operate/monitoring.md#tls-certificate-expires
 
       - alert: ConclaveBackupOld
         expr: min by (job) (conclave_backup_age_seconds{job="conclave"}) > 26 * 3600
@@ -119,7 +119,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: The newest backup is {{ $value | humanizeDuration }} old
-          runbook: docs/operate/monitoring.md#a-backup-is-old
+          runbook: docs/operate/monitoring.md#backup-overdue
 
       - alert: ConclaveClockWrong
         expr: >-
@@ -129,7 +129,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The clock of node {{ $labels.node }}, or the cluster's time, is off by {{ $value | humanizeDuration }}"
-          runbook: docs/operate/monitoring.md#a-clock-is-wrong
+          runbook: docs/operate/monitoring.md#clock-skew
 
       - alert: ConclaveHashQueueFull
         expr: rate(conclave_hash_pool_refused_total{job="conclave"}[5m]) > 0
@@ -137,7 +137,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} turns sign-ins away, because too many passwords wait to be hashed"
-          runbook: docs/operate/monitoring.md#the-password-queue-is-full
+          runbook: docs/operate/monitoring.md#password-queue-full
 
       - alert: ConclaveErrors
         expr: >-
@@ -175,7 +175,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value | humanizePercentage }} of all sign-ins are refused: somebody may be guessing"
-          runbook: docs/operate/monitoring.md#many-refused-sign-ins
+          runbook: docs/operate/monitoring.md#many-failed-sign-ins
 
       - alert: ConclaveAuditLost
         expr: increase(conclave_observations_lost_total{job="conclave"}[15m]) > 0
@@ -190,7 +190,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: No node has {{ $value }} files of old audit records any more
-          runbook: docs/operate/monitoring.md#old-audit-records-are-lost
+          runbook: docs/operate/monitoring.md#archived-audit-records-are-lost
 
       - alert: ConclaveHistoryWaits
         expr: max by (job) (conclave_history_waiting_trails{job="conclave"}) > 0
@@ -198,7 +198,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: Old records of {{ $value }} audit logs stay in memory, because no majority has written them to files
-          runbook: docs/operate/monitoring.md#old-audit-records-stay-in-memory
+          runbook: docs/operate/monitoring.md#audit-records-are-not-archived
 
       - alert: ConclaveMailsWait
         expr: max by (job) (conclave_mail_oldest_seconds{job="conclave"}) > 600
@@ -206,7 +206,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: A mail to a user has waited for {{ $value | humanizeDuration }}
-          runbook: docs/operate/monitoring.md#mails-wait
+          runbook: docs/operate/monitoring.md#emails-are-delayed
 
       - alert: ConclaveMailsFail
         expr: >-
@@ -217,4 +217,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value | humanize }} mails to users have failed within an hour"
-          runbook: docs/operate/monitoring.md#mails-fail
+          runbook: docs/operate/monitoring.md#emails-fail

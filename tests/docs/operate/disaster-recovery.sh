@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+own_nodes
+rewrite /var/lib/conclave/data node-3
+varies '(?<=here  )\d+|(?<=revision  )\d+|\d+(?= log entries)' '\S*node-3'
+
+prepare() {
+  start_three_nodes
+  stop_node 1 KILL
+  stop_node 2 KILL
+  stop_node 3
+  CONCLAVE_CONFIG=$PWD/node-3.toml
+}
+
+# Without a terminal, the command prints its preview and fails.
+preview() { if conclave recover --from-this-node; then return 1; fi; }
+instead $'--from-this-node\n' preview
+
+start_the_survivor() { run_node 3; eventually conclave health; }
+before 'conclave members' start_the_survivor
