@@ -5,7 +5,7 @@ import re
 
 from table import FOLDER, HERE, shown
 
-PAGE = HERE / "docs" / "performance.md"
+PAGE = HERE / "docs" / "internals" / "performance.md"
 RATE = "{throughput}/s, p99 {p99_ms} ms"
 VALUE = "{ratio} {unit}"
 BARE, ETCD, SMALL = RATE + "; {ratio} × a bare route", RATE + "; {ratio} × etcd", "{ratio} × a small cluster's"

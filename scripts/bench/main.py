@@ -39,7 +39,7 @@ from table import FOLDER, HERE
 
 
 def plot(bench):
-    say(run(bench.example("plot"), FOLDER, HERE / "docs" / "performance").strip())
+    say(run(bench.example("plot"), FOLDER, HERE / "docs" / "internals" / "performance").strip())
     say("figures: " + " ".join(docs.publish()))
 
 

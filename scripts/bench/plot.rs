@@ -1,4 +1,4 @@
-//! Draws what scripts/bench.sh has measured: reads target/bench/*.json, writes docs/performance/*.svg.
+//! Draws what scripts/bench.sh has measured: reads target/bench/*.json, writes docs/internals/performance/*.svg.
 //!
 //!     plot FROM TO      the two folders
 
