@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The examples of docs/migrate/, for clients of older systems, against a fresh cluster of three real processes, each
 # page once on each node. Fails on any difference from what a page says is printed.
-# Needs Python 3 with pip: the clients themselves (httpx, auth) are installed beside the cluster's data.
+# Needs jq, and Python 3 with pip: the clients themselves (httpx, auth) are installed beside the cluster's data.
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 [ -x "$bin" ] || (cd "$here" && cargo build --release)
