@@ -18,7 +18,6 @@ use tokio::time::Instant;
 
 use crate::api::Api;
 use crate::api::limits::RequestLimits;
-use crate::app::accounts::Person;
 use crate::app::bootstrap::NotOpened;
 use crate::app::jobs::{self, Senders};
 use crate::app::nodes::{EnrolmentHandler, NodeRequestHandler, NotDiscovered, NotEnrolled};
@@ -263,7 +262,7 @@ impl Node {
 async fn watch_over(
     app: Arc<App>,
     cluster: Cluster,
-    admin: Option<Person>,
+    admin: Option<admin::Bootstrap>,
     founds: bool,
     told: watch::Sender<Option<String>>,
 ) {
@@ -272,10 +271,11 @@ async fn watch_over(
             match app.open_secrets(ATTEMPT_TIMEOUT).await {
                 Ok(()) => {
                     match &admin {
-                        Some(person) => admin::make(&app, person).await,
+                        Some(bootstrap) => admin::make(&app, bootstrap).await,
                         None if founds => admin::offer(&app).await,
                         None => {}
                     }
+                    app.warn_of_exposures();
                     return std::future::pending().await;
                 }
                 Err(NotOpened::NotYet(failure)) => {

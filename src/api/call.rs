@@ -67,6 +67,13 @@ impl Call {
         self.parameters.iter().find(|(has, _)| *has == name).map_or("", |(_, text)| text.as_str())
     }
 
+    /// Replaces a parameter of the path.
+    pub(super) fn set_parameter(&mut self, name: &str, value: &str) {
+        if let Some((_, text)) = self.parameters.iter_mut().find(|(has, _)| *has == name) {
+            value.clone_into(text);
+        }
+    }
+
     /// The headers.
     pub const fn headers(&self) -> &HeaderMap {
         &self.headers

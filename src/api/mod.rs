@@ -24,6 +24,7 @@ pub mod routes;
 pub mod seen;
 pub mod setup_page;
 pub mod signed;
+mod slugs;
 mod typed;
 mod ui;
 

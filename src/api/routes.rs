@@ -23,7 +23,7 @@ use super::access::{Access, Authorized};
 use super::call::Call;
 use super::limits::LimitClass;
 use super::seen::DenialRecorder;
-use super::{Answer, Api};
+use super::{Answer, Api, slugs};
 use crate::app::admit::Left;
 use crate::http::context::{Context, context};
 use crate::http::limit;
@@ -179,9 +179,18 @@ impl Routes {
                 let left = Left::default();
                 let app = Arc::clone(&api.app);
                 let (query, body) = super::typed::trim_request(route.name, query, body);
-                let call = Call::new(context, route.name, left.clone(), parameters, headers, query, body);
+                let mut call = Call::new(context, route.name, left.clone(), parameters, headers, query, body);
                 let recorder = DenialRecorder::of(&call);
-                let answer = (route.handler)(api, call).await;
+                // Boxed, so that the future of every request does not grow.
+                let early = if slugs::is_named(&call) {
+                    Box::pin(slugs::resolve(&api, &mut call)).await.transpose()
+                } else {
+                    None
+                };
+                let answer = match early {
+                    Some(answer) => answer,
+                    None => (route.handler)(api, call).await,
+                };
                 let mut response = answer.unwrap_or_else(Reply::into_response);
                 recorder.record(&app, &response);
                 response.extensions_mut().insert(Endpoint(route.pattern));

@@ -1,45 +1,83 @@
-//! `conclave account`: reopens an account that its root user closed by mistake, and helps a root user who has forgotten
-//! the password or lost the second factors.
+//! `conclave account`: creates and lists accounts, sets their slugs, reopens a closed one, and helps a root user who has lost
+//! the password or the MFA factors.
 
-use std::io::{self, Write};
+use std::io;
 
-use clap::Subcommand;
+use clap::{ArgGroup, Subcommand};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
-use super::admin::first_line;
-use super::{Failure, PlaceArgs, operator};
+use super::admin::{first_line, made_up};
+use super::{Failure, PlaceArgs, operator, say};
 use crate::config::Config;
+use crate::domain::AccountId;
+use crate::domain::slug::{self, Slug};
+use crate::http::query::encode;
 use crate::secret::Secret;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum AccountCommand {
+    /// Create an account with its root user. This works while sign-up is closed.
+    Create {
+        #[command(flatten)]
+        place: PlaceArgs,
+        /// Email address of the root user.
+        #[arg(long)]
+        email: String,
+        /// Name of the account in URLs, such as `logistics`.
+        #[arg(long)]
+        slug: Option<String>,
+        /// Read the root user's password from standard input. Without this flag, a password is generated and printed.
+        #[arg(long)]
+        password_stdin: bool,
+    },
+    /// List all accounts.
+    List {
+        #[command(flatten)]
+        place: PlaceArgs,
+        /// Print JSON.
+        #[arg(long)]
+        json: bool,
+    },
+    /// Set the slug of an account, or make it the main account.
+    #[command(group(ArgGroup::new("change").required(true).multiple(true)))]
+    Set {
+        #[command(flatten)]
+        place: PlaceArgs,
+        /// Account ID or slug.
+        account: String,
+        /// Name of the account in URLs. An empty value removes it. Former slugs keep leading to the account.
+        #[arg(long, group = "change")]
+        slug: Option<String>,
+        /// Make it the main account, to whose sign-in page `/` leads. `--main=false` ends that.
+        #[arg(long, group = "change", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+        main: Option<bool>,
+    },
     /// Reopen an account with all its data, within 30 days after its root user has closed it.
     Reopen {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Number of the account, 12 digits.
+        /// Account ID or slug.
         account: String,
-        /// New e-mail address for the root user, if another account uses the old one now.
-        #[arg(long, value_name = "ADDRESS")]
+        /// New email address for the root user, if another account uses the old one now.
+        #[arg(long)]
         email: Option<String>,
-        /// Read a new password for the root user from standard input, one line. Without this flag, the old
-        /// one stays valid.
+        /// Read a new password for the root user from standard input. Without this flag, the old one stays valid.
         #[arg(long)]
         password_stdin: bool,
     },
-    /// Remove the second factors of an account's root user, who has lost them. All sessions of that user end.
+    /// Remove the MFA factors of an account's root user, and revoke all sessions of that user.
     ResetFactors {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Number of the account, 12 digits.
+        /// Account ID or slug.
         account: String,
     },
-    /// Print a link by which an account's root user chooses a new password. It works once, for 30 minutes.
+    /// Print a password reset link for an account's root user. It works once and expires after 30 minutes.
     PasswordLink {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Number of the account, 12 digits.
+        /// Account ID or slug.
         account: String,
     },
 }
@@ -47,55 +85,127 @@ pub(super) enum AccountCommand {
 impl AccountCommand {
     pub(super) const fn place(&self) -> &PlaceArgs {
         match self {
-            Self::Reopen { place, .. }
+            Self::Create { place, .. }
+            | Self::List { place, .. }
+            | Self::Set { place, .. }
+            | Self::Reopen { place, .. }
             | Self::ResetFactors { place, .. }
             | Self::PasswordLink { place, .. } => place,
         }
     }
 }
 
-/// The answer of the node.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
+struct Account {
+    id: String,
+    slug: Option<String>,
+    name: Option<String>,
+    #[serde(default)]
+    main: bool,
+    #[serde(default)]
+    owner: String,
+    state: String,
+}
+
+#[derive(Deserialize)]
+struct Created {
+    account: Account,
+}
+
+#[derive(Deserialize)]
+struct Page {
+    items: Vec<Value>,
+    next: Option<String>,
+}
+
+#[derive(Deserialize)]
 struct Reopened {
     account: String,
     email: Option<String>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 struct PasswordLink {
     link: Secret<String>,
 }
 
+const PATH: &str = "/v1/cluster/accounts";
+
 pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(), Failure> {
-    let (AccountCommand::Reopen { account, .. }
-    | AccountCommand::ResetFactors { account, .. }
-    | AccountCommand::PasswordLink { account, .. }) = command;
-    if account.is_empty() || !account.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Err("an account's number has 12 digits".into());
+    match command {
+        AccountCommand::Create { email, slug, password_stdin, .. } => {
+            let password = if *password_stdin { first_line(&mut io::stdin().lock())? } else { made_up()? };
+            let body =
+                Secret::new(json!({"email": email, "slug": slug, "password": password.expose()}).to_string());
+            let Created { account } =
+                operator::read(&operator::send(config, "POST", PATH, Some(body.expose())).await?)?;
+            let slug = account.slug.map(|slug| format!(" ({slug})")).unwrap_or_default();
+            say(&format!("account {}{slug}\nroot user: {email}", account.id));
+            if !password_stdin {
+                say(&format!("password: {}\nThe password is shown only this once.", password.expose()));
+            }
+        }
+        AccountCommand::List { json, .. } => list(config, *json).await?,
+        AccountCommand::Set { account, slug, main, .. } => {
+            let mut body = Map::new();
+            body.extend(slug.iter().map(|slug| ("slug".to_owned(), json!(slug))));
+            body.extend(main.map(|main| ("main".to_owned(), json!(main))));
+            let body = Value::Object(body).to_string();
+            let response = operator::send(config, "PATCH", &path_of(account, "")?, Some(&body)).await?;
+            print_table(&[operator::read(&response)?]);
+        }
+        AccountCommand::Reopen { account, email, password_stdin, .. } => {
+            let path = path_of(account, "/reopen")?;
+            let password = password_stdin.then(|| first_line(&mut io::stdin().lock())).transpose()?;
+            let body = json!({"email": email, "password": password.as_ref().map(Secret::expose)});
+            let body = Secret::new(body.to_string());
+            let response = operator::send(config, "POST", &path, Some(body.expose())).await?;
+            let Reopened { account, email } = operator::read(&response)?;
+            let root = email.map(|email| format!("; its root user is {email}")).unwrap_or_default();
+            say(&format!("account {account} is open again{root}"));
+        }
+        AccountCommand::ResetFactors { account, .. } => {
+            operator::send(config, "POST", &path_of(account, "/reset-factors")?, None).await?;
+            say(&format!("the root user of account {account} signs in with the password alone now"));
+        }
+        AccountCommand::PasswordLink { account, .. } => {
+            let response = operator::send(config, "POST", &path_of(account, "/password-link")?, None).await?;
+            say(operator::read::<PasswordLink>(Secret::new(response).expose())?.link.expose());
+        }
     }
-    if let AccountCommand::PasswordLink { .. } = command {
-        let path = format!("/v1/cluster/accounts/{account}/password-link");
-        let answer = Secret::new(operator::send(config, "POST", &path, None).await?);
-        let PasswordLink { link } = operator::read(answer.expose())?;
-        return Ok(writeln!(io::stdout(), "{}", link.expose())?);
+    Ok(())
+}
+
+async fn list(config: &Config, as_json: bool) -> Result<(), Failure> {
+    let (mut items, mut path) = (Vec::new(), PATH.to_owned());
+    loop {
+        let page: Page = operator::read(&operator::ask(config, "GET", &path).await?)?;
+        items.extend(page.items);
+        let Some(next) = page.next else { break };
+        path = format!("{PATH}?{}", encode(&[("cursor", next.as_str())]));
     }
-    let AccountCommand::Reopen { email, password_stdin, .. } = command else {
-        operator::send(config, "POST", &format!("/v1/cluster/accounts/{account}/reset-factors"), None)
-            .await?;
-        return Ok(writeln!(
-            io::stdout(),
-            "the root user of account {account} signs in with the password alone now"
-        )?);
-    };
-    let mut body = serde_json::Map::new();
-    body.extend(email.iter().map(|email| ("email".to_owned(), json!(email))));
-    if *password_stdin {
-        body.insert("password".to_owned(), json!(first_line(&mut io::stdin().lock())?.expose()));
+    if as_json {
+        say(&json!({ "items": items }).to_string());
+    } else {
+        print_table(&serde_json::from_value::<Vec<Account>>(Value::Array(items))?);
     }
-    let body = Secret::new(serde_json::Value::Object(body).to_string());
-    let path = format!("/v1/cluster/accounts/{account}/reopen");
-    let answer = operator::send(config, "POST", &path, Some(body.expose())).await?;
-    let Reopened { account, email } = operator::read(&answer)?;
-    let root = email.map(|email| format!("; its root user is {email}")).unwrap_or_default();
-    Ok(writeln!(io::stdout(), "account {account} is open again{root}")?)
+    Ok(())
+}
+
+fn print_table(accounts: &[Account]) {
+    let width =
+        accounts.iter().filter_map(|account| account.slug.as_ref()).map(String::len).fold(4, usize::max);
+    say(&format!("{:12}  {:width$}  {:10}  {:6}  {:4}  NAME", "ID", "SLUG", "OWNER", "STATE", "MAIN"));
+    for Account { id, slug, name, main, owner, state } in accounts {
+        let (slug, name) = (slug.as_deref().unwrap_or("-"), name.as_deref().unwrap_or("-"));
+        let main = if *main { "yes" } else { "-" };
+        say(&format!("{id:12}  {slug:width$}  {owner:10}  {state:6}  {main:4}  {name}"));
+    }
+}
+
+fn path_of(account: &str, rest: &str) -> Result<String, Failure> {
+    if AccountId::parse(account).is_err() && Slug::parse(account).is_err() && account != slug::MAIN {
+        return Err("name the account by its ID, which has 12 digits, or by its slug".into());
+    }
+    Ok(format!("{PATH}/{account}{rest}"))
 }

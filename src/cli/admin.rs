@@ -59,7 +59,7 @@ pub(super) fn first_line(from: &mut impl BufRead) -> Result<Secret<String>, Fail
 const MAX_BYTES: usize = 8192;
 
 /// Generates a password of 122 random bits, in characters that are easy to read aloud.
-fn made_up() -> Result<Secret<String>, Failure> {
+pub(super) fn made_up() -> Result<Secret<String>, Failure> {
     Ok(Mint::random().api_key(ApiKeyForm::Uuid4)?)
 }
 

@@ -9,6 +9,7 @@
 mod cluster;
 mod local;
 mod mails;
+mod sign_up;
 
 use serde::Serialize;
 
@@ -72,7 +73,8 @@ pub(super) async fn run(
             let (node_answers, of_cluster) = cluster::look(&config).await;
             checks.extend(of_cluster);
             if node_answers {
-                checks.extend(mails::look(&config).await);
+                let (emails, sign_up) = tokio::join!(mails::look(&config), sign_up::look(&config));
+                checks.extend(emails.into_iter().chain(sign_up));
             }
             (node_answers, checks)
         }

@@ -28,6 +28,7 @@ mod recover;
 mod secrets;
 mod settings;
 mod setup;
+mod sign_up;
 mod stop;
 mod systemd;
 mod tokens;
@@ -92,8 +93,13 @@ enum Command {
     /// List, rotate and revoke the certificates of the nodes.
     #[command(subcommand)]
     Certs(nodes::CertsCommand),
-    /// Create a link to set up the first administrator. It works once and expires after 30 minutes.
-    Setup(MembersArgs),
+    /// Set up a new cluster: print a link to the setup page, or do the setup here with `--organization`.
+    ///
+    /// The link works once and expires after 30 minutes. The setup creates the first administrator and closes sign-up.
+    Setup(setup::SetupArgs),
+    /// Show, open or close sign-up: whether anybody can create accounts.
+    #[command(subcommand)]
+    SignUp(sign_up::SignUpCommand),
     /// Create the files that the nodes of a new cluster share: a certificate authority and a key file.
     #[command(alias = "secrets")]
     InitSecrets {
@@ -119,7 +125,7 @@ enum Command {
     /// Manage operators: users of the account `default` who can view and manage the cluster in the console.
     #[command(subcommand)]
     Operator(operators::OperatorCliCommand),
-    /// Reopen an account that its root user has closed.
+    /// Create, list and reopen accounts (tenants), set their slugs, and recover their root users.
     #[command(subcommand)]
     Account(account::AccountCommand),
     /// Set the cluster's URL for OpenID Connect (OIDC).
@@ -344,7 +350,8 @@ async fn execute(command: Command, fill_sample: dev::FillSample) -> Result<(), F
         Command::Replace(args) => nodes::replace(&settings(&args.place)?, &args).await,
         Command::StepDown(args) => nodes::step_down(&settings(&args.place)?, &args).await,
         Command::Certs(command) => nodes::certs(&settings(command.place())?, &command).await,
-        Command::Setup(args) => setup::print(&settings(&args.place)?, args.json).await,
+        Command::Setup(args) => setup::run(&settings(&args.place)?, &args).await,
+        Command::SignUp(command) => sign_up::run(&settings(command.place())?, &command).await,
         Command::Health(place) => health::check(&settings(&place)?).await,
         Command::Doctor(args) => doctor::run(settings(&args.place), args.json).await,
         Command::Keys(command) => keys::run(&settings(command.place())?, &command).await,

@@ -11,7 +11,7 @@ use crate::settings::{self, Registration, SettingsChanges};
 use crate::user::{self, NewUser, UserStatus};
 use crate::{
     AccountId, Context, Email, Lifetime, PasswordHash, Read, Rejection, Reply, RoleName, Stored, Timestamp,
-    UserId, address, level, mail, membership, self_service, sign_in,
+    UserId, address, level, mail, membership, self_service, sign_in, sign_up,
 };
 
 /// A tenant. An account with a root user is closed when that user is deleted.
@@ -167,6 +167,12 @@ pub fn open_account(rows: &dyn Read, account: AccountId) -> Result<Account, Reje
         Some(Stored { value, .. }) if value.is_open() => Ok(value),
         _ => Err(Rejection::NotFound(super::Noun::Account)),
     }
+}
+
+/// Creates an account for an anonymous caller, if the cluster allows that.
+pub(super) fn sign_up(context: &mut Context<'_>, new: &NewAccount) -> Result<Reply, Rejection> {
+    sign_up::require(context.rows, |allowed| allowed.accounts)?;
+    create(context, new)
 }
 
 pub(super) fn create(context: &mut Context<'_>, new: &NewAccount) -> Result<Reply, Rejection> {

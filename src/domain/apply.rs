@@ -98,7 +98,8 @@ fn guarded(command: &Command) -> Result<(), Rejection> {
     Ok(())
 }
 
-fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
+/// Authorizes, applies and records one action.
+pub(crate) fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
     authority::may(context.rows, context.account, context.caller, action)?;
     factor::check_proof(context, action)?;
     factor::track_address(context, action)?;
@@ -119,7 +120,7 @@ fn perform(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejectio
 fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
     match action {
         Action::InstallSecrets(secrets) => cluster::install(context, secrets),
-        Action::CreateAccount(new) => account::create(context, new),
+        Action::CreateAccount(new) => account::sign_up(context, new),
         Action::CreateUser(new) => user::create(context, new, false),
         Action::UpdateUser { user, changes } => user::update(context, *user, changes),
         Action::RemoveLogin { user, login } => user::remove_login(context, *user, *login),

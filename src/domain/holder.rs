@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::account::{self, Owner};
 use crate::rows::{check_available, tables};
-use crate::{AccountId, Context, Noun, Principal, Read, Rejection, Reply, SecretHash, settings, subject_key};
+use crate::{
+    AccountId, Context, Noun, Principal, Read, Rejection, Reply, SecretHash, settings, sign_up, subject_key,
+};
 
 /// The secrets of an account that is owned by its key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,6 +80,7 @@ pub(super) fn open(context: &mut Context<'_>, key: SecretHash) -> Result<Reply, 
     if account_of(context.rows, &key)?.is_some() {
         return Err(Rejection::KeyTaken);
     }
+    sign_up::require(context.rows, |allowed| allowed.key_accounts)?;
     account::add(context, Owner::KeyHolder)?;
     save(context, &KeyHolder { key, recovery: None })?;
     tables::HOLDER_KEY.put(context.rows, key.as_bytes(), &context.account)?;

@@ -70,6 +70,8 @@ pub const USER_EVENTS: u32 = 6;
 pub const FORGETTING: u32 = 6;
 /// Restores of accounts of any size, in steps.
 pub const STEPPED_RESTORE: u32 = 6;
+/// The setup for an organization, closed sign-up, slugs and the main account.
+pub const SETUP: u32 = 6;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -45,7 +45,10 @@ pub mod self_service;
 pub mod service;
 pub mod session;
 pub mod settings;
+pub mod setup;
 pub mod sign_in;
+pub mod sign_up;
+pub mod slug;
 pub mod subject;
 pub mod subject_key;
 #[cfg(any(test, feature = "testing"))]
@@ -92,6 +95,7 @@ pub use secret::{PasswordHash, Sealed, SecretHash};
 use service::{Client, NewApiKey, NewServiceAccount};
 use session::{NewSession, Rotation, Succession};
 use settings::SettingsChanges;
+use setup::SetupCommand;
 use sign_in::SignInSetting;
 use subject_key::NewSubjectKey;
 pub use text::{Email, Label, Permission, RoleName, UserName};
@@ -346,6 +350,8 @@ pub enum Action {
     },
     /// Restores a large account in steps.
     Restore(RestoreCommand),
+    /// The setup of the cluster, and commands of operators about sign-up and accounts.
+    Setup(SetupCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

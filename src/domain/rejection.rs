@@ -95,6 +95,18 @@ pub enum Rejection {
     /// The account is being restored in steps. The same request may succeed later.
     #[error("the account is being restored from a backup")]
     Restoring,
+    /// Another account has or had the slug.
+    #[error("another account has or had this slug")]
+    SlugTaken,
+    /// The setup names another URL than the one that the cluster has.
+    #[error("the cluster already has the URL {0}, and the setup does not change it")]
+    UrlAlreadySet(String),
+    /// The setup would disable too many users.
+    #[error(
+        "more than 1,000 users have registered in the account `default`, and the setup would disable them all; create an \
+         administrator with `conclave admin create` instead"
+    )]
+    ClusterInUse,
 }
 
 /// The kinds of resources that can be missing.
@@ -195,6 +207,9 @@ impl Rejection {
             Self::AddressUnproven => "email_code_needed",
             Self::AddressChanged { .. } => "email_changed_recently",
             Self::Restoring => "account_restoring",
+            Self::SlugTaken => "slug_taken",
+            Self::UrlAlreadySet(_) => "url_already_set",
+            Self::ClusterInUse => "cluster_in_use",
         }
     }
 }

@@ -20,6 +20,8 @@
 //! | signing keys, audit trails | as in the backup | as in the cluster |
 //! | webhooks | as in the backup, but paused | as in the cluster |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
+//! | slugs, the main account, sign-up | as in the backup | as in the cluster |
+//! | registration in `default` | as in the backup | as in the backup, unless it and sign-up are closed in the cluster |
 //! | the cluster's mint key | generated again | not changed |
 //! | times later than the present | moved back, see [`move_back`] | as in the backup |
 //!

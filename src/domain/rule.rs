@@ -93,6 +93,7 @@ impl Action {
             Self::Console(ConsoleCommand::Webhooks(command)) => Some(command),
             Self::Console(ConsoleCommand::Deletions(command)) => Some(command),
             Self::Restore(command) => Some(command),
+            Self::Setup(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

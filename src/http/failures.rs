@@ -266,7 +266,10 @@ impl From<Rejection> for Problem {
             | Rejection::RecoveryIssued
             | Rejection::NotKeyBacked
             | Rejection::NodeRemoved
+            | Rejection::ClusterInUse
             | Rejection::IdTaken => Self::conflict(code, said),
+            Rejection::SlugTaken => Self::conflict(code, said).with("field", "slug"),
+            Rejection::UrlAlreadySet(_) => Self::conflict(code, said).with("field", "organization.url"),
             Rejection::RegistrationClosed | Rejection::JoinToken(_) => Self::forbidden(code, said),
             Rejection::PreconditionFailed { resource, actual, .. } => {
                 Self::precondition_failed(said).with("resource", resource).with("revision", actual)

@@ -13,19 +13,29 @@ use conclave_cluster::seal::Vault;
 use super::ATTEMPT_TIMEOUT;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
+use crate::app::setup::NewOrganization;
 use crate::app::{App, Failure};
 use crate::auth::breached::{BreachedPasswords, UnusableFile};
 use crate::auth::password::Password;
 use crate::auth::policy::{Breach, breaches};
 use crate::config::Config;
 use crate::domain::policy::PasswordPolicy;
-use crate::domain::{Email, UserName};
+use crate::domain::{Email, Rejection, UserName};
+
+/// The first administrator, and the organization that the cluster is set up for.
+pub(super) struct Bootstrap {
+    person: Person,
+    organization: Option<NewOrganization>,
+}
 
 /// Checks the settings of the first administrator, before anything is started.
 ///
 /// # Errors
 /// Describes the invalid setting; never contains the password.
-pub(super) fn first(config: &Config, breached: Option<&BreachedPasswords>) -> Result<Option<Person>, String> {
+pub(super) fn first(
+    config: &Config,
+    breached: Option<&BreachedPasswords>,
+) -> Result<Option<Bootstrap>, String> {
     let Some(admin) = &config.keystone.admin else { return Ok(None) };
     let rule = |error: &dyn std::fmt::Display| error.to_string();
     let of_surface = PasswordPolicy::MODERN;
@@ -43,9 +53,19 @@ pub(super) fn first(config: &Config, breached: Option<&BreachedPasswords>) -> Re
         broken.push(Breach::Known);
     }
     if broken.is_empty() {
-        return Ok(Some(person));
+        let organization = admin.organization.as_deref().map(|name| organization(config, name)).transpose();
+        let organization = organization.map_err(|error| format!("bootstrap_organization: {error}"))?;
+        return Ok(Some(Bootstrap { person, organization }));
     }
     Err(format!("bootstrap_admin_password: {}", said(&broken)))
+}
+
+/// The URL is checked only before there is data: later the setting has no effect, and must not prevent a start.
+fn organization(config: &Config, name: &str) -> Result<NewOrganization, Rejection> {
+    if !Vault::holds_anything(&config.data_dir).unwrap_or(true) {
+        NewOrganization::parse_url(&config.base_url())?;
+    }
+    Ok(NewOrganization { name: NewOrganization::parse_name(name)?, slug: None, url: None })
 }
 
 /// Whether the list of breached passwords contains the password. Only checked before there is data: later the setting
@@ -64,9 +84,9 @@ fn said(broken: &[Breach]) -> String {
 }
 
 /// Proposes the administrator until the cluster has decided.
-pub(super) async fn make(app: &App, person: &Person) {
+pub(super) async fn make(app: &App, Bootstrap { person, organization }: &Bootstrap) {
     loop {
-        match app.bootstrap_admin(person, ATTEMPT_TIMEOUT).await {
+        match app.bootstrap_admin(person, organization.as_ref(), ATTEMPT_TIMEOUT).await {
             Ok(true) => return tracing::info!("created the first administrator from the bootstrap settings"),
             Ok(false) => {
                 return tracing::info!(
@@ -107,7 +127,7 @@ pub(super) async fn offer(app: &App) {
             // Fails if the terminal is closed, which does not matter.
             let _ = writeln!(
                 std::io::stdout(),
-                "\nOpen this link within 30 minutes to create the first administrator of the account `default`. It works \
+                "\nOpen this link within 30 minutes to name your organization and create its first administrator. It works \
                  once:\n\n  {base}/setup#{}\n",
                 secret.expose()
             );

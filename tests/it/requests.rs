@@ -268,6 +268,9 @@ impl Things {
             ("POST", "replay") => json!({"from": 1}),
             ("PATCH", "{client}") => json!({"home_page": "https://orders.stories.test/"}),
             ("PATCH", "openid") => json!({"resources": "any"}),
+            // The cluster is shared: it stays open, and gets no main account.
+            ("PUT", "sign-up") => json!({"accounts": true, "key_accounts": true}),
+            ("PATCH", "{account}") => json!({"slug": name}),
             ("PUT", "openid") => json!({"base": OPENID_BASE}),
             // The cluster is shared, and sends no mails: this server is refused for its place alone.
             ("PUT", "mail") => json!({"url": "smtp+plain://mail.stories.test", "from": "login@stories.test"}),

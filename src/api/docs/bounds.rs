@@ -47,6 +47,7 @@ const TITLE: &str = concat!(
 );
 pub(super) const KEYSTONE_NAME: &str = concat!("^", no_other_meaning!(), "[A-Za-z0-9_.-]{3,50}$");
 pub(super) const KEYSTONE_CLIENT_ID: &str = concat!("^", no_other_meaning!(), "[A-Za-z0-9_.-]{3,57}$");
+const SLUG: &str = "^(?!(default|main|cluster|assets|acc-.*)$)[a-z][a-z0-9-]{1,39}$";
 const CLIENT_ID: &str =
     r"^(?!(\.{1,2}|[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12})$)[A-Za-z0-9_.-]{1,128}$";
 
@@ -74,11 +75,15 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("NewRole", "name") => text(NEW_ROLE),
         (_, "roles") => text(ROLE_NAME),
         (
-            "NewUser" | "Registration" | "Invitee" | "UserPatch" | "NewAccount" | "NewServiceAccount",
+            "NewUser" | "Registration" | "Invitee" | "UserPatch" | "NewAccount" | "OperatorNewAccount"
+            | "NewServiceAccount",
             "name",
         )
         | ("NewAdmin" | "Setup", "username") => text(USER_NAME),
-        ("NewGroup" | "GroupPatch" | "NewClient" | "ClientPatch" | "Brand", "name") => text(TITLE),
+        ("NewGroup" | "GroupPatch" | "NewClient" | "ClientPatch" | "Brand" | "Organization", "name") => {
+            text(TITLE)
+        }
+        (_, "slug") => text(SLUG),
         ("NewClient", "id") => text(CLIENT_ID),
         ("NewClient" | "ClientPatch", "redirect_uris" | "logout_uris") => {
             Some(json!({"minLength": 1, "maxLength": 2_000}))

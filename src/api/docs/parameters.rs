@@ -14,7 +14,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "role" if is_rodmena => ("The role's name: 1 to 64 letters, digits and `_ -`.", "admin"),
         "permission" => ("The permission: 1 to 128 letters, digits and `_ -`.", "manage_users"),
         "workflow" => ("The name of the workflow, and of its permission.", "nightly_report"),
-        "account" => ("The account ID: 12 digits, or `default`.", "123456789012"),
+        "account" => ("The account ID (12 digits), the account's slug, `main` or `default`.", "123456789012"),
         "user" => (
             "The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID` if \
              the value is ambiguous.",
@@ -51,7 +51,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         }
         "role" if is_rodmena => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,64}$"}),
         "permission" | "workflow" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,128}$"}),
-        "account" => json!({"type": "string", "pattern": "^([0-9]{12}|default)$"}),
+        "account" => json!({"type": "string", "pattern": "^([0-9]{12}|[a-z][a-z0-9-]{1,39})$"}),
         "role" => json!({"type": "string", "pattern": r"^(?!\.{1,2}$)[A-Za-z0-9_.:-]{1,64}$"}),
         "user_id" | "client_id" | "key" | "token" | "group" | "factor" | "device" | "webhook" => {
             json!({"type": "string", "format": "uuid"})

@@ -12,11 +12,14 @@ use crate::api::call::bad_id;
 use crate::api::names::given;
 use crate::api::reply::{self, time};
 use crate::api::signed::{self, Signed, WriteKeys, Writer, account_id};
+use crate::app::Done;
 use crate::app::accounts::Person;
 use crate::app::keys::KEYS_KEPT;
 use crate::app::passwords::WantedPassword;
 use crate::domain::account::{self, Account, AccountState};
-use crate::domain::{Email, Label, Resource, Stored, UserName, user};
+use crate::domain::{
+    AccountId, Email, Label, Read, Rejection, Resource, Stored, UserId, UserName, slug, user,
+};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
@@ -80,18 +83,18 @@ fn jwks_schema() -> serde_json::Value {
 /// The root user of a new account.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct NewAccount {
+pub(super) struct NewAccount {
     /// The root user's email address. No other root user may have it.
-    email: String,
+    pub(super) email: String,
     /// The root user's password.
     #[schema(value_type = String, format = Password)]
-    password: Secret<String>,
+    pub(super) password: Secret<String>,
     /// The root user's username.
-    name: Option<String>,
+    pub(super) name: Option<String>,
     /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
+    pub(super) first_name: Option<String>,
     /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
+    pub(super) last_name: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -99,6 +102,10 @@ struct NewAccount {
 struct AccountView {
     /// The account ID: 12 digits, or `default`.
     id: String,
+    /// The name that works in URLs in place of the ID, if an operator has set one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    slug: Option<String>,
     /// The ID of the root user. The account `default` has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -113,51 +120,62 @@ struct AccountView {
 }
 
 impl AccountView {
-    fn new(api: &Api, account: &Account) -> Self {
+    fn new(api: &Api, rows: &dyn Read, account: &Account) -> Result<Self, Rejection> {
         let state = match account.state {
             AccountState::Open | AccountState::Reopened { .. } => "open",
             AccountState::Closed { .. } => "closed",
         };
-        Self {
+        Ok(Self {
             id: account.id.to_string(),
+            slug: slug::of(rows, account.id)?.map(|slug| slug.to_string()),
             root: account.root().map(|root| root.to_string()),
             issuer: api.app.issuer(account.id),
             state,
             created_at: time(account.created_at),
-        }
+        })
     }
 }
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = OpenedAccount)]
-struct Opened {
+pub(super) struct Opened {
     /// The new account.
     account: AccountView,
     /// The root user of the new account.
     root: UserView,
 }
 
+impl NewAccount {
+    pub(super) fn root_user(self) -> Result<Person, Problem> {
+        Ok(Person {
+            name: given(self.name.as_deref(), UserName::parse)?,
+            email: Some(Email::parse(&self.email)?),
+            first_name: given(self.first_name.as_deref(), Label::parse)?,
+            last_name: given(self.last_name.as_deref(), Label::parse)?,
+            password: WantedPassword::parse(self.password, PASSWORDS)?,
+        })
+    }
+}
+
 async fn create(api: &Api, call: &Call) -> Answer {
-    let body: NewAccount = call.json()?;
-    let person = Person {
-        name: given(body.name.as_deref(), UserName::parse)?,
-        email: Some(Email::parse(&body.email)?),
-        first_name: given(body.first_name.as_deref(), Label::parse)?,
-        last_name: given(body.last_name.as_deref(), Label::parse)?,
-        password: WantedPassword::parse(body.password, PASSWORDS)?,
-    };
+    let person = call.json::<NewAccount>()?.root_user()?;
     let (id, root, done) = api.app.sign_up(person, &call.request("", "")?).await?;
+    created(api, id, root, &done)
+}
+
+/// The response to the creation of an account.
+pub(super) fn created(api: &Api, id: AccountId, root: UserId, done: &Done) -> Answer {
     let Stored { revision, value } = account::find(&done.view, id)?.ok_or_else(bad_id)?;
     let root = user::find(&done.view, id, root)?.ok_or_else(bad_id)?;
     let root = UserView::new(&done.view, id, &root.value)?;
-    let body = Opened { account: AccountView::new(api, &value), root };
+    let body = Opened { account: AccountView::new(api, &done.view, &value)?, root };
     Ok(reply::created(done.revision, revision, &format!("/v1/accounts/{id}"), &body))
 }
 
 /// Every member of an account may read it.
 async fn show(api: &Api, _: &Call, signed: &Signed) -> Answer {
     let stored = account::find(&signed.rows, signed.caller.account())?.ok_or_else(bad_id)?;
-    let body = AccountView::new(api, &stored.value);
+    let body = AccountView::new(api, &signed.rows, &stored.value)?;
     Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
 }
 

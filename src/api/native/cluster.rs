@@ -9,13 +9,11 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, route};
-use crate::api::reply::{self, Page, PageQuery, time};
+use crate::api::reply;
 use crate::app::nodes::messages::Seen;
 use crate::app::nodes::report::Reported;
 use crate::app::trails::TrailStatus;
 use crate::clock::{LogTime, rfc3339};
-use crate::domain::AccountId;
-use crate::domain::account::{self, Account, AccountState, Owner};
 use crate::domain::node::{self, MemberRole, Node, NodeNumber};
 use conclave_cluster::{MemberStatus, Role, Status};
 
@@ -27,11 +25,6 @@ pub(super) fn operations() -> Vec<Operation> {
                 missing.")
             .stamped()
             .gives::<MembersView>(),
-        route!(GET "/v1/cluster/accounts", operator => list_accounts)
-            .read("listAccounts", "Lists all accounts, including closed ones")
-            .about("The list is paginated. A closed account can be reopened for 30 days.")
-            .query::<PageQuery>()
-            .lists::<ListedAccount>(),
     ]
 }
 
@@ -193,46 +186,3 @@ async fn members(api: &Api, call: &Call) -> Answer {
 }
 
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// An account as an operator sees it.
-#[derive(Serialize, ToSchema)]
-struct ListedAccount {
-    /// The account ID: 12 digits, or `default`.
-    id: String,
-    /// Who has all permissions in it: the user `root`, the holder of the account's key (`key_holder`), or, in the default
-    /// account, the operators of the cluster (`cluster`).
-    owner: &'static str,
-    /// `open` or `closed`.
-    state: &'static str,
-    /// When it was created (RFC 3339).
-    #[schema(format = DateTime)]
-    created_at: String,
-}
-
-impl ListedAccount {
-    fn new(account: &Account) -> Self {
-        Self {
-            id: account.id.to_string(),
-            owner: match account.owner {
-                Owner::Root(_) => "root",
-                Owner::KeyHolder => "key_holder",
-                Owner::Cluster { .. } => "cluster",
-            },
-            state: match account.state {
-                AccountState::Open | AccountState::Reopened { .. } => "open",
-                AccountState::Closed { .. } => "closed",
-            },
-            created_at: time(account.created_at),
-        }
-    }
-}
-
-async fn list_accounts(api: &Api, call: &Call) -> Answer {
-    let page: PageQuery = call.query()?;
-    let (limit, after) = (page.limit()?, page.after::<String>()?);
-    let after = after.map(|text| AccountId::parse(&text)).transpose()?;
-    let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
-    let found = account::list(&rows, after, limit + 1)?;
-    let page = Page::new(found, limit, |row| row.value.id.to_string(), |row| ListedAccount::new(&row.value));
-    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
-}

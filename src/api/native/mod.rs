@@ -12,6 +12,7 @@ mod client_body;
 mod client_view;
 mod clients;
 mod cluster;
+mod cluster_accounts;
 mod consents;
 mod devices;
 pub(super) mod events;
@@ -40,6 +41,7 @@ mod sessions;
 mod settings;
 mod setup;
 mod sign_in;
+mod sign_up;
 pub(super) mod statistics;
 mod tokens;
 mod transactions;
@@ -129,6 +131,8 @@ pub(super) fn operations() -> Vec<Section> {
                 reports::operations(),
                 join_tokens::operations(),
                 setup::operations(),
+                sign_up::operations(),
+                cluster_accounts::operations(),
                 admins::operations(),
                 operators::operations(),
                 reopening::operations(),

@@ -19,7 +19,6 @@ use crate::auth::passkey::RelyingParty;
 use crate::domain::openid::brand::{Brand, Logo};
 use crate::domain::openid::client::parse_name;
 use crate::domain::openid::key::Algorithm;
-use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::settings::{self, OpenIdSetting, OpenIdSettings};
 use crate::domain::openid::{self, Base, OpenIdCommand};
 use crate::domain::{AccountId, Action, Label, Rejection, Reply, Resource, account};
@@ -427,12 +426,6 @@ fn passkey_domain(asked: Option<&str>, address: &Label) -> Result<Option<Label>,
 
 /// `https://host` without a path; `http` only on this machine.
 fn base_url(text: &str) -> Result<Label, Problem> {
-    let text = text.trim_end_matches('/');
-    let is_good = RedirectUri::parse(text).is_ok()
-        && text
-            .split_once("://")
-            .is_some_and(|(scheme, host)| matches!(scheme, "http" | "https") && !host.contains(['/', '?']));
     let how = "`base` must be a URL without a path, like https://id.example.com; http is allowed only for loopback hosts.";
-    let base = Label::parse(text).ok().filter(|_| is_good);
-    base.ok_or_else(|| Problem::bad_request("invalid_value", how).with("field", "base"))
+    Base::parse_url(text).ok_or_else(|| Problem::bad_request("invalid_value", how).with("field", "base"))
 }

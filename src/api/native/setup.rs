@@ -10,13 +10,20 @@ use crate::api::names::given;
 use crate::api::reply;
 use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
-use crate::app::setup::SETUP_LIFETIME;
+use crate::app::setup::{NewOrganization, SETUP_LIFETIME};
 use crate::domain::policy::PasswordPolicy;
+use crate::domain::slug::Slug;
 use crate::domain::{AccountId, Email, UserName, user};
+use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
-    let example = json!({"secret": "...", "username": "grace", "password": "a long and unusual sentence"});
+    let example = json!({
+        "secret": "...",
+        "username": "maya",
+        "password": "a long and unusual sentence",
+        "organization": {"name": "Fernway", "slug": "fernway", "url": "https://id.example.com"},
+    });
     vec![
         route!(POST "/v1/cluster/setup", operator => offer)
             .local("offerSetup", "Creates a setup link")
@@ -26,10 +33,14 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[409, 503]),
         route!(POST "/v1/setup", open => set_up)
             .write("setUp", "Creates the first administrator of the account `default`")
-            .about("Requires the secret of a setup link, which works once.")
+            .about(
+                "Requires the secret of a setup link, which works once. With `organization`, the same command sets the \
+                 cluster's URL, makes `default` the main account, closes sign-up and registration, and disables users who \
+                 registered earlier. Without it, the cluster stays open.",
+            )
             .takes::<Setup>(example)
             .gives_new::<FirstAdmin>()
-            .refuses(&[401]),
+            .refuses(&[401, 409]),
     ]
 }
 
@@ -56,6 +67,32 @@ struct Setup {
     /// The administrator's password, which must satisfy the password policy.
     #[schema(value_type = String, format = Password)]
     password: Secret<String>,
+    /// Sets the cluster up for this organization, and closes it. Without it, only the administrator is created.
+    organization: Option<Organization>,
+}
+
+/// The organization that the cluster is set up for.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Organization {
+    /// The name on hosted pages, in emails and in the console.
+    name: String,
+    /// A name that works in URLs in place of the account ID.
+    slug: Option<String>,
+    /// The URL at which browsers and applications reach the cluster. Default: `public_url`. If the cluster already has a URL,
+    /// it stays, and another one is rejected.
+    url: Option<String>,
+}
+
+impl Organization {
+    fn parse(&self) -> Result<NewOrganization, Problem> {
+        let slug = given(self.slug.as_deref(), Slug::parse);
+        Ok(NewOrganization {
+            name: NewOrganization::parse_name(&self.name)?,
+            slug: slug.map_err(|rule| Problem::from(rule).with("field", "organization.slug"))?,
+            url: given(self.url.as_deref(), NewOrganization::parse_url)?,
+        })
+    }
 }
 
 #[derive(Serialize, ToSchema)]
@@ -67,6 +104,10 @@ struct FirstAdmin {
     username: String,
     /// The account ID: 12 digits, or `default`.
     account: String,
+    /// Only with `organization`: a link that signs the administrator in to the console. It works once, within 5 minutes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    link: Option<String>,
 }
 
 async fn offer(api: &Api, call: &Call) -> Answer {
@@ -87,10 +128,13 @@ async fn set_up(api: &Api, call: &Call) -> Answer {
         last_name: None,
         password: WantedPassword::parse(body.password, PasswordPolicy::MODERN)?,
     };
+    let organization = body.organization.as_ref().map(Organization::parse).transpose()?;
     let account = AccountId::DEFAULT;
     let request = call.request(account.as_str(), "")?;
-    let (id, done) = api.app.set_up(&body.secret, person, &request).await?;
+    let (id, done) = api.app.set_up(&body.secret, person, organization.as_ref(), &request).await?;
+    let link = organization.map(|_| api.app.setup_sign_in_link(id, &done, &request)).transpose()?;
+    let link = link.map(|link| link.url.expose().clone());
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
-    let body = FirstAdmin { id: id.to_string(), username: body.username, account: account.to_string() };
+    let body = FirstAdmin { id: id.to_string(), username: body.username, account: account.to_string(), link };
     Ok(reply::tagged(done.revision, stored.revision, StatusCode::CREATED, &body))
 }

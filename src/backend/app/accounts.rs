@@ -6,6 +6,9 @@ use super::{App, Caller, Done, Failure, Request};
 use crate::domain::account::{self, NewAccount, Reopening};
 use crate::domain::factor::FactorCommand;
 use crate::domain::level::ORDINARY_LIFE;
+use crate::domain::setup::{SetupCommand, SlugChange};
+use crate::domain::sign_up;
+use crate::domain::slug::Slug;
 use crate::domain::user::{self, NewUser, User};
 use crate::domain::{
     AccountId, Action, Actor, Command, Email, Expectation, Label, Lifetime, Noun, Rejection, UserId, UserName,
@@ -26,6 +29,9 @@ pub struct Person {
 /// one in ten to the eleventh.
 const DRAWS: u32 = 5;
 
+/// The same failure whether the node or the cluster has closed sign-up.
+const SIGN_UP_CLOSED: Failure = Failure::SwitchedOff { setting: "sign_up" };
+
 impl App {
     /// Opens an account with its root user.
     ///
@@ -37,10 +43,53 @@ impl App {
         person: Person,
         request: &Request,
     ) -> Result<(AccountId, UserId, Done), Failure> {
-        if !self.settings().sign_ups.sign_up {
-            return Err(Failure::SwitchedOff { setting: "sign_up" });
+        // The log decides. This check saves the password hash, and confirms a local "closed", which may be out of date.
+        if !self.settings().sign_ups.sign_up
+            || (!sign_up::of(&self.cluster.view())?.accounts
+                && !sign_up::of(&self.rows_for(request).await?)?.accounts)
+        {
+            return Err(SIGN_UP_CLOSED);
         }
         self.admit(Gate::Register, None, request).await?;
+        match self.add_account(person, Actor::Anonymous, &Action::CreateAccount, request).await {
+            Err(Failure::Rejected(Rejection::RegistrationClosed)) => Err(SIGN_UP_CLOSED),
+            created => created,
+        }
+    }
+
+    /// Creates an account on behalf of an operator: also if sign-up is closed, and without a rate limit.
+    ///
+    /// # Errors
+    /// [`Rejection::EmailTaken`], [`Rejection::SlugTaken`], [`Failure::WeakPassword`].
+    pub async fn create_account(
+        &self,
+        person: Person,
+        slug: Option<Slug>,
+        request: &Request,
+    ) -> Result<(AccountId, UserId, Done), Failure> {
+        let action = |new| Action::Setup(SetupCommand::CreateAccount { new, slug: slug.clone() });
+        self.add_account(person, Actor::System, &action, request).await
+    }
+
+    /// Changes the slug of an account, or whether it is the main account, on behalf of an operator.
+    pub async fn update_account(
+        &self,
+        account: AccountId,
+        slug: Option<SlugChange>,
+        is_main: Option<bool>,
+        request: &Request,
+    ) -> Result<Done, Failure> {
+        let action = Action::Setup(SetupCommand::UpdateAccount { slug, is_main });
+        self.execute_as_system_for(account, action, request).await
+    }
+
+    async fn add_account(
+        &self,
+        person: Person,
+        by: Actor,
+        action: &(dyn Fn(NewAccount) -> Action + Sync),
+        request: &Request,
+    ) -> Result<(AccountId, UserId, Done), Failure> {
         let mut mint = self.mint(request)?;
         let id = UserId::new(mint.uuid()?);
         // A new account has no password policy of its own yet.
@@ -58,9 +107,9 @@ impl App {
                 password: password.clone(),
                 roles: Vec::new(),
             };
-            let action = Action::CreateAccount(NewAccount { root, key: self.new_key(account, kid)? });
-            let by = Actor::Anonymous;
-            let command = Command { account, by, origin: request.origin.clone(), expect: Vec::new(), action };
+            let action = action(NewAccount { root, key: self.new_key(account, kid)? });
+            let (by, origin) = (by.clone(), request.origin.clone());
+            let command = Command { account, by, origin, expect: Vec::new(), action };
             match self.execute(&command, &request.step(step)).await {
                 Ok(done) => return Ok((account, id, done)),
                 Err(Failure::Rejected(Rejection::AccountIdTaken)) => {}

@@ -1,12 +1,14 @@
 //! Creates the default account of a cluster, its roles, and its first administrator.
 
 use super::accounts::Person;
+use super::setup::NewOrganization;
 use super::system::by_system;
 use super::{App, Done, Failure, Request};
 use crate::domain::account::{self, DefaultAccount, Owner};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::role::NewRole;
 use crate::domain::rows::Ungated;
+use crate::domain::setup::SetupCommand;
 use crate::domain::{
     AccountId, Action, Command, Expectation, Origin, Permission, Rejection, Reply, RoleName, UserId,
 };
@@ -57,20 +59,28 @@ impl App {
     }
 
     /// Creates the first administrator of the default account, if the resources are as expected; `None` if there has been one.
-    /// If several nodes do this at the same time, the first command in the log wins.
+    /// With an organization, the same command sets the cluster up. If several nodes do this at the same time,
+    /// the first command in the log wins.
     ///
     /// # Errors
     /// [`Failure::Rejected`] if a rule refuses the administrator.
     pub async fn create_first_admin(
         &self,
         person: Person,
+        organization: Option<&NewOrganization>,
         expect: Vec<Expectation>,
         request: &Request,
     ) -> Result<Option<(UserId, Done)>, Failure> {
-        let new = self.new_admin(person, request).await?;
-        let id = new.id;
-        let command =
-            Command { expect, ..by_system(AccountId::DEFAULT, Action::CreateFirstAdmin(new), request) };
+        let organization = organization.map(|new| self.with_url(new)).transpose()?;
+        let admin = self.new_admin(person, request).await?;
+        let id = admin.id;
+        let (account, action) = match organization {
+            Some(organization) => {
+                (AccountId::CLUSTER, Action::Setup(SetupCommand::SetUp { admin, organization }))
+            }
+            None => (AccountId::DEFAULT, Action::CreateFirstAdmin(admin)),
+        };
+        let command = Command { expect, ..by_system(account, action, request) };
         let done = self.execute(&command, request).await?;
         let is_first = done.reply == Reply::Changed(true);
         Ok(is_first.then_some((id, done)))
@@ -81,13 +91,18 @@ impl App {
     ///
     /// # Errors
     /// If the cluster cannot be read or written, or if a rule refuses the administrator, when a retry cannot help.
-    pub async fn bootstrap_admin(&self, person: &Person, timeout: Duration) -> Result<bool, Failure> {
+    pub async fn bootstrap_admin(
+        &self,
+        person: &Person,
+        organization: Option<&NewOrganization>,
+        timeout: Duration,
+    ) -> Result<bool, Failure> {
         let request = Request::once(Instant::now() + timeout, Origin::default());
         // Most starts are not the first, and need no password hash.
         if !self.wants_first_admin(&request).await? {
             return Ok(false);
         }
-        Ok(self.create_first_admin(person.clone(), Vec::new(), &request).await?.is_some())
+        Ok(self.create_first_admin(person.clone(), organization, Vec::new(), &request).await?.is_some())
     }
 
     /// Creates another administrator, on behalf of the operator of this machine.
@@ -96,7 +111,8 @@ impl App {
     /// [`Failure::Rejected`] if a rule refuses the administrator.
     pub async fn create_admin(&self, person: Person, request: &Request) -> Result<(UserId, Done), Failure> {
         if self.wants_first_admin(request).await?
-            && let Some(made) = self.create_first_admin(person.clone(), Vec::new(), &request.step(1)).await?
+            && let Some(made) =
+                self.create_first_admin(person.clone(), None, Vec::new(), &request.step(1)).await?
         {
             return Ok(made);
         }

@@ -14,6 +14,7 @@ use super::{App, Done, Failure, Request};
 use crate::auth::client_key::{self, ClientKey};
 use crate::auth::token;
 use crate::domain::holder::{self, Recovery};
+use crate::domain::sign_up;
 use crate::domain::subject_key::NewSubjectKey;
 use crate::domain::{AccountId, Action, Actor, ApiKeyId, Command, Label, Rejection, SecretHash, Timestamp};
 use crate::replica::Consistency;
@@ -126,7 +127,8 @@ impl App {
         attempt: u32,
         request: &Request,
     ) -> Result<Option<AccountId>, Failure> {
-        if !self.settings.sign_ups.key_accounts {
+        // `owned_by` has just brought this node up to date. The log checks again.
+        if !self.settings.sign_ups.key_accounts || !sign_up::of(&self.cluster.view())?.key_accounts {
             return Err(Rejection::RegistrationClosed.into());
         }
         let request = request.step(OPENING + attempt);

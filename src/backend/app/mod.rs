@@ -46,6 +46,7 @@ pub mod rotation;
 pub mod setup;
 pub mod sign_in;
 pub mod sign_in_link;
+pub mod sign_up;
 pub mod statistics;
 mod system;
 pub mod terms;

@@ -4,6 +4,7 @@ use super::accounts::Person;
 use super::{App, Done, Failure, Request};
 use crate::domain::mail::link::{self, LinkCommand, Purpose};
 use crate::domain::settings::{self, Registration};
+use crate::domain::setup::SetupCommand;
 use crate::domain::{
     AccountId, Action, Actor, Command, Email, Noun, Read, Rejection, Timestamp, UserId, UserName, account,
     user,
@@ -91,25 +92,27 @@ type Logins = (UserId, Option<UserName>, Option<Email>);
 
 /// The name and the address that an action gives to a user for sign-ins.
 fn new_logins(rows: &dyn Read, account: AccountId, action: &Action) -> Result<Option<Logins>, Rejection> {
-    let logins =
-        if let Action::CreateUser(new) | Action::Register(new) | Action::CreateFirstAdmin(new) = action {
-            (new.id, new.name.clone(), new.email.clone())
-        } else if let Action::UpdateUser { user, changes } = action {
-            (*user, changes.name.clone(), changes.email.clone())
-        } else if let Action::CreateAccount(new) = action {
-            (new.root.id, new.root.name.clone(), new.root.email.clone())
-        } else if let Action::Link(command) = action {
-            return given_by_link(rows, account, command);
-        } else if let Action::ReopenAccount(new) = action {
-            let Some(id) = account::find(rows, account)?.and_then(|row| row.value.root()) else {
-                return Ok(None);
-            };
-            // Without a new address, the user gets the old one back.
-            let old = user::find(rows, account, id)?.and_then(|row| row.value.email);
-            (id, None, new.email.clone().or(old))
-        } else {
+    let logins = if let Action::CreateUser(new) | Action::Register(new) | Action::CreateFirstAdmin(new) =
+        action
+    {
+        (new.id, new.name.clone(), new.email.clone())
+    } else if let Action::UpdateUser { user, changes } = action {
+        (*user, changes.name.clone(), changes.email.clone())
+    } else if let Action::CreateAccount(new) | Action::Setup(SetupCommand::CreateAccount { new, .. }) = action
+    {
+        (new.root.id, new.root.name.clone(), new.root.email.clone())
+    } else if let Action::Link(command) = action {
+        return given_by_link(rows, account, command);
+    } else if let Action::ReopenAccount(new) = action {
+        let Some(id) = account::find(rows, account)?.and_then(|row| row.value.root()) else {
             return Ok(None);
         };
+        // Without a new address, the user gets the old one back.
+        let old = user::find(rows, account, id)?.and_then(|row| row.value.email);
+        (id, None, new.email.clone().or(old))
+    } else {
+        return Ok(None);
+    };
     Ok(Some(logins))
 }
 
@@ -146,7 +149,7 @@ fn given_by_link(
 
 /// Whether the action is about a root user: two root users cannot have the same address.
 fn is_for_root(rows: &dyn Read, account: AccountId, action: &Action, id: UserId) -> Result<bool, Rejection> {
-    Ok(matches!(action, Action::CreateAccount(_))
+    Ok(matches!(action, Action::CreateAccount(_) | Action::Setup(SetupCommand::CreateAccount { .. }))
         || user::find(rows, account, id)?.is_some_and(|row| row.value.is_root))
 }
 

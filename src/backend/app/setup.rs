@@ -12,14 +12,47 @@ use tokio::time::Instant;
 use super::accounts::Person;
 use super::{App, Done, Failure, Request};
 use crate::auth::token;
+use crate::domain::openid::Base;
+use crate::domain::setup::Organization;
+use crate::domain::slug::Slug;
 use crate::domain::{
-    AccountId, Action, Expectation, Lifetime, Origin, Rejection, Resource, Stored, UserId, cluster,
+    AccountId, Action, Expectation, Label, Lifetime, Origin, Rejection, Resource, Stored, UserId, cluster,
+    is_invisible,
 };
 use crate::replica::Consistency;
 use crate::secret::Secret;
 
 /// The lifetime of a link.
 pub const SETUP_LIFETIME: Lifetime = Lifetime::from_secs(30 * 60);
+
+/// The organization that a cluster is set up for.
+#[derive(Clone, Debug)]
+pub struct NewOrganization {
+    pub name: Label,
+    pub slug: Option<Slug>,
+    /// By default [`App::suggested_url`].
+    pub url: Option<Label>,
+}
+
+impl NewOrganization {
+    /// Parses the name, which becomes the name in the branding.
+    pub fn parse_name(text: &str) -> Result<Label, Rejection> {
+        let name = Label::parse(text.trim()).ok();
+        let name = name.filter(|name| name.as_str().chars().any(|c| !c.is_whitespace() && !is_invisible(c)));
+        name.ok_or_else(|| {
+            Rejection::invalid("organization.name", "a name has 1 to 200 characters on one line")
+        })
+    }
+
+    /// Parses the URL of the cluster.
+    pub fn parse_url(text: &str) -> Result<Label, Rejection> {
+        Base::parse_url(&text.trim().to_ascii_lowercase()).ok_or_else(|| {
+            let rule = "the URL of the cluster (by default `public_url`) begins with https:// and has no path, like \
+                        https://id.example.com; http:// works only for localhost";
+            Rejection::invalid("organization.url", rule)
+        })
+    }
+}
 
 impl App {
     /// Creates a new link, and invalidates the previous one.
@@ -52,7 +85,7 @@ impl App {
         Ok(Some(secret))
     }
 
-    /// Creates the first administrator for a person who has the link.
+    /// Creates the first administrator for a person who has the link. With an organization, it also closes the cluster.
     ///
     /// # Errors
     /// [`Rejection::BadCredentials`] if the link is invalid or has expired; [`Failure::Rejected`] if a rule refuses the
@@ -61,6 +94,7 @@ impl App {
         &self,
         secret: &Secret<String>,
         person: Person,
+        organization: Option<&NewOrganization>,
         request: &Request,
     ) -> Result<(UserId, Done), Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
@@ -72,7 +106,7 @@ impl App {
         let Some(Stored { revision, .. }) = good else { return Err(Rejection::BadCredentials.into()) };
         // While the password is hashed, an operator may invalidate this link.
         let still = Expectation { resource: Resource::SetupOffer, revision };
-        match self.create_first_admin(person, vec![still], request).await {
+        match self.create_first_admin(person, organization, vec![still], request).await {
             Ok(Some(made)) => Ok(made),
             // Another request has created the administrator, or the link is invalid by now.
             Ok(None) | Err(Failure::Rejected(Rejection::PreconditionFailed { .. })) => {
@@ -80,5 +114,15 @@ impl App {
             }
             Err(failure) => Err(failure),
         }
+    }
+
+    /// The URL that the cluster has, or else the public URL of this node.
+    pub fn suggested_url(&self) -> String {
+        self.openid_address().unwrap_or_else(|| self.settings().base_url.clone())
+    }
+
+    pub(super) fn with_url(&self, new: &NewOrganization) -> Result<Organization, Rejection> {
+        let url = new.url.clone().map_or_else(|| NewOrganization::parse_url(&self.suggested_url()), Ok)?;
+        Ok(Organization { name: new.name.clone(), slug: new.slug.clone(), url })
     }
 }

@@ -1,6 +1,7 @@
-//! A link that signs in the root user of an account, once: `conclave dev` shows one at each start.
+//! A link that signs a user in, once: the first administrator after the setup, or the root user of an account, for whom
+//! `conclave dev` shows one at each start.
 //!
-//! # Why only on a developer's machine
+//! # Why root users get one only on a developer's machine
 //! Operators maintain the cluster, and do not enter accounts. If browsers reach the cluster at `http://localhost`, all its
 //! users are people at that machine.
 //!
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::sign_in::Opening;
 use super::tokens::Tokens;
-use super::{App, Failure, Request};
+use super::{App, Done, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::sealed_value::{self, Purpose};
 use crate::domain::audit::{Observation, Trail};
@@ -24,6 +25,16 @@ use crate::domain::{
 use crate::replica::Consistency;
 use crate::secret::Secret;
 
+/// The link after the setup.
+#[derive(Debug)]
+pub struct SignInLink {
+    pub url: Secret<String>,
+    /// The part of the URL that [`App::sign_in_by_link`] takes.
+    pub sealed: Secret<String>,
+    /// The URL of the cluster, with which the link begins.
+    pub base: String,
+}
+
 /// The content of a link.
 #[derive(Serialize, Deserialize)]
 struct Link {
@@ -31,11 +42,13 @@ struct Link {
     user: UserId,
     /// The revision of the user's password: a new password invalidates the link.
     password: u64,
-    made_at: Timestamp,
+    expires_at: Timestamp,
 }
 
-/// The lifetime of a link.
+/// The lifetime of the link of a root user.
 const LINK_LIFETIME: Lifetime = Lifetime::from_secs(3600);
+/// The lifetime of the link after the setup.
+const SETUP_LINK_LIFETIME: Lifetime = Lifetime::from_secs(300);
 
 impl App {
     /// Creates a link, on behalf of the operator of this machine.
@@ -61,7 +74,7 @@ impl App {
             session: SessionId::new(Mint::random().session_id()?),
             user,
             password: password.revision,
-            made_at: self.now(&view),
+            expires_at: self.now(&view).plus(LINK_LIFETIME),
         };
         let sealed = sealed_value::seal(self.sealing_key()?, Purpose::SignInLink, account.as_str(), &link)?;
         self.observe(
@@ -79,7 +92,28 @@ impl App {
             },
         );
         let base = place.endpoints.split("/oidc/").next().unwrap_or_default();
-        Ok(Secret::new(format!("{base}/console/{account}/enter?link={sealed}")))
+        Ok(url_of(base, account, &sealed))
+    }
+
+    /// The link for the first administrator, whom `setup` has created. A retry of the setup gets a link to the same session, so
+    /// that only one of them works.
+    pub fn setup_sign_in_link(
+        &self,
+        user: UserId,
+        setup: &Done,
+        request: &Request,
+    ) -> Result<SignInLink, Failure> {
+        let account = AccountId::DEFAULT;
+        let link = Link {
+            session: SessionId::new(self.mint(&request.step(1))?.session_id()?),
+            user,
+            password: setup.revision,
+            expires_at: setup.at.plus(SETUP_LINK_LIFETIME),
+        };
+        let sealed = sealed_value::seal(self.sealing_key()?, Purpose::SignInLink, account.as_str(), &link)?;
+        let base = self.openid_base(&setup.view)?.ok_or(Failure::Internal("a setup without a URL"))?;
+        let base = base.address.to_string();
+        Ok(SignInLink { url: url_of(&base, account, &sealed), sealed: Secret::new(sealed), base })
     }
 
     /// Opens the session of a browser with such a link.
@@ -94,9 +128,9 @@ impl App {
         request: &Request,
     ) -> Result<Tokens, Failure> {
         let opened = sealed_value::open(self.sealing_key()?, Purpose::SignInLink, account.as_str(), link);
-        let Link { session, user, password, made_at } = opened.map_err(|_| Rejection::LinkExpired)?;
+        let Link { session, user, password, expires_at } = opened.map_err(|_| Rejection::LinkExpired)?;
         let view = self.rows_for(request).await?;
-        if made_at.plus(LINK_LIFETIME) <= self.now(&view) {
+        if expires_at <= self.now(&view) {
             return Err(Rejection::LinkExpired.into());
         }
         let (terms, proof) = (self.browser_terms(None, false), Proof::Password { user, revision: password });
@@ -118,4 +152,8 @@ fn first_operator(view: &View, account: AccountId) -> Result<Option<UserId>, Rej
         users.extend(user::find(view, account, id)?.map(|row| (row.value.created_at, id)));
     }
     Ok(users.into_iter().min().map(|(_, id)| id))
+}
+
+fn url_of(base: &str, account: AccountId, sealed: &str) -> Secret<String> {
+    Secret::new(format!("{base}/console/{account}/enter?link={sealed}"))
 }

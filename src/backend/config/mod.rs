@@ -180,6 +180,8 @@ pub struct FirstAdmin {
     pub password: Secret<String>,
     /// The e-mail address.
     pub email: Option<String>,
+    /// The name of the organization that the cluster is set up for.
+    pub organization: Option<String>,
 }
 
 /// The schedule of automatic backups of the whole cluster.

@@ -345,8 +345,13 @@ fn keystone(read: &mut Reader) -> Result<Keystone, ConfigError> {
     let username = read.optional("bootstrap_admin_username", parse::<String>)?;
     let password = read.secret("bootstrap_admin_password", |text| Ok(Secret::new(text.to_owned())))?;
     let email = read.optional("bootstrap_admin_email", parse::<String>)?;
+    let organization = read.optional("bootstrap_organization", parse::<String>)?;
+    if organization.is_some() && username.is_none() {
+        let rule = "requires bootstrap_admin_username and bootstrap_admin_password";
+        return Err(read.bad("bootstrap_organization", rule.to_owned()));
+    }
     let admin = match (username, password, email) {
-        (Some(username), Some(password), email) => Some(FirstAdmin { username, password, email }),
+        (Some(username), Some(password), email) => Some(FirstAdmin { username, password, email, organization }),
         (None, None, None) => None,
         (Some(_), None, _) => {
             return Err(read.bad("bootstrap_admin_username", "requires bootstrap_admin_password".to_owned()));

@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 66] = [
+pub const SETTINGS: [Setting; 67] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -193,6 +193,12 @@ pub const SETTINGS: [Setting; 66] = [
     ),
     secret("bootstrap_admin_password", "password of bootstrap_admin_username"),
     setting("bootstrap_admin_email", "", "email address of bootstrap_admin_username"),
+    setting(
+        "bootstrap_organization",
+        "",
+        "name of your organization: with it, the first start also closes sign-up and makes public_url the URL of the \
+         cluster, like `conclave setup --organization`",
+    ),
     setting(
         "rate_limit_login",
         "5/minute",

@@ -23,6 +23,7 @@ mod roles;
 mod service_accounts;
 mod sessions;
 mod settings;
+mod setup;
 mod sign_in;
 mod statistics;
 mod tokens;
@@ -73,6 +74,7 @@ pub use settings::{
     CharacterClass, FailureCount, Lockout, LockoutRule, PasswordPolicy, PasswordsRule, RegistrationRule,
     RetentionRule, SecondFactorRule, SelfService, Settings, SettingsChanges,
 };
+pub use setup::{AccountChanges, AccountSummary, CompletedSetup, Organization, SignUp};
 pub use sign_in::{AssuranceLevel, MailCodeFlow, RefreshStyle, SignInOptions, Tokens};
 pub use statistics::{Statistics, StatisticsCount, StatisticsPart, StatisticsPeriod};
 pub use tokens::{Introspection, TokenCalls, Validity};

@@ -66,6 +66,14 @@ impl Base {
         Self { address, root: None, passkey_domain: None }
     }
 
+    /// Parses the URL of a cluster: `https://host` without a path, or `http` for a loopback host.
+    pub fn parse_url(text: &str) -> Option<Label> {
+        let text = text.trim_end_matches('/');
+        let (scheme, host) = text.split_once("://")?;
+        let is_valid = matches!(scheme, "http" | "https") && !host.contains(['/', '?']);
+        Label::parse(text).ok().filter(|_| is_valid && redirect::RedirectUri::parse(text).is_ok())
+    }
+
     /// The host name or IP address in the address.
     pub fn host(&self) -> &str {
         let (_, place) = self.address.as_str().split_once("://").unwrap_or_default();

@@ -22,6 +22,8 @@ use crate::openid::secret::ClientSecret;
 use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables};
 use crate::service::{ApiKey, ServiceAccount};
 use crate::session::{self, RefreshPointer, Session, TokenProfile};
+use crate::settings::{Registration, Settings};
+use crate::sign_up::{self, SignUp};
 use crate::subject_key::SubjectKey;
 use crate::user::{self, User, UserStatus, deletion};
 use crate::{AccountId, Read, Rejection, Rows, SecretHash, SessionId, Timestamp, mail};
@@ -81,7 +83,7 @@ macro_rules! tags {
 }
 
 tags! {
-    ACCOUNT, HOLDER, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
+    ACCOUNT, HOLDER, SETTINGS, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
     API_KEY_HASH, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
     OPENID_CLIENT, CLIENT_SECRET, MAIL
 }
@@ -216,6 +218,12 @@ impl Merge<'_> {
                 (None, Some(saved)) => Some(encode(&KeyHolder { recovery: None, ..saved })?),
                 _ => current.clone(),
             },
+            // A restore does not let strangers into a closed cluster.
+            SETTINGS if self.account == AccountId::DEFAULT && sign_up::of(self.now)? == SignUp::CLOSED => row
+                .combined(|known: Settings, saved| match known.registration {
+                    Registration::Closed => Settings { registration: Registration::Closed, ..saved },
+                    Registration::Open { .. } => saved,
+                })?,
             // Epochs never decrease.
             USER => {
                 row.combined(|known: User, saved| User { epoch: saved.epoch.max(known.epoch), ..saved })?

@@ -42,6 +42,8 @@ use crate::service::{ApiKey, ServiceAccount};
 use crate::session::{RefreshPointer, Session};
 use crate::settings::Settings;
 use crate::sign_in::SignInPolicy;
+use crate::sign_up::SignUp;
+use crate::slug::Slug;
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
 use crate::user::deletion::Deletion;
@@ -253,6 +255,12 @@ pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
 /// By account: a restore in steps that has begun to change the account.
 pub(crate) const RESTORE_PROGRESS: GlobalTable<Progress> = GlobalTable::new(0x22);
+pub(crate) const SIGN_UP: GlobalTable<SignUp> = GlobalTable::new(0xb0);
+pub(crate) const MAIN_ACCOUNT: GlobalTable<AccountId> = GlobalTable::new(0xb1);
+/// By slug, current or former.
+pub(crate) const SLUG: GlobalTable<AccountId> = GlobalTable::new(0xb2);
+/// By account: its current slug.
+pub(crate) const ACCOUNT_SLUG: GlobalTable<Slug> = GlobalTable::new(0xb3);
 /// The cluster's level; see [`crate::level`].
 pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
 

@@ -14,6 +14,7 @@ mod openid;
 mod refusals;
 mod samples;
 mod sessions;
+mod setup;
 mod stored;
 mod table_rules;
 mod variants;
@@ -127,6 +128,7 @@ fn all_actions() -> Vec<Action> {
         mails::link_commands().into_iter().map(Action::Link).collect(),
         console::actions(),
         sample::restore_commands().into_iter().map(Action::Restore).collect(),
+        setup::commands().into_iter().map(Action::Setup).collect(),
     ];
     actions.concat()
 }
@@ -245,6 +247,7 @@ fn lines() -> String {
     variants_of("Trail", &sample::trails(), &mut text);
     variants_of("TrailCommand", &sample::trail_commands(), &mut text);
     variants_of("RestoreCommand", &sample::restore_commands(), &mut text);
+    variants_of("SetupCommand", &setup::commands(), &mut text);
     variants_of("Why", &sample::reasons(), &mut text);
     one("Command", &sample::command(), &mut text);
     one("Verdict/Ok", &Ok::<_, Rejection>(sample::replies().remove(0)), &mut text);
@@ -415,6 +418,14 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     let progress = Progress { whole, origin: sample::origin(), rows_per_step: 303, is_known: true, next };
     tables::RESTORE_PROGRESS.put(rows, b"account", &progress).unwrap();
     put("RESTORE_PROGRESS", rows, text);
+    tables::SIGN_UP.put(rows, &[], &setup::SIGN_UP).unwrap();
+    put("SIGN_UP", rows, text);
+    tables::MAIN_ACCOUNT.put(rows, &[], &account).unwrap();
+    put("MAIN_ACCOUNT", rows, text);
+    tables::SLUG.put(rows, b"slug", &account).unwrap();
+    put("SLUG", rows, text);
+    tables::ACCOUNT_SLUG.put(rows, b"account", &setup::slug()).unwrap();
+    put("ACCOUNT_SLUG", rows, text);
     tables::LEVEL.put(rows, &[], &300).unwrap();
     put("LEVEL", rows, text);
 }

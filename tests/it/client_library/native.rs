@@ -130,7 +130,26 @@ async fn of_operators(client: &Client) {
     client.remove_operator(operator(), &own.id).await.unwrap();
     let base = OpenIdBase { base: Some(OPENID_BASE.to_owned()), ..OpenIdBase::default() };
     client.set_openid_base(operator(), &base).await.unwrap();
+    of_accounts(client).await;
     of_nodes(client).await;
+}
+
+/// The cluster is shared, so it stays open and gets no main account.
+async fn of_accounts(client: &Client) {
+    let operator = || Kek::read_file(World::key_file()).unwrap().operator_token().expose().clone();
+    let open = client.set_sign_up(operator(), true, true).await.unwrap().value;
+    assert!(open.accounts && open.open_to_anybody.contains(&"key_accounts".to_owned()), "{open:?}");
+    assert!(client.sign_up_settings(operator()).await.unwrap().key_accounts);
+    let slug = format!("library-{}", unique());
+    let new = NewAccount::new(format!("{slug}@stories.test"), PASSWORD);
+    let id = client.create_account(operator(), &new, Some(&slug)).await.unwrap().value.account.id;
+    let root = Session::new(client, client.sign_in_as_root(&new.email, PASSWORD).await.unwrap().value);
+    let shown = client.account(&slug).with_session(&root).summary().await.unwrap().value;
+    assert_eq!((&shown.id, shown.slug.as_ref()), (&id, Some(&slug)));
+    let mut changes = conclave_client::native::AccountChanges::default();
+    changes.slug = Some(String::new());
+    assert_eq!(client.update_account(operator(), &slug, &changes).await.unwrap().slug, None);
+    assert_eq!(client.account_summaries(operator(), None).await.unwrap().items[0].main, Some(false));
 }
 
 /// The cluster is shared, so what would change its members is asked about a node that it does not have.
@@ -172,6 +191,8 @@ async fn of_nodes(client: &Client) {
         password: PASSWORD.to_owned().into(),
     };
     assert_eq!(client.set_up(&setup).await.unwrap_err().status(), Some(401));
+    let organization = conclave_client::native::Organization::new("Fernway");
+    assert_eq!(client.set_up_organization(&setup, &organization).await.unwrap_err().status(), Some(401));
 }
 
 /// No node of the shared cluster.

@@ -49,6 +49,8 @@ pub(super) async fn setup(asker: &mut Asker<'_>) {
     body["secret"] = json!(secret);
     body["username"] = json!("first");
     body["email"] = Value::Null;
+    // The other calls need a cluster that stays open.
+    body["organization"] = Value::Null;
     asker.ask("POST /v1/setup", &[], Some(body.clone()), 201).await;
     asker.ask("POST /v1/setup", &[], Some(body), 401).await;
     asker.ask("POST /v1/cluster/setup", &[], None, 409).await;

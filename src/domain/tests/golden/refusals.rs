@@ -34,6 +34,9 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::AddressUnproven,
         Rejection::AddressChanged { until: at() },
         Rejection::Restoring,
+        Rejection::SlugTaken,
+        Rejection::UrlAlreadySet("u".to_owned()),
+        Rejection::ClusterInUse,
     ]
 }
 

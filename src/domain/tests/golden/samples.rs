@@ -104,7 +104,7 @@ fn new_key() -> NewApiKey {
     NewApiKey { id: api_key(), hash: secret(), label: Some(label()), lifetime: Lifetime(300) }
 }
 
-fn new_signing_key() -> NewSigningKey {
+pub(super) fn new_signing_key() -> NewSigningKey {
     NewSigningKey {
         id: "kid".to_owned(),
         algorithm: KeyAlgorithm::EdDsa,
@@ -238,6 +238,7 @@ fn later_actions() -> Vec<Action> {
             action: Box::new(Action::Link(super::mails::link_commands().remove(0))),
         },
         Action::Restore(RestoreCommand::Continue),
+        Action::Setup(super::setup::commands().remove(1)),
     ]
 }
 

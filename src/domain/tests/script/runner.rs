@@ -410,6 +410,9 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::NoMail
         | Rejection::AddressUnproven
         | Rejection::Restoring
+        | Rejection::SlugTaken
+        | Rejection::UrlAlreadySet(_)
+        | Rejection::ClusterInUse
         | Rejection::NodeRemoved => format!("{rejection:?}"),
         Rejection::AddressChanged { .. } => "AddressChanged".to_owned(),
         Rejection::JoinToken(fault) => format!("{fault:?}"),

@@ -1,0 +1,149 @@
+//! The accounts of the cluster, for operators: lists and creates them, and sets slugs and the main account.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::accounts::{self, NewAccount, Opened};
+use super::{Answer, Api, Call, Operation, bad_id, route};
+use crate::api::names::given;
+use crate::api::reply::{self, Page, PageQuery, time};
+use crate::api::signed::account_id;
+use crate::domain::account::{self, Account, Owner};
+use crate::domain::openid::settings;
+use crate::domain::rows::Ungated;
+use crate::domain::setup::SlugChange;
+use crate::domain::slug::{self, Slug};
+use crate::domain::{AccountId, Read, Rejection};
+use crate::http::Patch;
+use crate::secret::Secret;
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(GET "/v1/cluster/accounts", operator => list)
+            .read("listAccounts", "Lists all accounts, including closed ones")
+            .about("The list is paginated. A closed account can be reopened for 30 days.")
+            .query::<PageQuery>()
+            .lists::<ListedAccount>(),
+        route!(POST "/v1/cluster/accounts", operator => create)
+            .write("createAccountAsOperator", "Creates an account with its root user")
+            .about("Works while sign-up is closed, and has no rate limit.")
+            .takes::<OperatorNewAccount>(
+                json!({"email": "it@example.com", "password": "a long and unusual sentence", "slug": "logistics"}),
+            )
+            .creates::<Opened>()
+            .refuses(&[409]),
+        route!(PATCH "/v1/cluster/accounts/{account}", operator => update, account)
+            .write("updateAccount", "Sets the slug of an account, or makes it the main account")
+            .about("No issuer changes. Former slugs keep leading to the account, and no other account can get them.")
+            .takes::<AccountPatch>(json!({"slug": "fernway", "main": true}))
+            .gives::<ListedAccount>()
+            .refuses(&[404, 409]),
+    ]
+}
+
+/// An account as an operator sees it.
+#[derive(Serialize, ToSchema)]
+struct ListedAccount {
+    /// The account ID: 12 digits.
+    id: String,
+    /// The name that works in URLs in place of the ID.
+    slug: Option<String>,
+    /// The name in the account's branding.
+    name: Option<String>,
+    /// Whether it is the main account, to whose sign-in page `/` leads.
+    main: bool,
+    /// Who has all permissions in it: the user `root`, the holder of the account's key (`key_holder`), or, in the default
+    /// account, its administrators (`cluster`).
+    owner: &'static str,
+    /// `open` or `closed`.
+    state: &'static str,
+    /// When the account was created.
+    #[schema(format = DateTime)]
+    created_at: String,
+}
+
+/// A new account and its root user.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct OperatorNewAccount {
+    /// The root user's email address. No other root user may have it.
+    email: String,
+    /// The root user's password.
+    #[schema(value_type = String, format = Password)]
+    password: Secret<String>,
+    /// The root user's username.
+    name: Option<String>,
+    /// The root user's first name.
+    first_name: Option<String>,
+    /// The root user's last name.
+    last_name: Option<String>,
+    /// A name that works in URLs in place of the account ID.
+    slug: Option<String>,
+}
+
+/// Fields that are left out stay as they are.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct AccountPatch {
+    /// A name that works in URLs in place of the account ID. `null` removes it.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    slug: Patch<String>,
+    /// `true` makes this the main account, in place of the current one. `false` leaves the cluster without one, if this was it.
+    main: Option<bool>,
+}
+
+impl ListedAccount {
+    fn new(rows: &dyn Read, account: &Account) -> Result<Self, Rejection> {
+        // The list also shows accounts that are being restored.
+        let brand = settings::brand(&Ungated(rows), account.id)?;
+        Ok(Self {
+            id: account.id.to_string(),
+            slug: slug::of(rows, account.id)?.map(|slug| slug.to_string()),
+            name: brand.map(|(brand, _)| brand.name.to_string()),
+            main: slug::main_account(rows)? == Some(account.id),
+            owner: match account.owner {
+                Owner::Root(_) => "root",
+                Owner::KeyHolder => "key_holder",
+                Owner::Cluster { .. } => "cluster",
+            },
+            state: if account.is_open() { "open" } else { "closed" },
+            created_at: time(account.created_at),
+        })
+    }
+}
+
+async fn list(api: &Api, call: &Call) -> Answer {
+    let page: PageQuery = call.query()?;
+    let (limit, after) = (page.limit()?, page.after::<String>()?);
+    let after = after.map(|text| AccountId::parse(&text)).transpose()?;
+    let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
+    let found = account::list(&rows, after, limit + 1)?;
+    let found =
+        found.iter().map(|row| ListedAccount::new(&rows, &row.value)).collect::<Result<Vec<_>, _>>()?;
+    let page = Page::new(found, limit, |listed| listed.id.clone(), |listed| listed);
+    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+}
+
+async fn create(api: &Api, call: &Call) -> Answer {
+    let OperatorNewAccount { email, password, name, first_name, last_name, slug } = call.json()?;
+    let person = NewAccount { email, password, name, first_name, last_name }.root_user()?;
+    let slug = given(slug.as_deref(), Slug::parse)?;
+    let (id, root, done) = api.app.create_account(person, slug, &call.request("", "operator")?).await?;
+    accounts::created(api, id, root, &done)
+}
+
+async fn update(api: &Api, call: &Call, account: &str) -> Answer {
+    let AccountPatch { slug, main } = call.json()?;
+    let slug = if let Patch::Set(text) = &slug {
+        Some(SlugChange(given(Some(text), Slug::parse)?))
+    } else {
+        slug.is_removal().then_some(SlugChange(None))
+    };
+    let account = account_id(account)?;
+    let done = api.app.update_account(account, slug, main, &call.request("", "operator")?).await?;
+    let stored = account::find(&done.view, account)?.ok_or_else(bad_id)?;
+    Ok(reply::at(done.revision, StatusCode::OK, &ListedAccount::new(&done.view, &stored.value)?))
+}

@@ -1,0 +1,60 @@
+//! Whether anonymous callers can create accounts, for operators.
+
+use conclave_cluster::state::View;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::{Answer, Api, Call, Operation, route};
+use crate::api::reply;
+use crate::domain::sign_up::{self, SignUp};
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(GET "/v1/cluster/sign-up", operator => show)
+            .read("getSignUp", "Shows whether anybody can create accounts")
+            .about("Sign-up is open until the setup for an organization, or an operator, closes it.")
+            .gives::<SignUpBody>(),
+        route!(PUT "/v1/cluster/sign-up", operator => set)
+            .write("setSignUp", "Opens or closes sign-up")
+            .about(
+                "The settings `sign_up` and `key_accounts` of a node must allow it too. Closing both kinds also closes \
+                 registration in the account `default`; only that account's administrators can reopen it.",
+            )
+            .takes::<SignUpBody>(json!({"accounts": false, "key_accounts": false}))
+            .gives::<SignUpBody>(),
+    ]
+}
+
+/// What anonymous callers may create.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = SignUp)]
+#[serde(deny_unknown_fields)]
+struct SignUpBody {
+    /// Accounts with a root user, through `/v1` and `/iam/v1`.
+    accounts: bool,
+    /// Accounts that the first write with a new client key creates, through `/api`.
+    key_accounts: bool,
+    /// What anybody can do on the responding node, given its settings: `accounts`, `key_accounts`, and `registration` in the
+    /// account `default`. Absent if there is nothing; ignored in requests.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    open_to_anybody: Vec<String>,
+}
+
+async fn show(api: &Api, call: &Call) -> Answer {
+    let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
+    shown(api, &rows, rows.revision())
+}
+
+async fn set(api: &Api, call: &Call) -> Answer {
+    let SignUpBody { accounts, key_accounts, .. } = call.json()?;
+    let done = api.app.set_sign_up(SignUp { accounts, key_accounts }, &call.request("", "operator")?).await?;
+    shown(api, &done.view, done.revision)
+}
+
+fn shown(api: &Api, rows: &View, revision: u64) -> Answer {
+    let SignUp { accounts, key_accounts } = sign_up::of(rows)?;
+    let open_to_anybody = api.app.exposures(rows)?.iter().map(|way| way.name().to_owned()).collect();
+    Ok(reply::at(revision, StatusCode::OK, &SignUpBody { accounts, key_accounts, open_to_anybody }))
+}

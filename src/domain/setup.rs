@@ -1,0 +1,193 @@
+//! The setup of a cluster for an organization, and the commands by which operators manage sign-up and accounts.
+//!
+//! # Why the setup is one command
+//! A cluster must never have its administrator and still be open to strangers, and of two racing setups one must win whole.
+//! Its steps are ordinary actions, so each leaves its usual audit record.
+
+#[cfg(test)]
+mod tests;
+
+use serde::{Deserialize, Serialize};
+
+use crate::account::{self, NewAccount};
+use crate::apply::perform;
+use crate::authority::{Me, system_only};
+use crate::openid::brand::Brand;
+use crate::openid::settings::OpenIdSetting;
+use crate::openid::{self, Base, OpenIdCommand};
+use crate::rows::tables;
+use crate::rule::{Callers, Rule, Spec};
+use crate::settings::{Registration, SettingsChanges};
+use crate::sign_in::SignInSetting;
+use crate::sign_up::{self, SignUp};
+use crate::slug::{self, Slug};
+use crate::user::{self, NewUser, UserStatus};
+use crate::{
+    AccountId, Action, Context, Label, Noun, Principal, Rejection, Reply, RoleName, UserId, level, role,
+};
+
+/// Add new variants only at the end: the log stores variants by index.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SetupCommand {
+    /// Creates the first administrator, names the account `default` and closes the cluster. Changes nothing if there has been an
+    /// administrator.
+    SetUp { admin: NewUser, organization: Organization },
+    /// [`SignUp::CLOSED`] also closes registration in the account `default`.
+    SetSignUp(SignUp),
+    /// Creates an account, even if sign-up is closed.
+    CreateAccount { new: NewAccount, slug: Option<Slug> },
+    /// `None` keeps a value.
+    UpdateAccount { slug: Option<SlugChange>, is_main: Option<bool> },
+}
+
+/// The organization that a cluster is set up for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Organization {
+    pub name: Label,
+    pub slug: Option<Slug>,
+    /// The URL of the cluster.
+    pub url: Label,
+}
+
+/// The new slug of an account; `None` removes the current one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SlugChange(pub Option<Slug>);
+
+/// The most users that the setup disables. More of them show that the cluster is in use.
+pub const MAX_REGISTERED: usize = 1_000;
+
+/// The roles that the account `default` has only for clients of `/api/v1`.
+const KEYSTONE_ROLES: [&str; 3] = ["service", "trader", "user"];
+
+impl Rule for SetupCommand {
+    fn spec(&self) -> Spec {
+        match self {
+            Self::SetUp { .. }
+            | Self::SetSignUp(_)
+            | Self::CreateAccount { .. }
+            | Self::UpdateAccount { .. } => Spec::new(level::SETUP, Callers::System),
+        }
+    }
+
+    fn authorize(&self, _: &Me<'_>) -> Result<(), Rejection> {
+        Err(system_only())
+    }
+
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(false)
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+        match self {
+            Self::SetUp { .. } | Self::SetSignUp(_) if context.account != AccountId::CLUSTER => {
+                Err(Rejection::Misplaced("setup and sign-up belong to the cluster".to_owned()))
+            }
+            Self::SetUp { admin, organization } => set_up(context, admin, organization),
+            Self::SetSignUp(allowed) => set_sign_up(context, *allowed),
+            Self::CreateAccount { new, slug } => {
+                account::create(context, new)?;
+                slug::set(context, slug.as_ref())?;
+                Ok(Reply::Done)
+            }
+            Self::UpdateAccount { slug, is_main } => {
+                account::find(context.rows, context.account)?.ok_or(Rejection::NotFound(Noun::Account))?;
+                let renamed =
+                    slug.as_ref().map(|change| slug::set(context, change.0.as_ref())).transpose()?;
+                let moved = is_main.map(|is_main| slug::set_main(context, is_main)).transpose()?;
+                Ok(Reply::Changed(renamed == Some(true) || moved == Some(true)))
+            }
+        }
+    }
+
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
+        match self {
+            Self::SetUp { organization, .. } => ("cluster.set-up", organization.name.to_string()),
+            Self::SetSignUp(SignUp { accounts, key_accounts }) => {
+                let [accounts, keys] = [accounts, key_accounts].map(|is| if *is { "open" } else { "closed" });
+                ("sign-up.update", format!("accounts {accounts}, key accounts {keys}"))
+            }
+            Self::CreateAccount { new, .. } => ("account.create", Principal::User(new.root.id).to_string()),
+            Self::UpdateAccount { slug, is_main } => {
+                let slug = slug.iter().map(|change| {
+                    change.0.as_ref().map_or_else(|| "no slug".to_owned(), |slug| format!("slug {slug}"))
+                });
+                let main =
+                    is_main.map(|is| if is { "main account" } else { "not the main account" }.to_owned());
+                ("account.update", slug.chain(main).collect::<Vec<_>>().join(", "))
+            }
+        }
+    }
+}
+
+fn set_up(
+    context: &mut Context<'_>,
+    admin: &NewUser,
+    organization: &Organization,
+) -> Result<Reply, Rejection> {
+    if in_default(context, &Action::CreateFirstAdmin(admin.clone()))? == Reply::Changed(false) {
+        return Ok(Reply::Changed(false));
+    }
+    set_url(context, &organization.url)?;
+    perform(context, &Action::Setup(SetupCommand::SetSignUp(SignUp::CLOSED)))?;
+    disable_registered(context, admin.id)?;
+    for name in KEYSTONE_ROLES {
+        let role = RoleName::parse(name)?;
+        if role::find(context.rows, AccountId::DEFAULT, &role)?.is_some() {
+            in_default(context, &Action::DeleteRole { role })?;
+        }
+    }
+    let name = organization.name.clone();
+    let brand = Brand { name, logo: None, color: None, help: None, privacy: None, terms: None };
+    let slug = organization.slug.clone().map(|slug| SlugChange(Some(slug)));
+    for action in [
+        Action::OpenId(OpenIdCommand::ChangeSettings(vec![OpenIdSetting::Brand(Some(brand))])),
+        Action::ChangeSignIn(vec![SignInSetting::UsersChangeNames(false)]),
+        Action::Setup(SetupCommand::UpdateAccount { slug, is_main: Some(true) }),
+    ] {
+        in_default(context, &action)?;
+    }
+    Ok(Reply::Changed(true))
+}
+
+/// An existing URL stays as it is, because applications may know their issuers already.
+fn set_url(context: &mut Context<'_>, url: &Label) -> Result<(), Rejection> {
+    match openid::base(context.rows)? {
+        Some(base) if base.address.folded() == url.folded() => Ok(()),
+        Some(base) => Err(Rejection::UrlAlreadySet(base.address.to_string())),
+        None => {
+            let base = Some(Base { root: Some(AccountId::DEFAULT), ..Base::new(url.clone()) });
+            perform(context, &Action::OpenId(OpenIdCommand::SetBase { base })).map(drop)
+        }
+    }
+}
+
+/// Before the first administrator, all users have registered themselves, so they may be strangers.
+fn disable_registered(context: &mut Context<'_>, admin: UserId) -> Result<(), Rejection> {
+    let mut users = user::list(context.rows, AccountId::DEFAULT, None, MAX_REGISTERED + 2)?;
+    users.retain(|row| row.value.id != admin);
+    if users.len() > MAX_REGISTERED {
+        return Err(Rejection::ClusterInUse);
+    }
+    for row in users {
+        in_default(context, &Action::SetUserStatus { user: row.value.id, status: UserStatus::Disabled })?;
+    }
+    Ok(())
+}
+
+fn set_sign_up(context: &mut Context<'_>, allowed: SignUp) -> Result<Reply, Rejection> {
+    let mut is_changed = sign_up::of(context.rows)? != allowed;
+    if is_changed {
+        tables::SIGN_UP.put(context.rows, &[], &allowed)?;
+    }
+    if allowed == SignUp::CLOSED {
+        let changes =
+            SettingsChanges { registration: Some(Registration::Closed), ..SettingsChanges::default() };
+        is_changed |= in_default(context, &Action::ChangeSettings(changes))? != Reply::Changed(false);
+    }
+    Ok(Reply::Changed(is_changed))
+}
+
+/// Performs one step in the account `default`.
+fn in_default(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
+    perform(&mut Context { rows: &mut *context.rows, account: AccountId::DEFAULT, ..*context }, action)
+}
