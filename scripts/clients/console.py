@@ -363,14 +363,14 @@ def ask(visitor: Visitor) -> None:
 
 def see_cluster(visitor: Visitor) -> None:
     """See whether the cluster is healthy."""
-    visitor.press("Cluster", "link", "nav.side")
+    visitor.press("Cluster Online", "link", "nav.side")
     visitor.is_told("Node 3")
 
 
 def set_mail_server(visitor: Visitor) -> None:
     """Set up the mail server."""
-    visitor.press("Cluster", "link", "nav.side")
-    visitor.press("Mail", "link", "main nav")
+    visitor.press("Cluster Online", "link", "nav.side")
+    visitor.press("Email", "link", "main nav")
     visitor.fill(**{"from": "Acme <login@example.com>"})
     visitor.press("Save")
     visitor.is_told("The mail server answers")
@@ -378,18 +378,18 @@ def set_mail_server(visitor: Visitor) -> None:
 
 def add_node(visitor: Visitor) -> None:
     """Add a node, with one command there."""
-    visitor.press("Cluster", "link", "nav.side")
+    visitor.press("Cluster Online", "link", "nav.side")
     visitor.fill(reason="more room")
-    visitor.press("Add a node")
+    visitor.press("Create join token")
     visitor.is_told("conclave join")
 
 
 def replace_node(visitor: Visitor) -> None:
     """Replace a node, with one command there."""
-    visitor.press("Cluster", "link", "nav.side")
+    visitor.press("Cluster Online", "link", "nav.side")
     visitor.press("Replace", "link", "main")
     visitor.fill(reason="its disk is broken")
-    visitor.press("Replace it")
+    visitor.press("Create join token")
     visitor.is_told("conclave join")
 
 

@@ -22,7 +22,6 @@ pub mod reply;
 pub mod rodmena;
 pub mod routes;
 pub mod seen;
-pub mod setup_page;
 pub mod signed;
 mod slugs;
 mod typed;
@@ -95,8 +94,8 @@ impl Api {
             .with(Surface::new("/device", well_known).render(openid::render).shared(openid::is_shared))
             .with(Surface::new("/console", console.clone()).render(console::render).shared(|_| false))
             .with(Surface::new("/me", console.clone()).render(console::render).shared(|_| false))
-            .with(Surface::new("/", console).render(console::render).shared(|_| false))
-            .with(Surface::new("/setup", self.filter(setup_page::routes())?).pages()))
+            .with(Surface::new("/", console.clone()).render(console::render).shared(|_| false))
+            .with(Surface::new("/setup", console).render(console::render).shared(|_| false)))
     }
 
     /// Every route of every API, and the pages of the cluster. The routes of [`openid`] are not included: standards define them.
@@ -108,7 +107,6 @@ impl Api {
             rodmena::routes(),
             health::routes(),
             docs::routes(),
-            setup_page::routes(),
         ]
         .concat()
     }

@@ -18,7 +18,7 @@ const HOSTED_FIELDS: [&str; 9] =
 pub(super) fn trim_request(route: &str, query: Option<String>, body: Bytes) -> (Option<String>, Bytes) {
     let path = route.split_once(' ').map_or(route, |(_, path)| path);
     let is_typed: fn(&str) -> bool =
-        if path == "/" || path.starts_with("/console") || path.starts_with("/me/") {
+        if path == "/" || path == "/setup" || path.starts_with("/console") || path.starts_with("/me/") {
             // `after` is a stored name, at which a list continues.
             |name| !name.contains("password") && name != "after"
         } else if path.starts_with("/oidc/") && !path.ends_with("/token") && !path.ends_with("/register") {

@@ -15,6 +15,7 @@ mod me;
 mod roles;
 mod services;
 mod settings;
+mod setup;
 mod start;
 mod statistics;
 mod user;

@@ -46,6 +46,8 @@ async fn it_says_what_is_well_and_what_is_not() {
         assert_eq!(found(&findings, name).0, "ok", "{findings}");
     }
     assert_eq!(found(&findings, "membership"), ("ok".to_owned(), "3 voters, can lose 1".to_owned()));
+    let (health, figure) = found(&findings, "sign-up");
+    assert!(health == "warn" && figure.contains("anybody can create accounts"), "{findings}");
     assert!(found(&findings, "data folder").1.starts_with("of node 1 of cluster "));
 
     // One is gone: found from another.

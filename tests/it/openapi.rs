@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use conclave::api::{Api, docs, setup_page};
+use conclave::api::{Api, docs};
 use serde_json::{Value, json};
 
 use crate::schema::{fits, resolve};
@@ -28,8 +28,7 @@ fn document_and_routes_agree() {
         .into_iter()
         .map(|(method, path, _)| format!("{} {path}", method.to_uppercase()))
         .collect();
-    let pages: BTreeSet<&str> =
-        docs::routes().iter().chain(&setup_page::routes()).map(|route| route.name).collect();
+    let pages: BTreeSet<&str> = docs::routes().iter().map(|route| route.name).collect();
     let routes = Api::routes().into_iter().map(|route| route.name).filter(|name| !pages.contains(name));
     let routes: BTreeSet<String> = routes.map(str::to_owned).collect();
     assert!(routes.len() > 60, "{}", routes.len());

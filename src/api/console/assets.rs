@@ -33,6 +33,10 @@ impl Asset {
         Self { text, content_type, path: format!("/console/assets/{name:016x}.{extension}") }
     }
 
+    pub(super) fn text(&self) -> Bytes {
+        self.text.clone()
+    }
+
     pub(super) fn path(&self) -> &str {
         &self.path
     }

@@ -1,34 +1,34 @@
-//! `/console/cluster`: the nodes, for operators. Operators are users of the account `default`, but these pages belong to no
+//! `/console/cluster`: the nodes, accounts and settings of the cluster, for operators. Operators are users of the account `default`, but these pages belong to no
 //! account.
 
+mod accounts;
 mod commands;
 mod labels;
 mod lists;
+mod nodes;
 mod operators;
+mod settings;
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use askama::Template;
 use conclave_cluster::Unavailable;
 use tokio::time::Instant;
 
-use super::frame::{Frame, Section};
+use super::frame::Section;
 use super::page::{Page, page};
 use super::signed_in::{SignedIn, keep_own_form};
-use super::time::Moment;
 use crate::api::access::{Access, Authorized};
 use crate::api::call::Call;
 use crate::api::openid::not_configured;
-use crate::api::{Answer, Api, Route, reply};
-use crate::app::Failure;
-use crate::app::console::cluster::{Member, Overview};
-use crate::app::console::cluster_health::{Health, of_tolerance};
+use crate::api::{Api, Route};
+use crate::app::openid::assurance::Assurance;
+use crate::app::sign_up::Exposure;
+use crate::app::{Failure, Request};
+use crate::domain::authority::permission;
 use crate::domain::operator::{self, Rights};
-use crate::domain::{AccountId, Rejection};
+use crate::domain::{AccountId, Label, Rejection};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
-use labels::{Fact, Need, class, facts, needs, standing, summary, voters};
 
 /// A user who may see the cluster.
 #[derive(Debug)]
@@ -39,44 +39,24 @@ pub(super) struct Operator {
     has_leader: bool,
 }
 
-#[derive(Template)]
-#[template(path = "cluster.html", config = "src/api/console/pages/askama.toml")]
-struct Cluster {
-    frame: Frame,
-    tabs: Tabs,
-    summary: String,
-    is_bad: bool,
-    /// The time of the state, if there is no leader: exact, and as the time of day.
-    as_of: Option<(String, String)>,
-    /// The time and the node of the last scheduled backup.
-    backup: Option<(Moment, u64)>,
-    needs: Vec<Need>,
-    cards: Vec<Card>,
-    may_order: bool,
-    /// The effect of adding a node.
-    afterwards: Option<String>,
-}
-
-/// A node.
-struct Card {
-    node: u64,
-    address: String,
-    /// The role of the node, unless it is a voter that follows.
-    tag: Option<String>,
-    class: &'static str,
-    facts: Vec<Fact>,
-}
-
-/// The tabs of the cluster pages: address, label, and whether it is the current one.
-pub(super) type Tabs = [(&'static str, &'static str, bool); 6];
+/// The tabs of the cluster pages: path, label, and whether it is the current one.
+pub(super) type Tabs = [(&'static str, &'static str, bool); 7];
 
 /// How long a page waits for the leader before it shows the state that this node knows.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        page!(GET "/console/cluster", operator => cluster),
-        page!(GET "/console/cluster/accounts", operator => lists::accounts),
+        page!(GET "/console/cluster", operator => nodes::show),
+        page!(GET "/console/cluster/accounts", operator => accounts::list),
+        page!(GET "/console/cluster/new-account", operator => accounts::new),
+        page!(POST "/console/cluster/new-account", operator => accounts::create),
+        page!(GET "/console/cluster/accounts/{id}", operator => accounts::edit, id),
+        page!(POST "/console/cluster/accounts/{id}", operator => accounts::update, id),
+        page!(POST "/console/cluster/accounts/{id}/reopen", operator => accounts::reopen, id),
+        page!(GET "/console/cluster/settings", operator => settings::show),
+        page!(POST "/console/cluster/settings/sign-up", operator => settings::set_sign_up),
+        page!(POST "/console/cluster/settings/url", operator => settings::set_url),
         page!(GET "/console/cluster/backups", operator => lists::backups),
         page!(GET "/console/cluster/audit", operator => lists::audit_log),
         page!(GET "/console/cluster/operators", operator => operators::list),
@@ -92,7 +72,14 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/cluster/members/{node}/remove", operator => commands::execute, "remove"),
         page!(GET "/console/cluster/members/{node}/renew", operator => commands::ask, "renew"),
         page!(POST "/console/cluster/members/{node}/renew", operator => commands::execute, "renew"),
+        page!(GET "/console/cluster/members/{node}/promote", operator => commands::ask, "promote"),
+        page!(POST "/console/cluster/members/{node}/promote", operator => commands::execute, "promote"),
+        page!(GET "/console/cluster/members/{node}/demote", operator => commands::ask, "demote"),
+        page!(POST "/console/cluster/members/{node}/demote", operator => commands::execute, "demote"),
+        page!(GET "/console/cluster/members/{node}/revoke", operator => commands::ask, "revoke"),
+        page!(POST "/console/cluster/members/{node}/revoke", operator => commands::execute, "revoke"),
         page!(GET "/console/cluster/joining/{id}", operator => commands::joining, id),
+        page!(POST "/console/cluster/joining/{id}/revoke", operator => commands::revoke_token, id),
     ]
 }
 
@@ -128,22 +115,9 @@ impl Operator {
     /// Rejects users who may only read, and all users while there is no leader.
     pub(super) fn must_order(&self) -> Result<(), Problem> {
         if self.rights != Rights::Operate {
-            return Err(Rejection::Forbidden("an operator who may do more than look".to_owned()).into());
+            return Err(Rejection::Forbidden("an operator who may change the cluster".to_owned()).into());
         }
         if self.has_leader { Ok(()) } else { Err(Failure::from(Unavailable::NoLeader).into()) }
-    }
-}
-
-impl Card {
-    fn new(member: &Member) -> Self {
-        let tag = match (member.is_leader, member.is_voter, member.replaces) {
-            (true, ..) => Some("leader".to_owned()),
-            (false, _, Some(old)) => Some(format!("replaces node {old}")),
-            (false, false, None) => Some("does not vote".to_owned()),
-            (false, true, None) => None,
-        };
-        let (node, address) = (member.node, member.address.clone());
-        Self { node, address, tag, class: class(member.health.worst()), facts: facts(member) }
     }
 }
 
@@ -154,79 +128,45 @@ pub(super) fn tabs(here: &str) -> Tabs {
         ("/console/cluster/accounts", "Accounts"),
         ("/console/cluster/backups", "Backups"),
         ("/console/cluster/audit", "Audit log"),
-        ("/console/cluster/mail", "Mail"),
+        ("/console/cluster/mail", "Email"),
         ("/console/cluster/operators", "Operators"),
+        ("/console/cluster/settings", "Settings"),
     ]
     .map(|(to, label)| (to, label, label == here))
 }
 
-/// How many nodes may fail after one healthy voter is added.
-fn with_another(overview: &Overview) -> Option<String> {
-    let (all, spare) = (voters(overview), overview.tolerance?);
-    let healthy = spare + all / 2 + 1;
-    Some(standing("Afterwards", all + 1, (healthy + 1).saturating_sub(all.div_ceil(2) + 1)))
+/// What anybody can do, if the page warns of that: the pages of the cluster, and the overview of the account `default` for
+/// those who can act on it.
+pub(super) fn exposure(page: &Page<'_>, section: Section) -> Result<Option<String>, Problem> {
+    let warns = section == Section::Cluster
+        || (section == Section::Overview
+            && page.account == AccountId::DEFAULT
+            && (page.holds(permission::WRITE_SETTINGS)?
+                || operator::rights(page.view, page.account, &page.caller.principal())?.is_some()));
+    Ok(if warns { Exposure::describe(&page.app.exposures(page.view)?) } else { None })
 }
 
-async fn cluster(page: &Page<'_>, operator: &Operator) -> Answer {
-    let mut overview = Arc::unwrap_or_clone(page.app.cluster_overview(page.deadline).await?);
-    if !operator.has_leader {
-        // A leader without contact to the majority may not know yet that it is no longer the leader.
-        overview.tolerance = None;
-        overview.members.iter_mut().for_each(|member| member.is_leader = false);
-    }
-    let as_of = overview.tolerance.is_none().then(|| {
-        let exact = reply::time(overview.at);
-        let time: String = exact.chars().skip(11).take(8).collect();
-        (exact, format!("{time} UTC"))
-    });
-    let template = Cluster {
-        frame: Frame::new(page, Section::Cluster, "Cluster")?,
-        tabs: tabs("Nodes"),
-        summary: summary(&overview),
-        is_bad: of_tolerance(overview.tolerance) == Health::Bad,
-        as_of,
-        backup: overview.backup.map(|backup| (Moment::new(backup.at, overview.at), backup.node)),
-        needs: needs(&overview),
-        cards: overview.members.iter().map(Card::new).collect(),
-        may_order: operator.may_order(),
-        afterwards: with_another(&overview),
-    };
-    page.show(&template)
+/// The page to add a factor, for an operator who could change the cluster with one.
+fn add_factor(page: &Page<'_>, operator: &Operator) -> Option<String> {
+    let lacks_factor = operator.may_order() && page.browser.within_reach == Assurance::Password;
+    lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::domain::Timestamp;
-
-    #[test]
-    fn a_fourth_node_lets_no_more_fail_and_a_fifth_does() {
-        let of = |nodes: u64, tolerance| {
-            let member = |node| Member {
-                node,
-                address: String::new(),
-                is_voter: true,
-                is_leader: false,
-                replaces: None,
-                lag: None,
-                report: Err(String::new()),
-                clock_ahead_ms: 0,
-                certificate: Duration::ZERO,
-                health: crate::app::console::cluster::MemberHealth::default(),
-            };
-            let members = (0..nodes).map(member).collect();
-            let (at, backup, states) = (Timestamp(1), None, Health::Good);
-            with_another(&Overview { at, tolerance, members, backup, states })
-        };
-        for (nodes, tolerance, after) in [
-            (1, 0, "2 nodes vote, and none"),
-            (2, 0, "3 nodes vote, and 1"),
-            (3, 1, "4 nodes vote, and 1"),
-            (4, 1, "5 nodes vote, and 2"),
-        ] {
-            let message = of(nodes, Some(tolerance)).unwrap();
-            assert!(message.contains(after), "{nodes}: {message}");
-        }
-        assert_eq!(of(3, None), None);
-    }
+/// Requires recent MFA, and records in the cluster's audit log who makes a change. Returns the request for the change itself.
+async fn sign(page: &Page<'_>, what: String) -> Result<Request, Problem> {
+    let (request, reason) = (page.request()?, Label::parse(IN_THE_CONSOLE)?);
+    let signing = page.app.sign_order(page.caller, page.browser, what, &reason, &request);
+    signing.await.map_err(|failure| page.problem(failure))?;
+    Ok(request.step(2))
 }
+
+/// The same without MFA, for a change that only takes access away.
+async fn record(page: &Page<'_>, what: String) -> Result<Request, Problem> {
+    let (request, reason) = (page.request()?, Label::parse(IN_THE_CONSOLE)?);
+    let recording = page.app.record_order(page.caller, what, &reason, &request);
+    recording.await.map_err(|failure| page.problem(failure))?;
+    Ok(request.step(2))
+}
+
+/// The reason in the audit log for changes that ask for none.
+const IN_THE_CONSOLE: &str = "in the console";

@@ -1,4 +1,4 @@
-//! The one-time link that `conclave dev` shows. It signs in the root user of an account.
+//! The page of a one-time link, which signs in an administrator: after the setup, and at each start of `conclave dev`.
 
 use askama::Template;
 use serde::Deserialize;
@@ -10,11 +10,13 @@ use super::frame::html;
 use super::signed_in::check_form;
 use crate::api::call::Call;
 use crate::api::openid::visit::set_cookie;
-use crate::api::openid::{issuer_urls, redirect, with_query};
+use crate::api::openid::{issuer_urls, not_configured, redirect, with_query};
 use crate::api::signed::account_id;
 use crate::api::{Answer, Api, Route, route};
 use crate::app::Failure;
+use crate::app::tokens::Tokens;
 use crate::domain::Rejection;
+use crate::domain::openid::settings;
 use crate::http::form;
 use crate::http::json::reply;
 use crate::replica::Consistency;
@@ -32,7 +34,8 @@ pub(super) fn routes() -> Vec<Route> {
 #[template(path = "enter.html", config = "src/api/console/pages/askama.toml")]
 struct Enter<'p> {
     style: &'static str,
-    account: &'p str,
+    /// The name of the account.
+    site: &'p str,
     link: &'p str,
     /// The idempotency key: a form that is sent twice acts only once.
     once: String,
@@ -56,8 +59,9 @@ async fn create(api: &Api, call: &Call, account: &str) -> Answer {
 async fn ask(api: &Api, call: &Call, account: &str) -> Answer {
     let (account, LinkInput { link, .. }) = (account_id(account)?, call.query()?);
     let once = api.app.draw_id(&call.request_once())?.to_string();
-    let page =
-        Enter { style: assets::STYLE.path(), account: account.as_str(), link: &link, once, over: None };
+    let brand = settings::brand(&api.app.cluster.view(), account)?;
+    let site = brand.map_or_else(|| format!("account {account}"), |(brand, _)| brand.name.to_string());
+    let page = Enter { style: assets::STYLE.path(), site: &site, link: &link, once, over: None };
     html(StatusCode::OK, &page)
 }
 
@@ -71,18 +75,25 @@ async fn enter(api: &Api, call: &Call, account: &str) -> Answer {
         once => call.request_once().keyed(account.as_str(), "", once, call.route, body).attempt(0),
     };
     let sign_in = with_query(&format!("{}/sign-in", issuer.endpoints), &[("page", "console")]);
-    let tokens = match api.app.sign_in_by_link(account, &link, &request).await {
-        Ok(tokens) => tokens,
-        Err(Failure::FactorNeeded(_)) => return redirect(&sign_in),
+    match api.app.sign_in_by_link(account, &link, &request).await {
+        Ok(tokens) => signed_in(api, &tokens),
+        Err(Failure::FactorNeeded(_)) => redirect(&sign_in),
         Err(Failure::Rejected(Rejection::LinkExpired)) => {
-            let (style, account) = (assets::STYLE.path(), account.as_str());
-            let page = Enter { style, account, link: "", once: String::new(), over: Some(sign_in) };
-            return html(StatusCode::GONE, &page);
+            let style = assets::STYLE.path();
+            html(
+                StatusCode::GONE,
+                &Enter { style, site: "", link: "", once: String::new(), over: Some(sign_in) },
+            )
         }
-        Err(failure) => return Err(failure.into()),
-    };
-    let secret = tokens.refresh.ok_or(Failure::Internal("a browser session without a secret"))?;
+        Err(failure) => Err(failure.into()),
+    }
+}
+
+/// Gives the browser the cookie of its new session, and redirects to the user's home page.
+pub(super) fn signed_in(api: &Api, tokens: &Tokens) -> Answer {
+    let issuer = api.app.openid_place(&api.app.cluster.view(), tokens.account)?.ok_or_else(not_configured)?;
+    let secret = tokens.refresh.as_ref().ok_or(Failure::Internal("a browser session without a secret"))?;
     let mut response = redirect("/")?;
-    set_cookie(&mut response, &issuer, account.as_str(), secret.expose(), None)?;
+    set_cookie(&mut response, &issuer, tokens.account.as_str(), secret.expose(), None)?;
     Ok(response)
 }

@@ -30,6 +30,8 @@ pub(super) struct Frame {
     /// Whether it is one of the user's own pages.
     pub(super) is_own: bool,
     pub(super) notice: Option<Notice>,
+    /// What anybody can do, for `sign_up_warning.html`.
+    pub(super) exposure: Option<String>,
     /// The idempotency key, a hidden field: a form that is sent twice acts only once. All forms of a page may share it, because
     /// the address and the fields also identify a request.
     pub(super) once: String,
@@ -88,6 +90,7 @@ impl Frame {
             navigation,
             is_own: section == Section::Me,
             notice: notice(page),
+            exposure: super::cluster::exposure(page, section)?,
             once: page.app.draw_id(&page.call.request_once())?.to_string(),
             api: format!("{base}/v1/accounts/{account}"),
             style: assets::STYLE.path(),

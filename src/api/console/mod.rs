@@ -31,6 +31,7 @@ mod roles;
 mod search;
 mod services;
 mod settings;
+mod setup;
 mod signed_in;
 mod start;
 mod statistics;
@@ -51,6 +52,7 @@ pub fn routes() -> Vec<Route> {
     let all = [
         assets::routes(),
         start::routes(),
+        setup::routes(),
         enter::routes(),
         overview::routes(),
         users::routes(),

@@ -47,7 +47,9 @@ pub(super) struct Navigation {
     current: Section,
     /// Empty for a user who may open no section of the account.
     groups: Vec<(&'static str, Vec<&'static Link>)>,
-    is_operator: bool,
+    pub(super) is_operator: bool,
+    /// Whether this node knows a leader. Only the leader knows more without asking the other nodes.
+    is_online: bool,
     user_id: String,
     user_name: String,
     login: String,
@@ -136,6 +138,7 @@ impl Navigation {
             current,
             groups: groups(view, page.caller)?,
             is_operator: operator::rights(view, account, &principal)?.is_some(),
+            is_online: page.app.cluster.is_ready(),
             user_id,
             user_name,
             login: page.caller.name().to_owned(),

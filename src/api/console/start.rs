@@ -2,22 +2,24 @@
 //! ends.
 
 use askama::Template;
+use conclave_cluster::state::View;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::assets;
 use super::frame::{Frame, NO_ADDRESS, Section, home, html};
 use super::page::{Page, page};
 use super::signed_in::{all_here, check_form, cookies};
+use super::{assets, enter};
 use crate::api::call::Call;
-use crate::api::openid::visit::set_cookie;
 use crate::api::openid::{redirect, with_query};
 use crate::api::{Answer, Api, Route, route};
 use crate::app::Failure;
 use crate::app::sign_in::Who;
 use crate::auth::password::Password;
+use crate::domain::account::Owner;
+use crate::domain::openid::Base;
 use crate::domain::rows::check_available;
-use crate::domain::{AccountId, Email, Rejection, account};
+use crate::domain::{AccountId, Email, Label, Rejection, account, slug};
 use crate::http::form;
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -31,7 +33,7 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Asks for the number of an account, or for the credentials of a root user, who need not know that number.
+/// Asks for the slug or ID of an account, or for the credentials of a root user, who needs neither.
 #[derive(Default, Template, Clone, Copy)]
 #[template(path = "start.html", config = "src/api/console/pages/askama.toml")]
 struct Start<'p> {
@@ -62,21 +64,21 @@ struct Credentials {
     password: Option<Secret<String>>,
 }
 
-const WRONG: &str =
-    "Address and password do not match. After several wrong passwords, sign-ins pause for a while.";
+const WRONG: &str = "No root user has this email address and password. Other users enter their account above. After several wrong \
+     passwords, sign-in is locked for a while.";
 
 async fn start(api: &Api, call: &Call) -> Answer {
     let StartQuery { account, another } = call.query()?;
     let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
-    let base = api.app.openid_base(&view)?.ok_or_else(no_address)?;
+    let base = base_of(api, &view)?;
     let address = base.address.as_str();
     if let Some(input) = account.as_deref() {
-        let known = AccountId::parse(input.trim()).ok();
+        let known = slug::resolve(&view, &input.trim().to_ascii_lowercase())?;
         known.map_or(Ok(()), |id| check_available(&view, id))?;
         if let Some(id) = known.filter(|id| account::open_account(&view, *id).is_ok()) {
             return redirect(&sign_in_page(address, id));
         }
-        let why = Some("There is no such account. Its number has 12 digits.");
+        let why = Some("No account has this slug or ID. An ID has 12 digits.");
         let page = Start { account: input, account_error: why, ..Start::default() };
         return ask(StatusCode::UNPROCESSABLE_ENTITY, &page);
     }
@@ -91,7 +93,7 @@ async fn start(api: &Api, call: &Call) -> Answer {
     let before = cookies(call, is_secure).into_iter().map(|(account, _)| account);
     let exists =
         |id: &AccountId| matches!(account::open_account(&view, *id), Ok(_) | Err(Rejection::Restoring));
-    let known = before.chain(base.root).find(exists);
+    let known = before.chain(slug::main_account(&view)?).chain(base.root).find(exists);
     match known {
         Some(id) => redirect(&sign_in_page(address, id)),
         None => ask(StatusCode::OK, &Start::default()),
@@ -107,17 +109,29 @@ fn sign_in_page(base: &str, account: AccountId) -> String {
     with_query(&format!("{base}/oidc/{account}/sign-in"), &[("page", "console")])
 }
 
-fn no_address() -> Problem {
-    let how = "Pages need to know it. An operator sets it on the machine of a node: `conclave openid base \
-               https://id.example.com`.";
-    Problem::new(StatusCode::NOT_FOUND, NO_ADDRESS, how)
+/// The URL of the cluster, or the problem that says how to set it.
+fn base_of(api: &Api, view: &View) -> Result<Base, Problem> {
+    if let Some(base) = api.app.openid_base(view)? {
+        return Ok(base);
+    }
+    let owner = account::find(view, AccountId::DEFAULT)?.map(|row| row.value.owner);
+    let how = if owner == Some(Owner::Cluster { has_had_admin: true }) {
+        let own = Base::parse_url(&api.app.settings().base_url);
+        let url = own.as_ref().map_or("https://id.example.com", Label::as_str);
+        format!(
+            "To set it, run `conclave openid base {url}` on a node, and then `conclave account set default --main`."
+        )
+    } else {
+        "It is not set up. Run `conclave setup` on a node, and open the link that it prints.".to_owned()
+    };
+    Err(Problem::new(StatusCode::NOT_FOUND, NO_ADDRESS, how))
 }
 
-/// Signs in a root user without an account number. If more than the password is needed, redirects to the sign-in page of the
+/// Signs in a root user without an account ID. If more than the password is needed, redirects to the sign-in page of the
 /// account.
 async fn sign_in_as_root(api: &Api, call: &Call) -> Answer {
     let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
-    let base = api.app.openid_base(&view)?.ok_or_else(no_address)?;
+    let base = base_of(api, &view)?;
     check_form(call, base.address.as_str())?;
     let Credentials { email, password } = form::parse(call.form_text()?.as_bytes())?;
     let input = email.unwrap_or_default();
@@ -142,11 +156,7 @@ async fn sign_in_as_root(api: &Api, call: &Call) -> Answer {
         }
         Err(failure) => return Err(failure.into()),
     };
-    let issuer = api.app.openid_place(&view, tokens.account)?.ok_or_else(no_address)?;
-    let secret = tokens.refresh.ok_or(Failure::Internal("a browser session without a secret"))?;
-    let mut response = redirect("/")?;
-    set_cookie(&mut response, &issuer, tokens.account.as_str(), secret.expose(), None)?;
-    Ok(response)
+    enter::signed_in(api, &tokens)
 }
 
 /// The page on which a sign-in in another tab ends. The first tab can then send its form again.

@@ -52,6 +52,7 @@ mod workflows;
 
 pub(super) use backups::takes_upload;
 use conclave_cluster::state::View;
+pub(super) use openid::passkey_domain;
 
 use super::call::{Call, bad_id};
 use super::docs::{Operation, Section, routes_of};

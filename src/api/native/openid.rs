@@ -414,7 +414,10 @@ fn unconfirmed(passkeys: usize) -> Problem {
 }
 
 /// The domain for passkeys, if it differs from the host of that address.
-fn passkey_domain(asked: Option<&str>, address: &Label) -> Result<Option<Label>, Rejection> {
+pub(in crate::api) fn passkey_domain(
+    asked: Option<&str>,
+    address: &Label,
+) -> Result<Option<Label>, Rejection> {
     let Some(domain) = given(asked, Label::parse)? else { return Ok(None) };
     if RelyingParty::new(address.as_str(), Some(domain.as_str())).is_none() {
         let how = "the host of `base` must be in that domain, like id.example.com in example.com";

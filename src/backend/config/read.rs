@@ -351,7 +351,9 @@ fn keystone(read: &mut Reader) -> Result<Keystone, ConfigError> {
         return Err(read.bad("bootstrap_organization", rule.to_owned()));
     }
     let admin = match (username, password, email) {
-        (Some(username), Some(password), email) => Some(FirstAdmin { username, password, email, organization }),
+        (Some(username), Some(password), email) => {
+            Some(FirstAdmin { username, password, email, organization })
+        }
         (None, None, None) => None,
         (Some(_), None, _) => {
             return Err(read.bad("bootstrap_admin_username", "requires bootstrap_admin_password".to_owned()));

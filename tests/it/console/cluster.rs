@@ -79,10 +79,10 @@ async fn no_role_makes_an_operator_and_some_may_only_look() {
 
     // Who may change the cluster still needs a second factor for it.
     world.put(0, &own).by(&operator).json(&json!({"rights": "operate"})).await.is(204);
-    visitor.send("GET", HOME, &[]).await.says("Add a node");
+    visitor.send("GET", HOME, &[]).await.says("Add node");
     let page = visitor.send("POST", &add, &[("reason", "more")]).await;
     assert!(page.status == 403 && page.text.contains("an MFA factor"), "{}", page.text);
-    visitor.send("GET", &add, &[]).await.says("you have none yet");
+    visitor.send("GET", &add, &[]).await.says("you have no factor yet");
 }
 
 #[tokio::test]
@@ -104,7 +104,7 @@ async fn what_an_operator_orders_stands_in_the_log_with_name_and_reason() {
 
     let renew = format!("{HOME}/members/2/renew");
     let wrong = visitor.send("POST", &renew, &[("reason", " ")]).await;
-    assert!(wrong.status == 422 && wrong.text.contains("Say why"), "{}", wrong.text);
+    assert!(wrong.status == 422 && wrong.text.contains("Enter a reason"), "{}", wrong.text);
     let reason = format!("key <b>leaked</b> {}", unique());
     visitor.send("POST", &renew, &[("reason", &reason)]).await.says("Node 2 has a new certificate");
 
@@ -115,6 +115,9 @@ async fn what_an_operator_orders_stands_in_the_log_with_name_and_reason() {
     let page = page.says("conclave join cj1_");
     let follow = page.text.split("data-source=\"").nth(1).unwrap().split('"').next().unwrap();
     visitor.send("GET", follow, &[]).await.says("Waiting for the new machine");
+    visitor.send("GET", HOME, &[]).await.says(&format!("{follow}/revoke"));
+    visitor.send("POST", &format!("{follow}/revoke"), &[]).await.says("The join token is revoked.");
+    assert_eq!(visitor.send("GET", follow, &[]).await.status, 404);
 
     let log = visitor.send("GET", &format!("{HOME}/audit?action=operator.order"), &[]).await;
     let log = log.says(&reason.replace('<', "&#60;").replace('>', "&#62;")).says(&account.email);
@@ -131,13 +134,27 @@ async fn an_operator_changes_the_leader_and_removes_a_node() {
     let phone = Phone::enrol(&here, &account, &account.token).await;
     let (mut visitor, _) = enter(&here, &account, Some(&phone)).await;
     let next = if own.leader().await == 0 { "2" } else { "1" };
-    let (form, said) = ([("reason", "a new kernel"), ("leader", next)], format!("Node {next} leads now."));
+    let (form, said) =
+        ([("reason", "a new kernel"), ("leader", next)], format!("Node {next} is now the leader."));
     // Another one may be faster where the machine is busy.
     eventually("another leader", async || {
         let page = visitor.send("POST", &format!("{HOME}/step-down"), &form).await;
         page.text.contains(&said).then_some(())
     })
     .await;
+
+    for (verb, said) in [
+        ("demote", "Node 3 is a learner."),
+        ("promote", "Node 3 is a voter."),
+        ("revoke", "certificates of node 3 are revoked"),
+    ] {
+        eventually(said, async || {
+            let page =
+                visitor.send("POST", &format!("{HOME}/members/3/{verb}"), &[("reason", "a drill")]).await;
+            page.text.contains(said).then_some(())
+        })
+        .await;
+    }
 
     let remove = format!("{HOME}/members/3/remove");
     eventually("a leader who knows how the others are", async || {
@@ -165,21 +182,21 @@ async fn operators_make_others_and_take_it_back() {
     world.put(0, &own).by(&operator).json(&json!({"rights": "operate"})).await.is(204);
     let (mut visitor, _) = enter(&world, &boss, None).await;
     let (set, remove) = (format!("{HOME}/operators/set"), format!("{HOME}/operators/remove"));
-    visitor.send("GET", &format!("{HOME}/operators"), &[]).await.says("you have none yet");
+    visitor.send("GET", &format!("{HOME}/operators"), &[]).await.says("you have no factor yet");
     visitor.send("POST", &set, &[("user", &other.email)]).await.answers(403, "an MFA factor");
     let phone = Phone::enrol(&world, &boss, &boss.token).await;
     let (mut visitor, _) = enter(&world, &boss, Some(&phone)).await;
     let unknown = visitor.send("POST", &set, &[("user", "nobody-at-all")]).await;
     assert!(unknown.status == 422 && unknown.text.contains("nobody-at-all"), "{}", unknown.text);
-    let said = format!("{} may look now.", other.email);
+    let said = format!("{} can view the cluster now.", other.email);
     // Read as everywhere else, also what looks like an id.
     let named = format!("by-name/{}", other.email);
     visitor.send("POST", &set, &[("user", &named)]).await.says(&said);
-    let said = format!("{} is no operator any more.", other.email);
+    let said = format!("{} is no longer an operator.", other.email);
     let page = visitor.send("POST", &remove, &[("user", &other.root)]).await.says(&said);
     page.says("Undo");
     let undo = [("user", other.root.as_str()), ("operate", "false")];
-    visitor.send("POST", &set, &undo).await.says("may look now");
+    visitor.send("POST", &set, &undo).await.says("can view the cluster now");
 }
 
 #[tokio::test]
@@ -192,7 +209,7 @@ async fn operators_see_when_the_newest_backup_was_saved() {
     let (mut visitor, _) = enter(&own, &account, None).await;
     eventually("a backup", async || {
         let page = visitor.send("GET", HOME, &[]).await.text;
-        (page.contains("The newest backup was saved") && page.contains("by node 1.")).then_some(())
+        (page.contains("Last backup") && page.contains("verified on node 1")).then_some(())
     })
     .await;
 }
@@ -205,18 +222,70 @@ async fn without_a_leader_a_node_shows_what_it_knows() {
     // The first administrator of a new cluster operates it.
     let account = admin(&one, &operator).await;
     let (mut visitor, page) = enter(&one, &account, None).await;
-    page.says("The cluster works").says("Add a node");
+    page.says("3 voters online, 2 needed").says("Add node");
     while own.nodes.len() > 1 {
         own.nodes.pop().unwrap().stop().await;
     }
     let page = eventually("a cluster without a leader", async || {
         let page = visitor.send("GET", HOME, &[]).await;
-        let is_seen = ["There is no leader", "does not respond"].iter().all(|text| page.text.contains(text));
+        let is_seen =
+            ["The cluster has no leader", "does not respond"].iter().all(|text| page.text.contains(text));
         is_seen.then_some(page)
     });
     let page = page.await.says("Changes are not possible");
-    assert!(!page.text.contains("Add a node"), "{}", page.text);
+    assert!(!page.text.contains("Add node"), "{}", page.text);
     // What was typed is kept until there is one.
     let late = visitor.post("/new-user", &[("name", "ben")]).await.answers(503, "Try again");
     late.answers(503, "name=\"name\" value=\"ben\"");
+}
+
+#[tokio::test]
+async fn an_operator_closes_sign_up_and_manages_accounts_and_the_url() {
+    let own = Own::start(1, "").await;
+    let operator = token(&own.data(0).with_file_name("conclave.kek"));
+    let account = admin(&own, &operator).await;
+    let (mut visitor, page) = enter(&own, &account, None).await;
+    page.says("conclave sign-up close");
+    visitor.get("").await.says("conclave sign-up close");
+    // Closing requires no MFA; opening and creating do.
+    let (sign_up, new) = (format!("{HOME}/settings/sign-up"), format!("{HOME}/new-account"));
+    let closed = visitor.send("POST", &sign_up, &[]).await.says("Sign-up is closed.");
+    assert!(!closed.text.contains("Sign-up is open"), "{}", closed.text);
+    visitor.send("POST", &sign_up, &[("accounts", "true")]).await.answers(403, "MFA");
+    let form = |slug, email| [("once", "a-form"), ("slug", slug), ("email", email), ("password", PASSWORD)];
+    visitor.send("POST", &new, &form("cargo", "it@cargo.test")).await.answers(403, "MFA");
+
+    let phone = Phone::enrol(&own, &account, &account.token).await;
+    let (mut visitor, _) = enter(&own, &account, Some(&phone)).await;
+    visitor
+        .send("POST", &new, &form("Car go", "it@cargo.test"))
+        .await
+        .answers(422, "value=\"it@cargo.test\"");
+    for _double_click in 0..2 {
+        visitor.send("POST", &new, &form("cargo", "it@cargo.test")).await.says("<code>cargo</code>");
+    }
+    visitor.send("POST", &new, &form("cargo", "it@other.test")).await.answers(422, "has or had this slug");
+    let credentials = json!({"login": "it@cargo.test", "password": PASSWORD});
+    let root =
+        own.post(0, "/v1/accounts/cargo/sign-in").json(&credentials).await.is(200).text("access_token");
+    let id = own.get(0, "/v1/accounts/cargo").by(&root).await.is(200).text("id");
+    let edit = format!("{HOME}/accounts/{id}");
+    visitor.send("POST", &edit, &[("slug", "freight"), ("main", "true")]).await.says("<code>freight</code>");
+    assert_eq!(own.get(0, "/v1/accounts/main").by(&root).await.is(200).text("slug"), "freight");
+    let found = visitor.send("GET", &format!("{HOME}/accounts?q=Cargo"), &[]).await.says(&id);
+    assert!(!found.text.contains("Default account"), "{}", found.text);
+    own.delete(0, "/v1/accounts/cargo/users/me").by(&root).await.is(204);
+    visitor.send("GET", &edit, &[]).await.says("Reopen");
+    visitor.send("POST", &format!("{edit}/reopen"), &[]).await.says("The account was reopened.");
+    visitor.send("POST", &sign_up, &[("accounts", "true")]).await.says("Anybody can create accounts.");
+
+    let url = format!("{HOME}/settings/url");
+    visitor.send("POST", &url, &[("url", "login.stories.test")]).await.answers(422, "begins with https://");
+    let moved = [("url", "https://login.stories.test/"), ("root", "freight"), ("confirm", "true")];
+    visitor.send("POST", &url, &moved[..2]).await.answers(422, "All issuers change");
+    visitor.send("POST", &url, &moved).await.says("href=\"https://login.stories.test/console/cluster\"");
+    assert_eq!(
+        own.get(0, "/.well-known/openid-configuration").await.is(200).text("issuer"),
+        "https://login.stories.test"
+    );
 }

@@ -26,7 +26,7 @@ async fn the_start_leads_to_whoever_is_signed_in_until_they_sign_out() {
         page.says("You are signed out");
         late.is(200);
         assert!(visitor.get("/me").await.path.contains("/sign-in?"));
-        visitor.send("GET", "/", &[]).await.says("Number of the account");
+        visitor.send("GET", "/", &[]).await.says("Account slug or ID");
     }
 }
 
@@ -35,7 +35,7 @@ async fn a_browser_has_a_session_in_each_of_two_accounts() {
     let world = World::new();
     let (one, other) = (world.account().await, world.account().await);
     let mut visitor = Visitor::sign_in(&world, &one, &one.email).await;
-    visitor.send("GET", "/?another=true", &[]).await.says("Number of the account");
+    visitor.send("GET", "/?another=true", &[]).await.says("Account slug or ID");
     let page = visitor.send("GET", &format!("/?account={}", other.id), &[]).await.says("Sign in");
     let fields = hidden(&page.text);
     let mut form: Vec<(&str, &str)> =

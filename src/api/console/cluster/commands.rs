@@ -1,21 +1,21 @@
-//! Commands of operators about the nodes. Each page shows the effect first, and requires a reason and a recent second factor.
+//! Commands of operators about the nodes. Each page shows the effect first, and requires a reason and recent MFA.
 
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::labels::{standing, voters};
-use super::{Operator, with_another};
+use super::labels::{standing, voters, with_another};
+use super::{Operator, add_factor, record};
 use crate::api::Answer;
 use crate::api::call::Call;
+use crate::api::console::forms::Errors;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::numbers::grouped;
 use crate::api::console::page::Page;
 use crate::app::Failure;
 use crate::app::console::cluster::Overview;
 use crate::app::nodes::messages::Change;
-use crate::app::openid::assurance::Assurance;
-use crate::domain::node::{self, MemberRole};
+use crate::domain::node::{self, JoinTokenId, MemberRole};
 use crate::domain::{Label, Lifetime, Timestamp};
 use crate::http::problem::Problem;
 
@@ -29,6 +29,10 @@ enum ClusterCommand {
     StepDown,
     /// Gives a node a new certificate.
     Renew(u64),
+    Promote(u64),
+    Demote(u64),
+    /// Revokes the certificates of a node.
+    Revoke(u64),
 }
 
 /// Shows the effect of a command, and asks for the reason and the confirmation.
@@ -53,8 +57,7 @@ struct CommandForm {
     /// The address of the form.
     to: String,
     reason: String,
-    reason_error: Option<&'static str>,
-    confirmation_error: Option<String>,
+    errors: Errors,
     /// The equivalent shell command and API request.
     same: String,
 }
@@ -84,8 +87,7 @@ struct Form {
 /// The errors in a form.
 #[derive(Default)]
 struct FormErrors {
-    reason: Option<&'static str>,
-    confirmation: Option<String>,
+    fields: Errors,
     refusal: Option<String>,
 }
 
@@ -103,17 +105,23 @@ impl ClusterCommand {
             "replace" if is_member => Ok(Self::Replace(node)),
             "remove" if is_member => Ok(Self::Remove(node)),
             "renew" if is_member => Ok(Self::Renew(node)),
+            "promote" if is_member => Ok(Self::Promote(node)),
+            "demote" if is_member => Ok(Self::Demote(node)),
+            "revoke" if is_member => Ok(Self::Revoke(node)),
             _ => Err(Problem::not_found("There is no such node, or it was removed.")),
         }
     }
 
     fn title(self) -> String {
         match self {
-            Self::Add => "Add a node".to_owned(),
+            Self::Add => "Add node".to_owned(),
             Self::Replace(node) => format!("Replace node {node}"),
             Self::Remove(node) => format!("Remove node {node}"),
-            Self::StepDown => "Let another node lead".to_owned(),
+            Self::StepDown => "Transfer leadership".to_owned(),
             Self::Renew(node) => format!("Renew the certificate of node {node}"),
+            Self::Promote(node) => format!("Promote node {node}"),
+            Self::Demote(node) => format!("Demote node {node}"),
+            Self::Revoke(node) => format!("Revoke the certificates of node {node}"),
         }
     }
 
@@ -125,16 +133,21 @@ impl ClusterCommand {
             Self::Remove(node) => format!("remove node/{node}"),
             Self::StepDown => "change the leader".to_owned(),
             Self::Renew(node) => format!("renew the certificate of node/{node}"),
+            Self::Promote(node) => format!("promote node/{node}"),
+            Self::Demote(node) => format!("demote node/{node}"),
+            Self::Revoke(node) => format!("revoke the certificates of node/{node}"),
         }
     }
 
     const fn button(self) -> &'static str {
         match self {
-            Self::Add => "Add a node",
-            Self::Replace(_) => "Replace it",
-            Self::Remove(_) => "Remove it for good",
-            Self::StepDown => "Hand over",
-            Self::Renew(_) => "Renew it",
+            Self::Add | Self::Replace(_) => "Create join token",
+            Self::Remove(_) => "Remove node",
+            Self::StepDown => "Transfer leadership",
+            Self::Renew(_) => "Renew certificate",
+            Self::Promote(_) => "Promote to voter",
+            Self::Demote(_) => "Demote to learner",
+            Self::Revoke(_) => "Revoke certificates",
         }
     }
 
@@ -148,6 +161,15 @@ impl ClusterCommand {
             Self::Renew(node) => format!(
                 "conclave certs rotate {node}   # POST /v1/cluster/members/{node}/certificates/rotate"
             ),
+            Self::Promote(node) => {
+                format!("conclave promote {node}   # POST /v1/cluster/members/{node}/promote")
+            }
+            Self::Demote(node) => {
+                format!("conclave demote {node}   # POST /v1/cluster/members/{node}/demote")
+            }
+            Self::Revoke(node) => format!(
+                "conclave certs revoke {node}   # POST /v1/cluster/members/{node}/certificates/revoke"
+            ),
         }
     }
 
@@ -156,7 +178,7 @@ impl ClusterCommand {
         let (all, spare) = (voters(overview), overview.tolerance.unwrap_or_default());
         Ok(match self {
             Self::Add => {
-                let text = "You get one command for the new machine. It copies all data, and votes once it has them.";
+                let text = "You get one command for the new machine. It copies all data, and then votes.";
                 with_another(overview).into_iter().chain([text.to_owned()]).collect()
             }
             Self::Replace(node) => {
@@ -165,8 +187,8 @@ impl ClusterCommand {
                 vec![
                     standing("Afterwards", all, spare + u64::from(was_down)),
                     format!(
-                        "You get one command for the new machine. Node {node} stays until the new one has its \
-                         place, and its number is never used again."
+                        "You get one command for the new machine. Node {node} stays until the new one has taken \
+                         its place, and its ID is never reused."
                     ),
                 ]
             }
@@ -175,20 +197,31 @@ impl ClusterCommand {
                 vec![
                     standing("Afterwards", after.voters, after.tolerance),
                     format!(
-                        "Node {node} is shut out for good, and its number is never used again. Its machine can \
-                         join once more with an empty data folder."
+                        "Node {node} is removed permanently, and its ID is never reused. Its machine can \
+                         join again with an empty data directory."
                     ),
                 ]
             }
             Self::StepDown => {
-                vec![
-                    "Who votes stays as it is. Changes wait for the new leader for about a second."
-                        .to_owned(),
-                ]
+                vec!["The voters stay the same. Writes wait about a second for the new leader.".to_owned()]
             }
             Self::Renew(node) => {
-                vec![format!("Node {node} makes a new key and gets a certificate for it, while it serves.")]
+                vec![format!(
+                    "Node {node} creates a new key and gets a certificate for it, without downtime."
+                )]
             }
+            Self::Promote(node) => {
+                vec![format!("Node {node} then counts toward the quorum. Its data must be up to date.")]
+            }
+            Self::Demote(node) => {
+                vec![format!(
+                    "Node {node} keeps all data and serves requests, but no longer counts toward the quorum."
+                )]
+            }
+            Self::Revoke(node) => vec![format!(
+                "Use this if a key of node {node} has leaked. If the node is online, it gets a new certificate first. \
+                 Otherwise it can no longer connect to the others."
+            )],
         })
     }
 }
@@ -214,7 +247,6 @@ async fn ask_for(
         Err(Failure::Endangers(reason)) => (Vec::new(), Some(reason)),
         Err(failure) => return Err(failure.into()),
     };
-    let lacks_factor = page.browser.within_reach == Assurance::Password;
     let next = overview.members.iter().filter(|member| member.is_voter && !member.is_leader);
     let next = next.filter(|member| command == ClusterCommand::StepDown && member.report.is_ok());
     let mut leaders: Vec<u64> = next.map(|member| member.node).collect();
@@ -223,16 +255,15 @@ async fn ask_for(
         frame: Frame::new(page, Section::Cluster, command.title())?,
         effects,
         refusal,
-        add_factor: lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints)),
+        add_factor: add_factor(page, operator),
         confirmation: if let ClusterCommand::Remove(node) = command { Some(node) } else { None },
         leaders,
         is_learner: (command == ClusterCommand::Add).then_some(form.learner),
         button: command.button(),
-        is_final: matches!(command, ClusterCommand::Remove(_)),
+        is_final: matches!(command, ClusterCommand::Remove(_) | ClusterCommand::Revoke(_)),
         to: page.call.path(),
         reason: form.reason.clone().unwrap_or_default(),
-        reason_error: errors.reason,
-        confirmation_error: errors.confirmation,
+        errors: errors.fields,
         same: command.command(),
     };
     page.render(status, &template)
@@ -253,17 +284,16 @@ pub(super) async fn execute(page: &Page<'_>, operator: &Operator, verb: &str) ->
     let reason = form.reason.as_deref().map(str::trim).filter(|reason| !reason.is_empty());
     let reason = reason.and_then(|reason| Label::parse(reason).ok());
     let mut errors = FormErrors::default();
-    if reason.is_none() {
-        errors.reason = Some("Say why, in one line of at most 200 characters.");
+    let reason = errors.fields.check("reason", reason.ok_or("Enter a reason of at most 200 characters."));
+    if let ClusterCommand::Remove(node) = command {
+        let is_confirmed = form.node.as_deref().map(str::trim) == Some(node.to_string().as_str());
+        errors
+            .fields
+            .check("node", is_confirmed.then_some(()).ok_or(format!("Type {node} to remove node {node}.")));
     }
-    if let ClusterCommand::Remove(node) = command
-        && form.node.as_deref().map(str::trim) != Some(node.to_string().as_str())
-    {
-        errors.confirmation = Some(format!("Type {node}, the number of the node that goes."));
-    }
-    // An operator without a second factor gets a link to add one.
-    let lacks_factor = page.browser.within_reach == Assurance::Password;
-    let Some(reason) = reason.filter(|_| errors.confirmation.is_none() && !lacks_factor) else {
+    // An operator without MFA gets a link to add a factor.
+    let lacks_factor = add_factor(page, operator).is_some();
+    let Some(reason) = reason.filter(|_| errors.fields.at("node").is_none() && !lacks_factor) else {
         let status = if lacks_factor { StatusCode::FORBIDDEN } else { StatusCode::UNPROCESSABLE_ENTITY };
         return ask_for(page, operator, (command, &overview), status, (&form, errors)).await;
     };
@@ -281,11 +311,26 @@ pub(super) async fn execute(page: &Page<'_>, operator: &Operator, verb: &str) ->
         }
         ClusterCommand::StepDown => {
             let changed = page.app.change_members(Change::StepDown { to: form.leader }, deadline).await;
-            changed.map(|now| format!("Node {} leads now.", now.leader))
+            changed.map(|now| format!("Node {} is now the leader.", now.leader))
         }
         ClusterCommand::Renew(node) => {
             let renewed = page.app.rotate_certificate_of(node, deadline).await;
             renewed.map(|_| format!("Node {node} has a new certificate."))
+        }
+        ClusterCommand::Promote(node) => {
+            let changed = page.app.change_members(Change::Promote { node }, deadline).await;
+            changed
+                .map(|now| format!("Node {node} is a voter. {}", standing("Now", now.voters, now.tolerance)))
+        }
+        ClusterCommand::Demote(node) => {
+            let changed = page.app.change_members(Change::Demote { node }, deadline).await;
+            changed.map(|now| {
+                format!("Node {node} is a learner. {}", standing("Now", now.voters, now.tolerance))
+            })
+        }
+        ClusterCommand::Revoke(node) => {
+            let revoked = page.app.revoke_certificates(node, &request).await;
+            revoked.map(|_| format!("The earlier certificates of node {node} are revoked."))
         }
     };
     match result {
@@ -304,7 +349,7 @@ async fn join(page: &Page<'_>, replaces: Option<u64>, is_learner: bool) -> Answe
     let request = page.request()?;
     let made = page.app.create_join_token(GOOD_FOR, role, replaces, &request).await;
     let (token, _) = made.map_err(|failure| page.problem(failure))?;
-    let title = replaces.map_or_else(|| "Add a node".to_owned(), |node| format!("Replace node {node}"));
+    let title = replaces.map_or_else(|| "Add node".to_owned(), |node| format!("Replace node {node}"));
     let template = Join {
         frame: Frame::new(page, Section::Cluster, title)?,
         command: Some(format!("conclave join {}", token.text().expose())),
@@ -318,12 +363,12 @@ const WAITING: &str = "Waiting for the new machine.";
 
 /// Shows the progress of the machine that joins with this token.
 pub(super) async fn joining(page: &Page<'_>, _: &Operator, id: &str) -> Answer {
-    let missing = || Problem::not_found("There is no such join token any more. Look at the nodes.");
+    let missing = || Problem::not_found("This join token no longer exists. Check the list of nodes.");
     let kept = node::tokens(page.view)?.into_iter().find(|(known, _)| known.0.to_string() == id);
     let (_, kept) = kept.ok_or_else(missing)?;
     let overview = page.app.cluster_overview(page.deadline).await?;
     let template = Join {
-        frame: Frame::new(page, Section::Cluster, "A node joins")?,
+        frame: Frame::new(page, Section::Cluster, "Joining node")?,
         command: None,
         progress: progress(&kept, &overview, page.now()),
         follow: page.call.path(),
@@ -331,24 +376,33 @@ pub(super) async fn joining(page: &Page<'_>, _: &Operator, id: &str) -> Answer {
     page.show(&template)
 }
 
+pub(super) async fn revoke_token(page: &Page<'_>, operator: &Operator, id: &str) -> Answer {
+    operator.must_order()?;
+    let token =
+        id.parse().map(JoinTokenId).map_err(|_| Problem::not_found("There is no such join token."))?;
+    let request = record(page, format!("revoke join-token/{}", token.0)).await?;
+    page.app.revoke_join_token(token, &request).await.map_err(|failure| page.problem(failure))?;
+    page.done(HOME, "The join token is revoked.", None)
+}
+
 fn progress(token: &node::JoinToken, overview: &Overview, now: Timestamp) -> String {
     let Some(new) = token.used_by else {
         let is_over = token.expires_at <= now;
-        let over = "The hour is over, and no machine has come. Begin again for another command.";
+        let over = "The join token expired before a node used it. Create another one.";
         return if is_over { over.to_owned() } else { WAITING.to_owned() };
     };
     let new = new.0;
     let find = |node: u64| overview.members.iter().find(|member| member.node == node);
     let old = token.replaces.filter(|old| find(old.0).is_some());
     match (find(new), old) {
-        (None, _) => format!("The machine has become node {new}, and starts."),
+        (None, _) => format!("The machine joined as node {new} and is starting."),
         (Some(member), _) if !member.is_voter && token.role == MemberRole::Voter => {
             let lag = member.lag.filter(|lag| *lag > 0);
             let lag = lag.map(|lag| format!(": {} entries to go", grouped(lag)));
-            format!("Node {new} copies the data{}.", lag.unwrap_or_default())
+            format!("Node {new} is copying the data{}.", lag.unwrap_or_default())
         }
-        (Some(_), Some(old)) => format!("Node {new} votes. Node {} is taken out.", old.0),
-        (Some(_), None) => format!("Done: node {new} is a member, and has its place."),
+        (Some(_), Some(old)) => format!("Node {new} votes. Node {} is being removed.", old.0),
+        (Some(_), None) => format!("Done: node {new} has joined the cluster."),
     }
 }
 
@@ -395,13 +449,13 @@ mod tests {
     fn a_new_node_is_followed_until_it_has_its_place() {
         assert_eq!(message(&[], None, None, Timestamp(9)), WAITING);
         let late = message(&[], None, None, EXPIRES);
-        assert!(late.starts_with("The hour is over"), "{late}");
+        assert!(late.starts_with("The join token expired"), "{late}");
         for (members, replaces, expected) in [
-            (&[][..], None, "The machine has become node 4, and starts."),
-            (&[(4, false)], None, "Node 4 copies the data: 1,200 entries to go."),
-            (&[(4, true)], None, "Done: node 4 is a member, and has its place."),
-            (&[(2, true), (4, true)], Some(2), "Node 4 votes. Node 2 is taken out."),
-            (&[(4, true)], Some(2), "Done: node 4 is a member, and has its place."),
+            (&[][..], None, "The machine joined as node 4 and is starting."),
+            (&[(4, false)], None, "Node 4 is copying the data: 1,200 entries to go."),
+            (&[(4, true)], None, "Done: node 4 has joined the cluster."),
+            (&[(2, true), (4, true)], Some(2), "Node 4 votes. Node 2 is being removed."),
+            (&[(4, true)], Some(2), "Done: node 4 has joined the cluster."),
         ] {
             assert_eq!(message(members, Some(4), replaces, EXPIRES), expected);
         }

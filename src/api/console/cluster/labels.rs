@@ -28,30 +28,53 @@ pub(super) const fn class(health: Health) -> &'static str {
     }
 }
 
-/// The state of the cluster in one or two sentences.
-pub(super) fn summary(overview: &Overview) -> String {
+/// The state of the cluster at a glance.
+pub(super) struct Summary {
+    pub(super) class: &'static str,
+    pub(super) title: &'static str,
+    pub(super) text: String,
+}
+
+pub(super) fn summary(overview: &Overview) -> Summary {
     let all = voters(overview);
-    let are_all = overview.members.iter().all(|member| member.is_voter);
-    let kind = if are_all { "nodes" } else { "voting nodes" };
-    match overview.tolerance {
+    let kind = if overview.members.iter().all(|member| member.is_voter) { "nodes" } else { "voters" };
+    let is_degraded = overview.states != Health::Good
+        || overview
+            .members
+            .iter()
+            .any(|member| member.report.is_err() || member.health.worst() == Health::Bad);
+    let (class, title) = match overview.tolerance {
+        None => ("bad", "The cluster has no leader"),
+        Some(_) if is_degraded => ("warn", "The cluster is degraded"),
+        Some(0) => ("warn", "The cluster is not highly available"),
+        Some(_) => ("good", "The cluster is healthy"),
+    };
+    let text = match overview.tolerance {
         None => {
-            "There is no leader, so nothing can be changed. Start the nodes that are down. If they are lost \
-                 for good, see “Lost majority” in the guide."
-                .to_owned()
+            "Start the nodes that are offline. If they are lost, recover with conclave recover.".to_owned()
         }
         Some(0) if all == 1 => {
-            "The cluster works. Only one node votes: if it fails, all stand still.".to_owned()
+            "It stops if its only voter fails. High availability requires 3 nodes.".to_owned()
         }
-        Some(0) => format!("The cluster works, but none of its {} {kind} may fail now.", word(all)),
-        Some(spare) => {
-            let mut first = word(spare);
-            if let Some(letter) = first.get_mut(..1) {
-                letter.make_ascii_uppercase();
-            }
-            let all = word(all);
-            format!("The cluster works. {first} of its {all} {kind} can fail without any interruption.")
-        }
-    }
+        Some(0) => format!("None of its {all} {kind} can fail without downtime."),
+        Some(1) => format!("One of its {all} {kind} can fail without downtime."),
+        Some(spare) => format!("{spare} of its {all} {kind} can fail without downtime."),
+    };
+    Summary { class, title, text }
+}
+
+/// How many voters respond, and how many must.
+pub(super) fn quorum(overview: &Overview) -> String {
+    let online = overview.members.iter().filter(|member| member.is_voter && member.report.is_ok()).count();
+    let kind = if online == 1 { "voter" } else { "voters" };
+    format!("{online} {kind} online, {} needed", voters(overview) / 2 + 1)
+}
+
+/// How many nodes may fail after one healthy voter is added.
+pub(super) fn with_another(overview: &Overview) -> Option<String> {
+    let (all, spare) = (voters(overview), overview.tolerance?);
+    let healthy = spare + all / 2 + 1;
+    Some(standing("Afterwards", all + 1, (healthy + 1).saturating_sub(all.div_ceil(2) + 1)))
 }
 
 /// The number of voters.
@@ -69,19 +92,31 @@ pub(super) fn standing(when: &str, voters: u64, tolerance: u64) -> String {
 /// The figures of a node.
 pub(super) fn facts(member: &Member) -> Vec<Fact> {
     let health = member.health;
-    let mut facts = vec![("Log", log(member), class(health.log))];
+    let mut facts = vec![("Replication", replication(member), class(health.log))];
     let Ok(report) = &member.report else { return facts };
     if let Some(free) = report.disk_free_bytes {
         facts.push(("Disk", format!("{} free", bytes(free)), class(health.disk)));
     }
     if let Some(us) = report.sync_us {
-        let text = if us < 1_000 { "below 1 ms".to_owned() } else { format!("{} ms", grouped(us / 1_000)) };
+        let text = if us < 1_000 { "Below 1 ms".to_owned() } else { format!("{} ms", grouped(us / 1_000)) };
         facts.push(("Disk sync", text, class(health.sync)));
     }
     facts.push(("Clock", clock(member), class(health.clock)));
-    facts.push(("Certificate", format!("{} left", span(member.certificate)), class(health.certificate)));
-    facts.push(("Release", report.version.clone(), ""));
+    facts.push((
+        "Certificate",
+        format!("Expires in {}", span(member.certificate)),
+        class(health.certificate),
+    ));
+    facts.push(("Version", report.version.clone(), ""));
     facts
+}
+
+fn replication(member: &Member) -> String {
+    let mut text = if member.report.is_ok() { log(member) } else { "no response".to_owned() };
+    if let Some(letter) = text.get_mut(..1) {
+        letter.make_ascii_uppercase();
+    }
+    text
 }
 
 fn log(member: &Member) -> String {
@@ -96,7 +131,7 @@ fn log(member: &Member) -> String {
 
 fn clock(member: &Member) -> String {
     if member.health.clock == Health::Good {
-        return "right".to_owned();
+        return "In sync".to_owned();
     }
     let off = span(Duration::from_millis(member.clock_ahead_ms.unsigned_abs()));
     if member.clock_ahead_ms > 0 { format!("{off} ahead") } else { format!("{off} behind") }
@@ -106,13 +141,13 @@ fn clock(member: &Member) -> String {
 pub(super) fn needs(overview: &Overview) -> Vec<Need> {
     let mut found: Vec<(Health, String, String)> = Vec::new();
     if of_tolerance(overview.tolerance) == Health::Warning && voters(overview) > 1 {
-        let text = "If one more fails, the cluster stops. Bring the missing node back, or replace it.";
-        found.push((Health::Warning, "No node may fail".to_owned(), text.to_owned()));
+        let text = "If one more node fails, the cluster loses quorum. Restart or replace nodes that are offline, or add one.";
+        found.push((Health::Warning, "No fault tolerance".to_owned(), text.to_owned()));
     }
     if overview.states == Health::Bad {
-        let text = "Nodes with the same commands have different data. One of them copies it again by itself: \
-                    look again in a minute, and keep the logs.";
-        found.push((Health::Bad, "Different data".to_owned(), text.to_owned()));
+        let text = "Nodes at the same revision have different data. One of them resynchronizes automatically: \
+                    check again in a minute, and keep the logs.";
+        found.push((Health::Bad, "Diverged state".to_owned(), text.to_owned()));
     }
     found.extend(overview.members.iter().flat_map(of_member));
     let newest = overview.backup.map(|backup| {
@@ -122,11 +157,10 @@ pub(super) fn needs(overview: &Overview) -> Vec<Need> {
     let how = of_backup(newest);
     if how != Health::Good {
         let text = match newest {
-            Some((age, _)) => format!(
-                "The newest is {} old. Look for “no backup was saved” in the log of the node that saves them.",
-                span(age)
-            ),
-            None => "No node saves backups by itself. Set backup_folder on one or two of them.".to_owned(),
+            Some((age, _)) => {
+                format!("The last backup is {} old. Check the log of the node that saves them.", span(age))
+            }
+            None => "No backups are scheduled. Set backup_folder on one or two nodes.".to_owned(),
         };
         found.push((how, "Backup".to_owned(), text));
     }
@@ -138,16 +172,17 @@ fn of_member(member: &Member) -> Vec<(Health, String, String)> {
     let (health, node) = (member.health, member.node);
     let free = member.report.as_ref().ok().and_then(|report| report.disk_free_bytes).unwrap_or_default();
     let lags = if member.report.is_ok() {
-        format!("It is {}. What it answers is right all the same. Look at its disk and network.", log(member))
+        format!("It is {}. Its responses are still correct. Check its disk and network.", log(member))
     } else {
         format!("It {}. Start it, or replace it if its machine is lost.", log(member))
     };
     let disk =
-        format!("{} are free. Without room it takes no writes: free some, or give it more.", bytes(free));
-    let sync = "Each write waits for the disks of a majority. Give its data folder a local disk of its own.";
-    let wrong = format!("It is {}. Have the machine take the time from a server.", clock(member));
+        format!("{} free. A full disk accepts no writes: free some space, or enlarge it.", bytes(free));
+    let sync =
+        "Each write waits for the disks of a quorum. Put its data directory on a dedicated local disk.";
+    let wrong = format!("It is {}. Synchronize the machine with an NTP server.", clock(member));
     let ends = format!(
-        "It ends in {}, and is late to be renewed. Renew it here, and look whether the node reaches the others.",
+        "It expires in {}, and its renewal is overdue. Renew it here, and check that the node reaches the others.",
         span(member.certificate)
     );
     let all = [
@@ -158,13 +193,6 @@ fn of_member(member: &Member) -> Vec<(Health, String, String)> {
         (health.certificate, format!("Certificate of node {node}"), ends),
     ];
     all.into_iter().filter(|(how, ..)| *how != Health::Good).collect()
-}
-
-/// A small number as a word.
-fn word(number: u64) -> String {
-    const WORDS: [&str; 10] = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
-    let word = usize::try_from(number).ok().and_then(|number| WORDS.get(number));
-    word.map_or_else(|| grouped(number), |word| (*word).to_owned())
 }
 
 #[cfg(test)]
@@ -194,12 +222,36 @@ mod tests {
             summary(&Overview { at: Timestamp(1), tolerance, members, backup: None, states: Health::Good })
         };
         let three = || (1..4).map(|node| member(node, true)).collect::<Vec<_>>();
-        let can_fail = "One of its three nodes can fail without any interruption.";
-        assert_eq!(of(three(), Some(1)), format!("The cluster works. {can_fail}"));
-        assert!(of(three(), Some(0)).contains("none of its three nodes may fail"));
-        assert!(of(three(), None).starts_with("There is no leader"));
+        assert_eq!(of(three(), Some(1)).text, "One of its 3 nodes can fail without downtime.");
+        assert_eq!(of(three(), Some(1)).title, "The cluster is degraded", "no member responds");
+        assert!(of(three(), Some(0)).text.starts_with("None of its 3 nodes can fail"));
+        assert_eq!(of(three(), None).title, "The cluster has no leader");
         let with_learner = three().into_iter().chain([member(4, false)]).collect();
-        assert!(of(with_learner, Some(1)).contains("three voting nodes"));
+        assert!(of(with_learner, Some(1)).text.contains("3 voters"));
+    }
+
+    #[test]
+    fn a_fourth_node_lets_no_more_fail_and_a_fifth_does() {
+        let of = |nodes: u64, tolerance| {
+            let members = (0..nodes).map(|node| member(node, true)).collect();
+            with_another(&Overview {
+                at: Timestamp(1),
+                tolerance,
+                members,
+                backup: None,
+                states: Health::Good,
+            })
+        };
+        for (nodes, tolerance, after) in [
+            (1, 0, "2 nodes vote, and none"),
+            (2, 0, "3 nodes vote, and 1"),
+            (3, 1, "4 nodes vote, and 1"),
+            (4, 1, "5 nodes vote, and 2"),
+        ] {
+            let message = of(nodes, Some(tolerance)).unwrap();
+            assert!(message.contains(after), "{nodes}: {message}");
+        }
+        assert_eq!(of(3, None), None);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Lists for operators: accounts, backups, and the cluster's own audit log.
+//! Lists for operators: backups, and the cluster's own audit log.
 
 use std::time::Duration;
 
@@ -13,39 +13,18 @@ use crate::api::console::frame::{Frame, Section};
 use crate::api::console::numbers::{bytes, grouped, span};
 use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
-use crate::app::Failure;
-use crate::domain::account::{self, Account, AccountState, Owner};
 use crate::domain::audit::search::{Order, Pattern, Wanted};
 use crate::domain::audit::{self, Trail};
-use crate::domain::openid::settings;
-use crate::domain::{AccountId, Actor, Principal, Rejection, Timestamp, user};
+use crate::domain::{AccountId, Actor, Principal, Rejection, user};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 
-/// An account. Operators see that it exists, but not its content.
-struct AccountRow {
-    id: AccountId,
-    name: String,
-    kind: &'static str,
-    class: &'static str,
-    state: &'static str,
-    users: String,
-    created: Moment,
-}
-
-#[derive(Template)]
-#[template(path = "cluster_accounts.html", config = "src/api/console/pages/askama.toml")]
-struct Accounts {
-    frame: Frame,
-    tabs: Tabs,
-    rows: Vec<AccountRow>,
-    next: Option<String>,
-}
-
 struct BackupRow {
     at: Moment,
-    /// The content of the backup, and where it is stored.
-    text: String,
+    revision: String,
+    size: String,
+    node: u64,
+    every: String,
 }
 
 #[derive(Template)]
@@ -60,11 +39,15 @@ struct Backups {
 struct Entry {
     at: Moment,
     by: String,
+    icon: &'static str,
+    label: String,
     action: String,
+    /// Whether the target means something to people, unlike a random ID.
+    shows_target: bool,
     target: String,
     detail: String,
     address: Option<String>,
-    is_refused: bool,
+    is_failure: bool,
     /// The address of the list with only this action, and with only this address.
     by_action: String,
     by_address: String,
@@ -91,8 +74,6 @@ struct ListQuery {
 
 const PAGE: usize = 25;
 const ENTRIES: usize = 50;
-/// The maximum number of users that are counted in an account.
-const MAX_USERS: usize = 1_000;
 
 impl ListQuery {
     /// The audit record after which the page starts.
@@ -108,60 +89,6 @@ impl ListQuery {
     }
 }
 
-impl AccountRow {
-    fn new(rows: &View, account: &Account, now: Timestamp) -> Result<Self, Rejection> {
-        let kind = match account.owner {
-            Owner::Root(_) => "Root user",
-            Owner::KeyHolder => "Key",
-            Owner::Cluster { .. } => "Default account",
-        };
-        let (class, state) = match account.state {
-            AccountState::Open | AccountState::Reopened { .. } => ("", "Open"),
-            AccountState::Closed { .. } => ("off", "Closed"),
-        };
-        let users = user::list(rows, account.id, None, MAX_USERS + 1)?.len();
-        let users = if users > MAX_USERS {
-            format!("more than {}", grouped(MAX_USERS as u64))
-        } else {
-            grouped(users as u64)
-        };
-        let brand = settings::brand(rows, account.id)?;
-        Ok(Self {
-            id: account.id,
-            name: brand.map(|(brand, _)| brand.name.to_string()).unwrap_or_default(),
-            kind,
-            class,
-            state,
-            users,
-            created: Moment::new(account.created_at, now),
-        })
-    }
-}
-
-pub(super) async fn accounts(page: &Page<'_>, _: &Operator) -> Answer {
-    let query: ListQuery = page.call.query()?;
-    let after = query.after.as_deref().map(AccountId::parse).transpose()?;
-    let (view, now) = (page.view.clone(), page.now());
-    // Counting users reads many rows.
-    let reading = tokio::task::spawn_blocking(move || {
-        let mut found = account::list(&view, after, PAGE + 1)?;
-        let goes_on = found.len() > PAGE;
-        found.truncate(PAGE);
-        let rows = found.iter().map(|row| AccountRow::new(&view, &row.value, now));
-        Ok::<_, Rejection>((rows.collect::<Result<Vec<_>, _>>()?, goes_on))
-    });
-    let read = reading.await.map_err(|_| Failure::Internal("reading accounts panicked"))?;
-    let (rows, goes_on) = read?;
-    let last = rows.last().filter(|_| goes_on).map(|row| row.id);
-    let template = Accounts {
-        frame: Frame::new(page, Section::Cluster, "Accounts")?,
-        tabs: tabs("Accounts"),
-        next: last.map(|id| format!("/console/cluster/accounts?after={id}")),
-        rows,
-    };
-    page.show(&template)
-}
-
 pub(super) async fn backups(page: &Page<'_>, _: &Operator) -> Answer {
     let query: ListQuery = page.call.query()?;
     let (deadline, now) = (page.deadline, page.now());
@@ -170,8 +97,7 @@ pub(super) async fn backups(page: &Page<'_>, _: &Operator) -> Answer {
     let rows = found.into_iter().map(|backup| {
         let (revision, size) = (grouped(backup.revision), bytes(backup.bytes));
         let every = span(Duration::from_millis(backup.every.0));
-        let text = format!("revision {revision} · {size} · on node {}, every {every}", backup.node);
-        BackupRow { at: Moment::new(backup.at, now), text }
+        BackupRow { at: Moment::new(backup.at, now), revision, size, node: backup.node, every }
     });
     let template = Backups {
         frame: Frame::new(page, Section::Cluster, "Backups")?,
@@ -220,14 +146,32 @@ async fn entries(page: &Page<'_>, query: &ListQuery) -> Result<(Vec<Entry>, Opti
             by: name_of(view, &record.by)?,
             by_action: ListQuery { action: Some(record.action.clone()), ..first.clone() }.audit_log(),
             by_address: ListQuery { address: address.clone(), ..first }.audit_log(),
-            action: labels::done(&record.action).to_owned(),
+            icon: icon_of(&record.action),
+            label: labels::done(&record.action).to_owned(),
+            shows_target: !["certificate.", "join-token.", "session."]
+                .iter()
+                .any(|kind| record.action.starts_with(kind)),
+            action: record.action,
             target: record.target,
             detail: record.detail,
             address,
-            is_refused: !record.success,
+            is_failure: !record.success,
         })
     });
     Ok((entries.collect::<Result<_, Rejection>>()?, found.next))
+}
+
+fn icon_of(action: &str) -> &'static str {
+    match action.split('.').next().unwrap_or_default() {
+        "node" => "server",
+        "backup" => "database",
+        "certificate" | "join-token" => "key",
+        "operator" => "user",
+        "session" | "sign-up" => "signin",
+        "mail-server" | "mail-password" => "mail",
+        "openid-base" => "globe",
+        _ => "cluster",
+    }
 }
 
 /// The name of the principal who changed the cluster. Users are those of the account `default`.
@@ -238,8 +182,8 @@ fn name_of(rows: &View, by: &Actor) -> Result<String, Rejection> {
             found.filter(|name| !name.is_empty()).unwrap_or_else(|| format!("user {id}"))
         }
         Actor::SignedIn { principal, .. } => principal.to_string(),
-        Actor::System => "the cluster".to_owned(),
-        Actor::Anonymous => "somebody who was not signed in".to_owned(),
-        Actor::KeyHolder(_) => "the key of an account".to_owned(),
+        Actor::System => "System".to_owned(),
+        Actor::Anonymous => "Anonymous".to_owned(),
+        Actor::KeyHolder(_) => "Account key".to_owned(),
     })
 }

@@ -1,22 +1,22 @@
 //! Lists the users who may see or change the cluster, and changes them.
 //!
-//! # Why changes here also require a second factor
-//! Changes of the nodes require one. Otherwise, an operator without a second factor could bypass that rule: by making another
-//! user, who has one, an operator.
+//! # Why changes here also require MFA
+//! Changes of the nodes require it. Otherwise, an operator without MFA could bypass that rule by making another user, who has
+//! it, an operator.
 
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::{Operator, Tabs, tabs};
+use super::{Operator, Tabs, add_factor, sign, tabs};
 use crate::api::Answer;
+use crate::api::console::forms::Errors;
 use crate::api::console::frame::{Frame, Section, Undo};
 use crate::api::console::page::Page;
-use crate::app::openid::assurance::Assurance;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::operator::{self, OperatorCommand, Rights};
-use crate::domain::{Action, Label, Principal, UserId, user};
+use crate::domain::{Action, Principal, UserId, user};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
@@ -28,13 +28,14 @@ struct Operators {
     may_order: bool,
     /// The page to add a second factor, for an operator who may change the cluster but has none.
     add_factor: Option<String>,
-    /// The typed name, and its error.
+    /// The typed values, and their errors.
     user: String,
-    error: Option<&'static str>,
+    operate: bool,
+    errors: Errors,
 }
 
 struct Row {
-    id: UserId,
+    id: String,
     name: String,
     rights: &'static str,
     is_self: bool,
@@ -42,7 +43,7 @@ struct Row {
 
 #[derive(Deserialize)]
 struct Form {
-    /// The name or e-mail address of a user, or the id.
+    /// The username, email address or ID of a user.
     user: Option<String>,
     #[serde(default)]
     operate: bool,
@@ -53,38 +54,40 @@ const SET: &str = "/console/cluster/operators/set";
 
 const fn label(rights: Rights) -> &'static str {
     match rights {
-        Rights::Read => "may look",
-        Rights::Operate => "may change the cluster",
+        Rights::Read => "Can view the cluster",
+        Rights::Operate => "Can change the cluster",
     }
 }
 
 pub(super) async fn list(page: &Page<'_>, operator: &Operator) -> Answer {
-    show_list(page, operator, StatusCode::OK, (String::new(), None))
+    show_list(page, operator, StatusCode::OK, (String::new(), false, Errors::default()))
 }
 
 fn show_list(
     page: &Page<'_>,
     operator: &Operator,
     status: StatusCode,
-    (user, error): (String, Option<&'static str>),
+    (user, operate, errors): (String, bool, Errors),
 ) -> Answer {
     let mut rows = Vec::new();
     for (id, rights) in operator::list(page.view)? {
         let found = user::find(page.view, page.account, id)?;
-        let name = found.map(|row| row.value.login()).unwrap_or_default();
+        let name = found.map(|row| row.value.login());
+        let name = name.unwrap_or_else(|| id.to_string());
         let is_self = page.caller.principal() == Principal::User(id);
-        rows.push(Row { id, name, rights: label(rights), is_self });
+        rows.push(Row { id: id.to_string(), name, rights: label(rights), is_self });
     }
     rows.sort_by_cached_key(|row| row.name.to_lowercase());
-    let lacks_factor = operator.may_order() && page.browser.within_reach == Assurance::Password;
+    let add_factor = add_factor(page, operator);
     let template = Operators {
         frame: Frame::new(page, Section::Cluster, "Operators")?,
         tabs: tabs("Operators"),
         rows,
-        may_order: operator.may_order() && !lacks_factor,
-        add_factor: lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints)),
+        may_order: operator.may_order() && add_factor.is_none(),
+        add_factor,
         user,
-        error,
+        operate,
+        errors,
     };
     page.render(status, &template)
 }
@@ -96,17 +99,17 @@ pub(super) async fn set(page: &Page<'_>, operator: &Operator) -> Answer {
     let me = Some(page.caller.principal());
     let error = match named::user(page.view, page.account, me, input.trim()) {
         Ok(user) => return set_rights(page, user, operate).await,
-        Err(NotNamed::Missing) => "The account default has no user with that name or address.",
-        Err(NotNamed::Ambiguous(_)) => "That means two users. Enter by-id/ and the id of the one you mean.",
+        Err(NotNamed::Missing) => "The default account has no user with this username or email address.",
+        Err(NotNamed::Ambiguous(_)) => "Two users match. Enter by-id/ followed by the user ID.",
         Err(NotNamed::Rejected(rejection)) => return Err(rejection.into()),
     };
-    show_list(page, operator, StatusCode::UNPROCESSABLE_ENTITY, (input, Some(error)))
+    show_list(page, operator, StatusCode::UNPROCESSABLE_ENTITY, (input, operate, Errors::one("user", error)))
 }
 
 async fn set_rights(page: &Page<'_>, user: UserId, operate: bool) -> Answer {
     let rights = if operate { Rights::Operate } else { Rights::Read };
     change(page, OperatorCommand::Set { user, rights }).await?;
-    let message = format!("{} {} now.", name_of(page, user)?, label(rights));
+    let message = format!("{} {} now.", name_of(page, user)?, label(rights).to_lowercase());
     page.done(HOME, &message, None)
 }
 
@@ -125,21 +128,18 @@ pub(super) async fn remove(page: &Page<'_>, operator: &Operator) -> Answer {
         Undo { action: SET.to_owned(), fields }
     });
     let to = if is_self { "/" } else { HOME };
-    page.done(to, &format!("{} is no operator any more.", name_of(page, user)?), undo)
+    page.done(to, &format!("{} is no longer an operator.", name_of(page, user)?), undo)
 }
 
 /// Makes a change, and records it in the cluster's audit log too.
 async fn change(page: &Page<'_>, command: OperatorCommand) -> Result<(), Problem> {
-    let request = page.request()?;
     let what = match &command {
         OperatorCommand::Set { user, rights } => {
-            format!("make {} an operator who {}", Principal::User(*user), label(*rights))
+            format!("make {} an operator who {}", Principal::User(*user), label(*rights).to_lowercase())
         }
         OperatorCommand::Remove { user } => format!("remove the operator {}", Principal::User(*user)),
     };
-    let reason = Label::parse("in the console")?;
-    let signing = page.app.sign_order(page.caller, page.browser, what, &reason, &request);
-    signing.await.map_err(|failure| page.problem(failure))?;
+    let request = sign(page, what).await?;
     let action = Action::Console(ConsoleCommand::Operators(command));
     let changed = page.submit(&request, action).await;
     changed.map(drop).map_err(|failure| page.problem(failure))

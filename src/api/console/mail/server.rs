@@ -136,7 +136,7 @@ fn show_server(page: &Page<'_>, operator: &Operator, form: &Form, refusal: Optio
     let lacks_factor = page.browser.within_reach == Assurance::Password;
     let template = ServerPage {
         frame: Frame::new(page, Section::Cluster, "Mail server")?,
-        tabs: tabs("Mail"),
+        tabs: tabs("Email"),
         has_server: page.app.mail_server(view)?.is_some(),
         sent: grouped(sent as u64),
         failed: grouped(failed as u64),

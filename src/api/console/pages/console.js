@@ -215,7 +215,7 @@ setInterval(() => {
   follow();
   for (const part of document.querySelectorAll("[data-refresh][id], [data-live][id]")) {
     const age = Date.now() - (Number(part.dataset.shown) || performance.timeOrigin);
-    const isUsed = part.contains(document.activeElement) || part.querySelector("input:checked");
+    const isUsed = part.contains(document.activeElement) || part.querySelector("input:checked, :popover-open");
     const isDue = "due" in part.dataset || age > 1000 * Number(part.dataset.refresh);
     const waits = Date.now() < Number(part.dataset.wait ?? 0);
     if (!document.hidden && !isUsed && isDue && !waits) {

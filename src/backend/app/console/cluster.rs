@@ -367,6 +367,17 @@ impl App {
         if !factor::has_verified_factor(&view, caller.account(), caller.session(), self.now(&view))? {
             return Err(Rejection::ProofTooOld.into());
         }
+        self.record_order(caller, what, reason, request).await
+    }
+
+    /// Only the record of [`App::sign_order`]. The caller must have checked the operator's rights.
+    pub async fn record_order(
+        &self,
+        caller: &Caller,
+        what: String,
+        reason: &Label,
+        request: &Request,
+    ) -> Result<(), Failure> {
         let order = Observation {
             trail: Trail::Acts,
             by: caller.actor(),

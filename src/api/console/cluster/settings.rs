@@ -1,0 +1,165 @@
+//! The settings of the whole cluster: sign-up and its URL.
+
+use askama::Template;
+use serde::Deserialize;
+
+use super::{Operator, Tabs, add_factor, record, sign, tabs};
+use crate::api::Answer;
+use crate::api::console::forms::Errors;
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::page::Page;
+use crate::api::native::passkey_domain;
+use crate::api::openid::not_configured;
+use crate::app::Failure;
+use crate::app::sign_up::Exposure;
+use crate::config::SignUpRules;
+use crate::domain::openid::{self, Base};
+use crate::domain::sign_up::{self, SignUp};
+use crate::domain::{AccountId, account, slug};
+use crate::http::problem::Problem;
+
+#[derive(Template)]
+#[template(path = "cluster_settings.html", config = "src/api/console/pages/askama.toml")]
+struct Settings {
+    frame: Frame,
+    tabs: Tabs,
+    may_order: bool,
+    add_factor: Option<String>,
+    sign_up: SignUp,
+    /// What the settings of this node allow.
+    node: SignUpRules,
+    is_registration_open: bool,
+    input: UrlInput,
+    errors: Errors,
+    /// What the new URL settings would break, for the operator to confirm.
+    effects: Vec<String>,
+    /// The URL has just changed, so the console continues at another origin.
+    is_moved: bool,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct SignUpInput {
+    accounts: bool,
+    key_accounts: bool,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct UrlInput {
+    url: String,
+    root: String,
+    passkey_domain: String,
+    confirm: bool,
+}
+
+const HOME: &str = "/console/cluster/settings";
+
+impl Settings {
+    fn new(page: &Page<'_>, operator: &Operator, input: UrlInput) -> Result<Self, Problem> {
+        Ok(Self {
+            frame: Frame::new(page, Section::Cluster, "Cluster settings")?,
+            tabs: tabs("Settings"),
+            may_order: operator.may_order(),
+            add_factor: add_factor(page, operator),
+            sign_up: sign_up::of(page.view)?,
+            node: page.app.settings().sign_ups,
+            is_registration_open: page.app.exposures(page.view)?.contains(&Exposure::Registration),
+            input,
+            errors: Errors::default(),
+            effects: Vec::new(),
+            is_moved: false,
+        })
+    }
+
+    const fn may_move(&self) -> bool {
+        self.may_order && self.add_factor.is_none()
+    }
+
+    fn validate(&mut self, page: &Page<'_>) -> Result<Option<Base>, Problem> {
+        let how = "Enter a URL that begins with https:// and has no path. http:// works only for localhost.";
+        let address = self.errors.check("url", Base::parse_url(&self.input.url).ok_or(how));
+        let root = slug::resolve(page.view, &self.input.root)?;
+        let root = root.filter(|id| account::open_account(page.view, *id).is_ok());
+        let is_known = root.is_some() || self.input.root.is_empty();
+        let root =
+            self.errors.check("root", is_known.then_some(root).ok_or("No open account has this slug or ID."));
+        let (Some(address), Some(root)) = (address, root) else { return Ok(None) };
+        let domain = passkey_domain(Some(&self.input.passkey_domain), &address);
+        let how = "The host of the URL must be in this domain, like id.example.com in example.com.";
+        let domain = self.errors.check("passkey_domain", domain.or(Err(how)));
+        Ok(domain.map(|passkey_domain| Base { address, root, passkey_domain }))
+    }
+}
+
+pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
+    let base = openid::base(page.view)?.ok_or_else(not_configured)?;
+    let root =
+        base.root.map(|id| if id == AccountId::DEFAULT { "default".to_owned() } else { id.to_string() });
+    let input = UrlInput {
+        url: base.address.to_string(),
+        root: root.unwrap_or_default(),
+        passkey_domain: base.passkey_domain.map(String::from).unwrap_or_default(),
+        confirm: false,
+    };
+    page.show(&Settings::new(page, operator, input)?)
+}
+
+pub(super) async fn set_sign_up(page: &Page<'_>, operator: &Operator) -> Answer {
+    operator.must_order()?;
+    let SignUpInput { accounts, key_accounts } = page.form()?;
+    let allowed = SignUp { accounts, key_accounts };
+    // Closing must be possible at once, also for an operator without MFA.
+    let (request, message) = if allowed == SignUp::CLOSED {
+        (record(page, "close sign-up".to_owned()).await?, "Sign-up is closed.")
+    } else {
+        (sign(page, "change sign-up".to_owned()).await?, "The sign-up settings were saved.")
+    };
+    page.app.set_sign_up(allowed, &request).await.map_err(|failure| page.problem(failure))?;
+    page.done(HOME, message, None)
+}
+
+pub(super) async fn set_url(page: &Page<'_>, operator: &Operator) -> Answer {
+    operator.must_order()?;
+    let mut form = Settings::new(page, operator, page.form()?)?;
+    let Some(base) = form.validate(page)? else { return page.invalid(&form) };
+    let before = openid::base(page.view)?.ok_or_else(not_configured)?;
+    if base == before {
+        return page.done(HOME, "The URL settings are up to date.", None);
+    }
+    if !form.input.confirm {
+        form.effects = effects(page, &before, &base).await?;
+        if !form.effects.is_empty() {
+            return page.invalid(&form);
+        }
+    }
+    let request = sign(page, format!("set the URL to {}", base.address)).await?;
+    (form.is_moved, form.input.url) = (base.address != before.address, base.address.to_string());
+    page.app.set_openid_base(Some(base), &request).await.map_err(|failure| page.problem(failure))?;
+    // The content policy does not let a form redirect to another origin.
+    if form.is_moved { page.show(&form) } else { page.done(HOME, "The URL settings were saved.", None) }
+}
+
+async fn effects(page: &Page<'_>, before: &Base, after: &Base) -> Result<Vec<String>, Problem> {
+    let mut effects = Vec::new();
+    if after.address != before.address {
+        effects.push("All issuers change, and every application must be updated.".to_owned());
+        effects.push(format!(
+            "Everybody signs in again, at {}. Check that it reaches the cluster.",
+            after.address
+        ));
+    } else if after.root != before.root {
+        effects.push(
+            "The issuer of the old and of the new account changes, and their applications must be updated."
+                .to_owned(),
+        );
+    }
+    let (view, before, after) = (page.view.clone(), before.clone(), after.clone());
+    // This reads the factors of all accounts.
+    let counting = tokio::task::spawn_blocking(move || openid::passkeys_lost(&view, &before, Some(&after)));
+    let lost = counting.await.map_err(|_| Failure::Internal("counting passkeys panicked"))??;
+    if lost > 0 {
+        effects.push(format!("Passkeys that stop working: {lost}."));
+    }
+    Ok(effects)
+}
