@@ -103,7 +103,7 @@ async fn change(api: &Api, call: &Call, by: &Scoped<WriteProfile>) -> Answer {
 #[derive(Deserialize, ToSchema)]
 #[schema(as = KeystoneNewPassword)]
 struct Replacement {
-    /// The current password.
+    /// The password that the user has now. A wrong one counts as a failed sign-in.
     #[serde(rename = "currentPassword", alias = "current_password")]
     #[schema(value_type = String, format = Password)]
     current: Secret<String>,

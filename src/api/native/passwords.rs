@@ -58,7 +58,7 @@ pub(super) fn operations() -> Vec<Operation> {
 struct Change {
     /// The username or email address.
     login: String,
-    /// The current password.
+    /// The password that the user has now. A wrong one counts as a failed sign-in.
     #[schema(value_type = String, format = Password)]
     current_password: Secret<String>,
     /// The new password, which must satisfy the password policy.
