@@ -33,19 +33,13 @@ const DAY_MINUTES: u64 = 24 * 60;
 pub(crate) async fn fill(config: Config, password: Secret<String>) -> Result<(), Failure> {
     let clock = Arc::new(RewoundClock::new());
     let node = Node::start_by(&config, Arc::new(Metrics::new()), clock.clone()).await?;
-    let outcome = replay(&node, &config, &clock, &password).await;
+    let outcome = replay(&node, &clock, &password).await;
     node.stop().await;
     outcome
 }
 
-async fn replay(
-    node: &Node,
-    config: &Config,
-    clock: &RewoundClock,
-    password: &Secret<String>,
-) -> Result<(), Failure> {
+async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) -> Result<(), Failure> {
     let administrator = Administrator::sign_in(node.http_address(), password).await?;
-    crate::cli::set_issuers(config, &config.base_url()).await?;
     administrator.configure().await?;
     let staff = Staff::hire(node.app()).await?;
     let mut changes = CHANGES.iter().peekable();

@@ -43,6 +43,7 @@ pub(super) async fn create(folder: &Folder, port: u16, fill: FillSample) -> Resu
     let password = random_password()?;
     let settings = [
         ("CONCLAVE_PUBLIC_URL", format!("http://localhost:{port}")),
+        ("CONCLAVE_BOOTSTRAP_ORGANIZATION", "Fernway".to_owned()),
         ("CONCLAVE_BOOTSTRAP_ADMIN_USERNAME", SAMPLE_ADMINISTRATOR.to_owned()),
         ("CONCLAVE_BOOTSTRAP_ADMIN_EMAIL", format!("{SAMPLE_ADMINISTRATOR}@example.com")),
         ("CONCLAVE_BOOTSTRAP_ADMIN_PASSWORD", password.expose().clone()),
