@@ -128,7 +128,7 @@ async fn reload(config: &Config) -> Result<(), Failure> {
         secrets += done.secrets;
         // One request has a time limit, so the node may need several of them.
         if done.now.outdated == 0 || done.data_keys + done.secrets == 0 {
-            println!("re-encrypted {data_keys} data keys and {secrets} secrets\n");
+            println!("{data_keys} data keys and {secrets} secrets are re-encrypted\n");
             print!("{}", table(&done.now));
             return Ok(());
         }

@@ -65,7 +65,7 @@ const PATH: &str = "/v1/cluster/operators";
 pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result<(), Failure> {
     match command {
         OperatorCliCommand::Add { name, read_only, .. } => {
-            let (rights, does) = if *read_only { ("read", "see") } else { ("operate", "view and manage") };
+            let (rights, does) = if *read_only { ("read", "view") } else { ("operate", "view and manage") };
             let body = json!({ "rights": rights }).to_string();
             operator::send(config, "PUT", &path_of(name), Some(&body)).await?;
             say(&format!("{name} can {does} the cluster in the console"));

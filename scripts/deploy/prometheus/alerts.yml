@@ -10,7 +10,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: No node knows a leader
-          description: Nothing can be written, and no linearizable read is answered. A majority of the voters is down or cut off.
+          description: Writes and linearizable reads fail. A quorum of the voters is down or partitioned.
           runbook: docs/operate/monitoring.md#no-leader
 
       - alert: ConclaveNodeDown
@@ -18,7 +18,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not respond"
           runbook: docs/operate/monitoring.md#node-down
 
       - alert: ConclaveNodeNotReady
@@ -26,8 +26,8 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} runs and cannot answer"
-          description: It has not caught up, or hears no leader.
+          summary: "{{ $labels.instance }} is running but not ready"
+          description: It has not caught up, or cannot reach a leader.
           runbook: docs/operate/monitoring.md#node-down
 
       - alert: ConclaveNoTolerance
@@ -66,8 +66,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} revisions behind the others"
           description: >-
-            That is more than a minute's writes. Its answers are right all the same: linearizable reads wait or are
-            refused, bounded ones are refused.
+            That is more than a minute's writes. Its responses are still correct: linearizable reads wait or are
+            rejected, bounded ones are rejected.
           runbook: docs/operate/monitoring.md#replication-lag
 
       - alert: ConclaveDiskSlow
@@ -95,8 +95,8 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: The certificate of {{ $labels.instance }} is good for only {{ $value | humanizeDuration }}
-          description: Certificates are renewed by themselves long before that, so something keeps this one from it.
+          summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          description: Certificates are renewed automatically long before that, so the renewal is failing.
           runbook: docs/operate/monitoring.md#node-certificate-expires
 
       - alert: ConclaveHttpCertificateExpires
@@ -109,8 +109,8 @@ groups:
         for: 1h
         labels: {severity: page}
         annotations:
-          summary: The HTTP certificate of {{ $labels.instance }} is good for only {{ $value | humanizeDuration }}
-          description: Nodes do not renew it themselves. Clients refuse the node as soon as it has ended.
+          summary: The HTTP certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          description: Nodes do not renew it themselves. Clients reject the node once it has expired.
           runbook: docs/operate/monitoring.md#tls-certificate-expires
 
       - alert: ConclaveBackupOld
@@ -136,7 +136,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} turns sign-ins away, because too many passwords wait to be hashed"
+          summary: "{{ $labels.instance }} rejects sign-ins, because the password hash queue is full"
           runbook: docs/operate/monitoring.md#password-queue-full
 
       - alert: ConclaveErrors
@@ -155,7 +155,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: One request in a hundred takes longer than {{ $value | humanizeDuration }}
+          summary: The p99 request latency is {{ $value | humanizeDuration }}
           runbook: docs/operate/monitoring.md#requests-are-slow
 
       - alert: ConclaveRequestsTurnedAway
@@ -163,7 +163,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: The leader turns away {{ $value }} writes a second as too many
+          summary: The leader is overloaded and rejects {{ $value }} writes a second
           runbook: docs/operate/monitoring.md#requests-are-slow
 
       - alert: ConclaveSignInsRefused
@@ -174,14 +174,14 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of all sign-ins are refused: somebody may be guessing"
+          summary: "{{ $value | humanizePercentage }} of all sign-ins fail: this may be a password guessing attack"
           runbook: docs/operate/monitoring.md#many-failed-sign-ins
 
       - alert: ConclaveAuditLost
         expr: increase(conclave_observations_lost_total{job="conclave"}[15m]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} checks on {{ $labels.instance }} were answered and not written into the audit trail"
+          summary: "{{ $value }} checks on {{ $labels.instance }} were dropped from the audit log"
           runbook: docs/operate/monitoring.md#permission-checks-are-not-recorded
 
       - alert: ConclaveHistoryLost
@@ -189,7 +189,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: No node has {{ $value }} files of old audit records any more
+          summary: All nodes have lost {{ $value }} audit archive files
           runbook: docs/operate/monitoring.md#archived-audit-records-are-lost
 
       - alert: ConclaveHistoryWaits
@@ -197,7 +197,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: Old records of {{ $value }} audit logs stay in memory, because no majority has written them to files
+          summary: Old records of {{ $value }} audit logs stay in memory, because no quorum has archived them
           runbook: docs/operate/monitoring.md#audit-records-are-not-archived
 
       - alert: ConclaveMailsWait
@@ -205,7 +205,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: A mail to a user has waited for {{ $value | humanizeDuration }}
+          summary: An email to a user has been queued for {{ $value | humanizeDuration }}
           runbook: docs/operate/monitoring.md#emails-are-delayed
 
       - alert: ConclaveMailsFail
@@ -216,5 +216,5 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value | humanize }} mails to users have failed within an hour"
+          summary: "{{ $value | humanize }} emails to users have failed within an hour"
           runbook: docs/operate/monitoring.md#emails-fail
