@@ -4,7 +4,11 @@
 //! Every node has the log, for as long as the account wants. Records never change, so a node keeps its results in memory and
 //! later counts only new records. A long log takes a while; in the meantime, pages show how far the node has counted.
 
-use std::collections::{BTreeMap, BTreeSet};
+#[cfg(test)]
+mod tests;
+mod totals;
+
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -16,6 +20,8 @@ use crate::clock::{LogTime, moment, rfc3339};
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::{AccountId, Lifetime, Timestamp, UserId};
+use totals::Slices;
+pub use totals::Totals;
 
 /// The period that is counted. It is divided into parts by UTC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,10 +40,15 @@ pub enum Period {
 pub struct Statistics {
     /// The counts of each part with its start, oldest first. The last part is not over yet.
     pub parts: Vec<(Timestamp, Counts)>,
-    /// The addresses with the most refused sign-ins, and how many.
+    /// The IP addresses with the most failed sign-ins, and how many.
     pub addresses: Vec<(String, u64)>,
     /// The time up to which the log was counted, if there is more of it.
     pub counted_until: Option<Timestamp>,
+    pub totals: Totals,
+    /// The totals of the period before, for as much of it as has passed of this one. `None` unless the log covers it.
+    pub previous: Option<Totals>,
+    /// The time of the oldest record, if the log does not reach back to the start of the period.
+    pub begins_at: Option<Timestamp>,
 }
 
 /// The counts of one part.
@@ -45,12 +56,14 @@ pub struct Statistics {
 pub struct Counts {
     /// The number of sign-ins, by the method in the audit records.
     pub sign_ins: BTreeMap<String, u64>,
-    /// The number of refused sign-ins, by the reason.
+    /// The number of failed sign-ins, by the reason.
     pub refused: BTreeMap<String, u64>,
     /// Users who signed in, or whose sessions were used.
     pub active_users: u64,
     pub new_users: u64,
-    /// The number of refused sign-ins, by address.
+    /// The number of sign-ins to applications, by client ID.
+    pub applications: BTreeMap<String, u64>,
+    /// The number of failed sign-ins, by IP address.
     addresses: BTreeMap<String, u64>,
 }
 
@@ -77,10 +90,23 @@ struct Counted {
     after: Option<u64>,
     until: Timestamp,
     is_behind: bool,
-    /// By the prefix that all times in the part have.
-    parts: BTreeMap<String, Counts>,
-    /// The users who were active in the newest part, each by half of the random id.
-    active: BTreeSet<u64>,
+    /// The time from which no record is missing. `None` until the next record is counted.
+    complete_since: Option<Timestamp>,
+    /// By their start.
+    parts: BTreeMap<Timestamp, Counts>,
+    slices: Slices,
+    /// The start of the part in which each user was last active, by half of the random ID.
+    last_active: BTreeMap<u64, Timestamp>,
+}
+
+/// The times of a period that ends now.
+struct Window {
+    /// The start of the period before.
+    previous: Timestamp,
+    start: Timestamp,
+    /// The start of each part, oldest first.
+    parts: Vec<Timestamp>,
+    now: Timestamp,
 }
 
 /// The maximum number of results in memory. The one that was not requested for the longest time is dropped first.
@@ -91,8 +117,8 @@ const AT_ONCE: usize = 10_000;
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request waits. Then the count continues in the background.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
-/// The maximum number of addresses in one part: an attacker who guesses passwords may use very many.
-const MAX_ADDRESSES: usize = 1_000;
+/// The maximum number of IP addresses, and of applications, in one part: an attacker who guesses passwords may use very many.
+const MAX_KEYS: usize = 1_000;
 const SHOWN_ADDRESSES: usize = 10;
 
 /// The actions that add a user.
@@ -118,45 +144,43 @@ const API_KEY: &str = "API key";
 const UNKNOWN: &str = "unknown";
 
 impl Period {
-    /// The length of the period, the number of parts, and the minimum length of a part.
-    const fn lengths(self) -> (Lifetime, usize, Lifetime) {
-        const HOUR: u64 = 3_600;
-        let (long, parts, part) = match self {
-            Self::Day => (24 * HOUR, 24, HOUR),
-            Self::Month => (30 * 24 * HOUR, 30, 24 * HOUR),
-            // The parts are months, which differ in length. Steps of one day reach each of them.
-            Self::Year => (366 * 24 * HOUR, 12, 24 * HOUR),
-        };
-        (Lifetime::from_secs(long), parts, Lifetime::from_secs(part))
-    }
-
-    /// The prefix that all times in one part have: `2026-12-24T15`, `2026-12-24` or `2026-12`.
-    fn part_of(self, at: Timestamp) -> String {
-        let length = match self {
-            Self::Day => 13,
-            Self::Month => 10,
-            Self::Year => 7,
-        };
-        rfc3339(LogTime(at.0)).chars().take(length).collect()
-    }
-
-    /// The parts up to now, each with its start.
-    fn parts(self, now: Timestamp) -> BTreeMap<String, Timestamp> {
-        let (long, parts, part) = self.lengths();
-        let (mut at, mut found) = (Timestamp(now.0.saturating_sub(long.0)), BTreeSet::new());
-        while at < now {
-            found.insert(self.part_of(at));
-            at = at.plus(part);
+    const fn parts(self) -> usize {
+        match self {
+            Self::Day => 24,
+            Self::Month => 30,
+            Self::Year => 12,
         }
-        found.insert(self.part_of(now));
-        let newest = found.into_iter().rev().take(parts);
-        let rest = match self {
-            Self::Day => ":00:00",
-            Self::Month => "T00:00:00",
-            Self::Year => "-01T00:00:00",
-        };
-        let beginning = |part: &str| moment(&format!("{part}{rest}"), 0).map(|at| Timestamp(at.0));
-        newest.filter_map(|part| Some((part.clone(), beginning(&part)?))).collect()
+    }
+
+    /// How exactly the previous period is cut off.
+    const fn slice(self) -> Lifetime {
+        Lifetime::from_secs(match self {
+            Self::Day => 300,
+            Self::Month => 3_600,
+            Self::Year => 86_400,
+        })
+    }
+
+    /// The start of the hour, day or month that contains this time.
+    fn start_of(self, at: Timestamp) -> Timestamp {
+        let rounded = |seconds: u64| Timestamp(at.0 - at.0 % Lifetime::from_secs(seconds).0);
+        match self {
+            Self::Day => rounded(3_600),
+            Self::Month => rounded(86_400),
+            Self::Year => {
+                let month: String = rfc3339(LogTime(at.0)).chars().take(7).collect();
+                moment(&format!("{month}-01T00:00:00"), 0).map_or(at, |start| Timestamp(start.0))
+            }
+        }
+    }
+
+    fn window(self, now: Timestamp) -> Window {
+        let before = |start: &Timestamp| Some(self.start_of(Timestamp(start.0.checked_sub(1)?)));
+        let mut starts = std::iter::successors(Some(self.start_of(now)), before);
+        let mut parts: Vec<Timestamp> = starts.by_ref().take(self.parts()).collect();
+        parts.reverse();
+        let start = parts.first().copied().unwrap_or(now);
+        Window { previous: starts.take(self.parts()).last().unwrap_or(start), start, parts, now }
     }
 }
 
@@ -173,6 +197,7 @@ impl Counts {
         for (all, one) in [
             (&mut self.sign_ins, &other.sign_ins),
             (&mut self.refused, &other.refused),
+            (&mut self.applications, &other.applications),
             (&mut self.addresses, &other.addresses),
         ] {
             for (name, count) in one {
@@ -201,7 +226,7 @@ pub fn shares(sign_ins: &BTreeMap<String, u64>) -> [u64; 3] {
         sign_ins.iter().filter(|(method, _)| is_meant(method)).map(|(_, count)| count).sum::<u64>()
     };
     [
-        count(&|method| method != API_KEY && method != UNKNOWN),
+        count(&is_by_person),
         count(&|method| SECOND_FACTORS.contains(&method)),
         count(&|method| PASSKEYS.contains(&method)),
     ]
@@ -245,12 +270,12 @@ impl App {
         deadline: Instant,
     ) -> Result<Statistics, Failure> {
         let (account, now) = (permit.account(), self.now(permit.rows()));
-        let (parts, counter) = (period.parts(now), self.statistics.of(account, period));
+        let (window, counter) = (period.window(now), self.statistics.of(account, period));
         let until = deadline.min(Instant::now() + ANSWER_TIMEOUT);
         // A long count is in progress. Waiting for it would slow every page, and seldom see its end.
         let is_busy = counter.counted().is_behind && counter.turn.try_lock().is_err();
         if !is_busy && let Ok(turn) = timeout_at(until, Arc::clone(&counter.turn).lock_owned()).await {
-            let since = parts.values().min().copied().unwrap_or(now);
+            let since = window.previous;
             let (app, counter) = (Arc::clone(self), Arc::clone(&counter));
             let counting = tokio::spawn(async move {
                 let counted = app.count(account, period, &counter, since).await;
@@ -261,7 +286,7 @@ impl App {
                 counted.map_err(|_| Failure::Internal("counting sign-ins panicked"))??;
             }
         }
-        Ok(counter.counted().shown(&parts))
+        Ok(counter.counted().shown(&window))
     }
 
     /// Counts all new records.
@@ -286,9 +311,20 @@ impl App {
                 page(records, &head, &wanted, (Order::OldestFirst, after), AT_ONCE)
             });
             let (records, reached) = match reading.await {
-                Ok(found) => (found.records, found.next.unwrap_or(head.sequence)),
+                Ok(found) => {
+                    if after.is_none()
+                        && found.records.first().is_none_or(|first| first.sequence > head.first)
+                    {
+                        // The log has older records, so it covers both periods.
+                        counter.counted().complete_since = Some(since);
+                    }
+                    (found.records, found.next.unwrap_or(head.sequence))
+                }
                 // Records that no node has any more are skipped.
-                Err(Failure::RecordsLost { last, .. }) => (Vec::new(), last),
+                Err(Failure::RecordsLost { last, .. }) => {
+                    counter.counted().complete_since = None;
+                    (Vec::new(), last)
+                }
                 Err(failure) => return Err(failure),
             };
             drop(rows);
@@ -300,32 +336,82 @@ impl App {
 
 impl Counted {
     fn add(&mut self, period: Period, records: &[AuditRecord], reached: u64, is_behind: bool) {
+        let parts = self.parts.len();
         for record in records {
             self.until = record.at;
-            let part = period.part_of(record.at);
-            if self.parts.last_key_value().is_none_or(|(newest, _)| *newest < part) {
-                self.active.clear();
-            }
-            let (counts, active) = (self.parts.entry(part).or_default(), &mut self.active);
-            count_one(counts, active, record);
+            self.complete_since.get_or_insert(record.at);
+            self.count_one(period, record);
+        }
+        if self.parts.len() > parts && !is_behind {
+            let oldest = period.window(self.until).previous;
+            self.last_active.retain(|_, part| *part >= oldest);
         }
         (self.after, self.is_behind) = (Some(reached), is_behind);
     }
 
-    /// The statistics of the requested parts. Drops older parts.
-    fn shown(&mut self, wanted: &BTreeMap<String, Timestamp>) -> Statistics {
-        let mut until = self.until;
-        if let Some((oldest, beginning)) = wanted.first_key_value() {
-            self.parts.retain(|part, _| part >= oldest);
-            // The count starts with the first part.
-            until = until.max(*beginning);
+    fn count_one(&mut self, period: Period, record: &AuditRecord) {
+        let part = period.start_of(record.at);
+        let (counts, slice) =
+            (self.parts.entry(part).or_default(), self.slices.at(record.at, period.slice()));
+        // `wrong password; locked`
+        let why = record.detail.split(';').next().filter(|why| !why.is_empty()).unwrap_or(UNKNOWN);
+        match record.action.as_str() {
+            "session.open" => {
+                increment(&mut counts.sign_ins, why);
+                slice.totals.sign_ins += 1;
+                slice.totals.by_people += u64::from(is_by_person(why));
+                slice.totals.with_mfa += u64::from(SECOND_FACTORS.contains(&why));
+            }
+            "session.refuse" | "factor.refuse" => {
+                increment(&mut counts.refused, why);
+                slice.totals.failed += 1;
+                if let Some(address) = &record.origin.address {
+                    increment(&mut counts.addresses, address);
+                }
+            }
+            // `client/… session/… of user/…`
+            "client.sign-in" => {
+                let client = record.target.strip_prefix("client/").and_then(|rest| rest.split(' ').next());
+                increment(&mut counts.applications, client.unwrap_or(UNKNOWN));
+            }
+            "session.refresh" => {}
+            // This record follows the one that its detail names, and the user must count once.
+            "user.create" if !record.detail.is_empty() => return,
+            action if NEW_USERS.contains(&action) && record.target.starts_with("user/") => {
+                counts.new_users += 1;
+                slice.totals.new_users += 1;
+                return;
+            }
+            _ => return,
         }
-        let counts = |part: &String| self.parts.get(part).cloned().unwrap_or_default();
-        let parts: Vec<_> = wanted.iter().map(|(part, beginning)| (*beginning, counts(part))).collect();
+        // `session/… of user/…`
+        let user = record.target.rsplit_once("user/").and_then(|(_, id)| id.parse::<UserId>().ok());
+        if let Some(user) = user.filter(|_| record.success) {
+            let before = self.last_active.insert(user.uuid().as_u64_pair().0, part);
+            if before != Some(part) {
+                counts.active_users += 1;
+                slice.add_user(before);
+            }
+        }
+    }
+
+    /// The statistics of the window. Drops what is older.
+    fn shown(&mut self, window: &Window) -> Statistics {
+        let Window { previous, start, now, .. } = *window;
+        self.parts.retain(|part, _| *part >= start);
+        self.slices.drop_before(previous);
+        let counts = |part: &Timestamp| (*part, self.parts.get(part).cloned().unwrap_or_default());
+        let is_counting = self.is_behind || self.after.is_none();
+        // The current period is not over, so the whole previous one would always look larger.
+        let same_point = start.min(previous.plus(Lifetime(now.0.saturating_sub(start.0))));
+        let is_comparable = !is_counting && self.complete_since.is_some_and(|since| since <= previous);
         let mut statistics = Statistics {
-            parts,
+            parts: window.parts.iter().map(counts).collect(),
             addresses: Vec::new(),
-            counted_until: Some(until).filter(|_| self.is_behind || self.after.is_none()),
+            counted_until: is_counting.then(|| self.until.max(start)),
+            totals: self.slices.sum(start, Timestamp(u64::MAX)),
+            previous: is_comparable.then(|| self.slices.sum(previous, same_point)),
+            begins_at: self.complete_since.filter(|since| *since > start),
         };
         let mut addresses: Vec<_> = statistics.sum().addresses.into_iter().collect();
         addresses.sort_by(|(one, of_one), (other, of_other)| of_other.cmp(of_one).then(one.cmp(other)));
@@ -335,108 +421,14 @@ impl Counted {
     }
 }
 
-fn count_one(counts: &mut Counts, active: &mut BTreeSet<u64>, record: &AuditRecord) {
-    // `wrong password; locked`
-    let why = record.detail.split(';').next().unwrap_or_default();
-    let named = || if why.is_empty() { UNKNOWN.to_owned() } else { why.to_owned() };
-    match record.action.as_str() {
-        "session.open" => *counts.sign_ins.entry(named()).or_default() += 1,
-        "session.refuse" | "factor.refuse" => {
-            *counts.refused.entry(named()).or_default() += 1;
-            if let Some(address) = &record.origin.address
-                && (counts.addresses.len() < MAX_ADDRESSES || counts.addresses.contains_key(address))
-            {
-                *counts.addresses.entry(address.clone()).or_default() += 1;
-            }
-        }
-        "session.refresh" => {}
-        // This record follows the one that its detail names, and the user must count once.
-        "user.create" if !record.detail.is_empty() => return,
-        action if NEW_USERS.contains(&action) && record.target.starts_with("user/") => {
-            counts.new_users += 1;
-            return;
-        }
-        _ => return,
-    }
-    // `session/… of user/…`
-    let user = record.target.rsplit_once("user/").and_then(|(_, id)| id.parse::<UserId>().ok());
-    if let Some(user) = user.filter(|_| record.success)
-        && active.insert(user.uuid().as_u64_pair().0)
-    {
-        counts.active_users += 1;
+fn increment(counts: &mut BTreeMap<String, u64>, key: &str) {
+    if let Some(count) = counts.get_mut(key) {
+        *count += 1;
+    } else if counts.len() < MAX_KEYS {
+        counts.insert(key.to_owned(), 1);
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::domain::{Actor, Origin};
-
-    fn at(text: &str) -> Timestamp {
-        Timestamp(moment(text, 0).unwrap().0)
-    }
-
-    fn record(time: &str, action: &str, target: &str, detail: &str) -> AuditRecord {
-        AuditRecord {
-            sequence: 1,
-            at: at(time),
-            revision: 1,
-            by: Actor::Anonymous,
-            origin: Origin { address: Some("198.51.100.7".to_owned()), agent: None },
-            action: action.to_owned(),
-            target: target.to_owned(),
-            success: !action.ends_with("refuse"),
-            detail: detail.to_owned(),
-            count: 1,
-            previous: [0; 32],
-            hash: [0; 32],
-        }
-    }
-
-    #[test]
-    fn a_period_has_all_its_parts() {
-        for (period, now, count, first, last) in [
-            (Period::Day, "2026-03-01T00:30:00", 24, "2026-02-28T01:00:00", "2026-03-01T00:00:00"),
-            (Period::Month, "2026-03-01T12:00:00", 30, "2026-01-31T00:00:00", "2026-03-01T00:00:00"),
-            (Period::Year, "2026-03-31T12:00:00", 12, "2025-04-01T00:00:00", "2026-03-01T00:00:00"),
-            (Period::Year, "2025-01-01T00:00:00", 12, "2024-02-01T00:00:00", "2025-01-01T00:00:00"),
-        ] {
-            let parts: Vec<Timestamp> = period.parts(at(now)).into_values().collect();
-            assert_eq!((parts.len(), parts[0], parts[count - 1]), (count, at(first), at(last)), "{period:?}");
-        }
-    }
-
-    #[test]
-    fn each_part_counts_its_users_once() {
-        let [ann, ben] = [1, 2].map(|n: u128| format!("user/{}", uuid::Uuid::from_u128(n << 64)));
-        let session = |user: &str| format!("session/{} of {user}", uuid::Uuid::from_u128(9));
-        let records = [
-            record("2026-03-01T10:00:00", "invitation.accept", &ann, ""),
-            record("2026-03-01T10:00:00", "user.create", &ann, "invitation.accept"),
-            record("2026-03-01T10:01:00", "session.open", &session(&ann), "password"),
-            record("2026-03-01T11:00:00", "session.refresh", &session(&ann), ""),
-            record("2026-03-01T12:00:00", "session.refuse", &ben, "wrong password; locked"),
-            record("2026-03-02T10:00:00", "session.open", &session(&ann), "passkey"),
-            record("2026-03-02T10:00:01", "session.open", &session(&ben), ""),
-            record("2026-03-02T10:00:02", "role.assign", "role/ops to user/x", ""),
-        ];
-        let (mut counted, period) = (Counted::default(), Period::Month);
-        let now = at("2026-03-02T11:00:00");
-        assert_eq!(counted.shown(&period.parts(now)).counted_until, Some(at("2026-02-01T00:00:00")));
-        counted.add(period, &records[..5], 5, true);
-        assert_eq!(counted.shown(&period.parts(now)).counted_until, Some(at("2026-03-01T12:00:00")));
-        counted.add(period, &records[5..], 8, false);
-        let statistics = counted.shown(&period.parts(now));
-        let [.., (_, first), (_, second)] = &statistics.parts[..] else { panic!("two days") };
-        let told = |counts: &Counts| {
-            [counts.all_sign_ins(), counts.all_refused(), counts.active_users, counts.new_users]
-        };
-        assert_eq!((told(first), told(second)), ([1, 1, 1, 1], [2, 0, 2, 0]));
-        assert_eq!(statistics.addresses, [("198.51.100.7".to_owned(), 1)]);
-        assert_eq!(first.refused.keys().collect::<Vec<_>>(), ["wrong password"]);
-        assert_eq!((shares(&statistics.sum().sign_ins), statistics.counted_until), ([2, 1, 1], None));
-        // Old parts are dropped.
-        let later = counted.shown(&period.parts(at("2026-04-20T00:00:00")));
-        assert_eq!(later.sum(), Counts::default());
-    }
+fn is_by_person(method: &str) -> bool {
+    method != API_KEY && method != UNKNOWN
 }
