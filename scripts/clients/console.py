@@ -306,7 +306,7 @@ def see_activity(visitor: Visitor) -> None:
     """See what a user did."""
     visitor.find(READER, READER)
     visitor.press("Activity", "link", "main")
-    visitor.is_told("Second factor confirmed")
+    visitor.is_told("confirmed an authenticator app")
 
 
 def export(visitor: Visitor) -> None:
@@ -314,7 +314,7 @@ def export(visitor: Visitor) -> None:
     visitor.press("Audit log", "link", "nav.side")
     visitor.clicks += 1
     with visitor.page.expect_download() as download:
-        visitor.activate(visitor.page.get_by_role("link", name="Export as CSV"))
+        visitor.activate(visitor.page.get_by_role("link", name="Export CSV"))
     expect("user.create" in download.value.path().read_text(encoding="utf-8"), "the file has no records")
 
 

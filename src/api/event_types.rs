@@ -5,16 +5,12 @@ use crate::domain::Label;
 use crate::domain::webhook::TEST;
 use crate::http::problem::Problem;
 
-/// Events that every webhook gets, and actions of the cluster that the console has no text for.
-const OTHERS: [&str; 5] = ["gap", "reset", TEST, "cluster.recover", "cluster.restore"];
-/// The beginnings of the actions in the log `checks`, whose records are no events.
-const CHECKS: [&str; 3] = ["check.", "audit.read", "token.introspect"];
+/// Events that every webhook gets.
+const OTHERS: [&str; 3] = ["gap", "reset", TEST];
 
 /// Rejects the first type that matches no event. The `stored` types of a webhook may be sent back.
 pub(super) fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Problem> {
-    let events = || {
-        labels::actions().filter(|action| !CHECKS.iter().any(|check| action.starts_with(check))).chain(OTHERS)
-    };
+    let events = || labels::actions().filter(|action| !labels::is_check(action)).chain(OTHERS);
     let exists = |text: &str| match text.strip_suffix('*') {
         Some(beginning) => events().any(|action| action.starts_with(beginning)),
         None => events().any(|action| action == text),
@@ -22,7 +18,7 @@ pub(super) fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Proble
     let mut new = types.iter().filter(|one| !stored.contains(one)).map(Label::as_str);
     let Some(unknown) = new.find(|text| !exists(text)) else { return Ok(()) };
     let problem = |detail: String| Problem::bad_request("invalid_value", detail).with("field", "types");
-    if CHECKS.iter().any(|check| unknown.starts_with(check)) {
+    if labels::is_check(unknown) {
         return Err(problem(format!(
             "`{unknown}` is in the log of permission checks, which webhooks do not receive."
         )));

@@ -12,6 +12,7 @@ mod input;
 mod invitations;
 mod mail;
 mod me;
+mod overview;
 mod roles;
 mod services;
 mod settings;

@@ -245,7 +245,7 @@ async fn the_overview_shows_the_last_changes_of_a_quiet_account() {
     let account = Account::open(&own).await;
     account.role(&own, "clerk", &["orders:read"]).await;
     let mut ada = Visitor::enter(&own, &account, &account.email).await;
-    ada.get("").await.says("Role created");
+    ada.get("").await.says("created the role");
     release_all(&own.nodes[0], AccountId::parse(&account.id).unwrap()).await;
-    ada.get("").await.says("Role created");
+    ada.get("").await.says("created the role");
 }

@@ -9,6 +9,7 @@ mod applications;
 mod assets;
 pub(super) mod audit;
 mod bulk;
+mod calendar;
 mod check;
 mod cluster;
 mod csv;

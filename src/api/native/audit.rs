@@ -367,6 +367,7 @@ impl Filters<'_> {
             until: self.until,
             about: self.about.map(str::to_owned),
             address: self.address.map(address),
+            involves: None,
         })
     }
 }

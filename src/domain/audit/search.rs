@@ -98,6 +98,8 @@ pub struct Wanted {
     pub about: Option<String>,
     /// The IP address of the client.
     pub address: Option<String>,
+    /// A principal that is the actor, or is named in the target. Sign-ins name the user only in the target.
+    pub involves: Option<Principal>,
 }
 
 /// An exact text, or a prefix.
@@ -255,6 +257,10 @@ impl Wanted {
             && self.success.is_none_or(|success| success == record.success)
             && self.about.as_ref().is_none_or(|id| names(&record.target, id))
             && self.address.as_ref().is_none_or(|address| record.origin.address.as_ref() == Some(address))
+            && self.involves.is_none_or(|one| {
+                matches!(record.by, Actor::SignedIn { principal, .. } if principal == one)
+                    || names(&record.target, &one.id())
+            })
     }
 }
 

@@ -80,7 +80,7 @@ fn blocks_are_read_as_they_were_written() {
 /// Readers of an audit trail look up the actions on that page.
 #[test]
 fn the_page_on_the_audit_log_lists_all_actions() {
-    let page = include_str!("../../../docs/administer/audit-log.md");
+    let page = include_str!("../../../docs/reference/audit-events.md");
     for action in all_actions() {
         let (name, _) = described(&action, &Reply::Done);
         // Names without a dot belong to actions that contain other actions with records of their own.

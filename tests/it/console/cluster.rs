@@ -121,7 +121,7 @@ async fn what_an_operator_orders_stands_in_the_log_with_name_and_reason() {
 
     let log = visitor.send("GET", &format!("{HOME}/audit?action=operator.order"), &[]).await;
     let log = log.says(&reason.replace('<', "&#60;").replace('>', "&#62;")).says(&account.email);
-    log.says("renew the certificate of node/2");
+    log.says("asked to renew the certificate of node 2");
 }
 
 #[tokio::test]

@@ -30,7 +30,7 @@ async fn forms_trim_what_a_copy_adds_except_around_passwords() {
         .await
         .is(400);
     assert!(rejected.text("detail").contains("ASCII letters"), "{}", rejected.json);
-    ada.get("/audit").await.says("From (UTC)").says("to (UTC)");
+    ada.get("/audit").await.says("From (UTC)").says("To (UTC)");
 }
 
 #[tokio::test]

@@ -32,9 +32,12 @@ async fn sign_ins_are_counted_as_they_happen_on_every_node() {
         assert!(all("new_users") == 2 && all("active_users") >= 2, "{now}");
     }
 
-    let page = ada.get("/statistics").await.says("sign-ins within 30 days").says("wrong password");
-    let page = page.says("<svg viewBox").says("href=\"?period=year\"");
-    assert!(!page.text.contains("still being counted"), "{}", page.text);
+    let page = ada.get("/statistics").await.says("Sign-ins per day").says("Wrong password");
+    let page = page.says(" 1 failed</title>").says("Password only").says("href=\"?period=year\"");
+    // A new account has nothing to compare with, and no rows for the days before it.
+    let page = page.says("The audit log starts on");
+    assert!(!page.text.contains("<em") && page.text.matches("<tr><td").count() <= 2, "{}", page.text);
+    assert!(!page.text.contains("Counting sign-ins"), "{}", page.text);
     for (period, parts) in [("day", 24), ("month", 30), ("year", 12)] {
         let table = ada.get(&format!("/statistics/export?period={period}")).await;
         let table = table.says("refused: wrong password");
@@ -42,7 +45,8 @@ async fn sign_ins_are_counted_as_they_happen_on_every_node() {
     }
     account.ask(&world, 0, "GET", "/statistics?period=week").await.is(400);
     // The overview does not wait until all are counted.
-    let is_told = async || ada.get("").await.text.contains("Refused: 1.").then_some(());
+    let tile = "Failed sign-ins</span><p><strong>1</strong>";
+    let is_told = async || ada.get("").await.text.contains(tile).then_some(());
     eventually("the overview has them too", is_told).await;
 }
 

@@ -129,7 +129,7 @@ async fn who_waits_for_approval_is_counted_and_listed() {
     let joan = world.post(0, account.at("/register")).json(&body).await.is(201).text("id");
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let list = "/users?state=waiting";
-    admin.get("").await.says("1 person waits").says(list);
+    admin.get("").await.says("1 user is waiting for approval").says(list);
     admin.get(list).await.says("1–1 of 1").says(&format!("users/{joan}\""));
 }
 

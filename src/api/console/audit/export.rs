@@ -1,4 +1,6 @@
 //! Exports the audit log as a file. Sends it in parts while it is read, so that it can have any length.
+//!
+//! CSV is for people, and has the current names. JSON Lines has the records unchanged, so that they can be verified.
 
 use std::io;
 use std::sync::Arc;
@@ -10,6 +12,9 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout};
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
+use super::Sentence;
+use super::names::{Name, Names};
+use super::query::AuditQuery;
 use crate::api::Answer;
 use crate::api::console::csv;
 use crate::api::console::page::Page;
@@ -57,7 +62,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn export(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadAudit>()?;
-    let (ExportQuery { format }, query) = (page.call.query()?, page.call.query::<super::AuditQuery>()?);
+    let (ExportQuery { format }, query) = (page.call.query()?, page.call.query::<AuditQuery>()?);
     let filter = query.filter(page)?;
     let (account, trail) = (permit.account(), query.trail());
     let reading = page.begin_long_read()?;
@@ -87,7 +92,7 @@ impl Export {
         if let Err(error) = written
             && self.to.send(Err(error)).await.is_ok()
         {
-            tracing::warn!(account = %self.chain.account, "an export of the audit log was given up");
+            tracing::warn!(account = %self.chain.account, "an export of the audit log was aborted");
         }
     }
 
@@ -106,7 +111,7 @@ impl Export {
             if last.is_none() {
                 text = self.beginning(&head)?;
             } else if after.is_some_and(|after| after + 1 < head.first) {
-                return Err(io::Error::other("old records have ended meanwhile"));
+                return Err(io::Error::other("old records have expired meanwhile"));
             }
             let end = *last.get_or_insert(head.sequence);
             let (filter, at) = (self.filter.clone(), (Order::OldestFirst, after));
@@ -123,10 +128,12 @@ impl Export {
                 }
                 Err(failure) => return Err(io::Error::other(failure)),
             };
-            drop(rows);
+            let names = Names::new(&rows, account, caller.principal()).map_err(io::Error::other)?;
             for record in found.records.into_iter().filter(|record| record.sequence <= end) {
-                text += &self.line(record)?;
+                text += &self.line(record, &names)?;
             }
+            drop(names);
+            drop(rows);
             let is_gone = !text.is_empty() && timeout(SLOWEST, self.to.send(Ok(text.into()))).await?.is_err();
             // If no record matches a filter, nothing is sent, and no error shows that the client has disconnected.
             if is_gone || self.to.is_closed() {
@@ -155,9 +162,12 @@ impl Export {
         }
     }
 
-    fn line(&self, record: AuditRecord) -> io::Result<String> {
+    fn line(&self, record: AuditRecord, names: &Names<'_>) -> io::Result<String> {
         match self.format {
-            Format::Csv => Ok(row(&RecordView::new(record))),
+            Format::Csv => {
+                let sentence = Sentence::new(names, &record).map_err(io::Error::other)?;
+                Ok(row(&RecordView::new(record), &sentence))
+            }
             Format::Jsonl if self.is_whole() => json(&RecordView::whole(self.chain, record)),
             Format::Jsonl => json(&RecordView::new(record)),
         }
@@ -172,12 +182,28 @@ impl Export {
     }
 }
 
-const COLUMNS: [&str; 13] = [
-    "sequence", "at", "by", "action", "target", "success", "detail", "address", "agent", "session", "count",
-    "revision", "hash",
+/// Scripts may read columns by position, so new ones go at the end.
+const COLUMNS: [&str; 17] = [
+    "sequence",
+    "at",
+    "by",
+    "action",
+    "target",
+    "success",
+    "detail",
+    "address",
+    "agent",
+    "session",
+    "count",
+    "revision",
+    "hash",
+    "actor_name",
+    "actor_login",
+    "target_names",
+    "description",
 ];
 
-fn row(record: &RecordView) -> String {
+fn row(record: &RecordView, sentence: &Sentence) -> String {
     let [sequence, count, revision] =
         [record.sequence, record.count.into(), record.revision].map(|number| number.to_string());
     csv::line([
@@ -194,7 +220,21 @@ fn row(record: &RecordView) -> String {
         &count,
         &revision,
         &record.hash,
+        &sentence.actor.label(),
+        &sentence.actor.login,
+        &sentence.targets.iter().map(with_login).collect::<Vec<_>>().join(", "),
+        &sentence.text(),
     ])
+}
+
+/// Two users may have the same name.
+fn with_login(name: &Name) -> String {
+    let label = name.label();
+    if name.login.is_empty() || name.text.as_ref() == Some(&name.login) {
+        label
+    } else {
+        format!("{label} <{}>", name.login)
+    }
 }
 
 fn json(line: &impl Serialize) -> io::Result<String> {

@@ -4,18 +4,19 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::labels;
+use super::event::{Change, changes};
+use super::names::{self, Name};
+use super::{Sentence, labels};
 use crate::api::Answer;
+use crate::api::console::calendar::Date;
 use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::Names;
 use crate::api::console::numbers::grouped;
 use crate::api::console::page::Page;
-use crate::api::console::time::Moment;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{RecordView, TrailName};
 use crate::domain::authority::permission;
 use crate::domain::user::{self, UserStatus};
-use crate::domain::{AccountId, Actor, Principal, Rejection, RoleName, audit, membership, role, service};
+use crate::domain::{AccountId, Principal, Rejection, RoleName, audit, membership, role, service};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
@@ -23,12 +24,15 @@ use crate::http::problem::Problem;
 struct Record {
     frame: Frame,
     what: String,
-    at: Moment,
+    sentence: Sentence,
+    at: Date,
     number: String,
     /// The record as the API shows it.
     shown: RecordView,
-    /// The name of the principal, if known, and the address of its page.
-    who: Option<(String, Option<String>)>,
+    /// Each name with the URL of its page.
+    actor: (String, Option<String>),
+    targets: Vec<(String, Option<String>)>,
+    changes: Vec<Change>,
     list: String,
     before: Option<String>,
     after: Option<String>,
@@ -63,7 +67,7 @@ pub(super) async fn record(page: &Page<'_>, sequence: &str) -> Answer {
     let trail = page.call.query::<RecordQuery>()?.trail.unwrap_or_default();
     let (rows, account) = (permit.rows(), permit.account());
     let head = audit::head(rows, account, trail.into())?;
-    let missing = || Problem::not_found("There is no such record, or it is kept no longer.");
+    let missing = || Problem::not_found("There is no such event, or it has expired.");
     let sequence: u64 = sequence.parse().map_err(|_| missing())?;
     if head.first == 0 || !(head.first..=head.sequence).contains(&sequence) {
         return Err(missing());
@@ -75,21 +79,20 @@ pub(super) async fn record(page: &Page<'_>, sequence: &str) -> Answer {
     let list = format!("/console/{account}/audit");
     let query = if trail == TrailName::Checks { "?trail=checks" } else { "" };
     let url_of = |sequence: u64| format!("{list}/{sequence}{query}");
-    let who = match &found.by {
-        Actor::SignedIn { principal, .. } => {
-            let somebody = Names::new(page)?.of(principal)?;
-            Some((somebody.name, somebody.page))
-        }
-        Actor::Anonymous | Actor::System | Actor::KeyHolder(_) => None,
-    };
+    let names = super::names(page)?;
+    let sentence = Sentence::new(&names, &found)?;
+    let linked = |name: &Name| (name.label(), names.page_of(name));
     let what = labels::done(&found.action).to_owned();
     let then = as_it_was(page, &found.target, found.revision)?;
     let template = Record {
         frame: Frame::new(page, Section::Audit, what.clone())?,
         what,
-        at: Moment::new(found.at, page.now()),
+        at: Date::new(found.at),
         number: grouped(sequence),
-        who,
+        actor: linked(&sentence.actor),
+        targets: sentence.targets.iter().map(linked).collect(),
+        changes: changes(&found),
+        sentence,
         before: (sequence > head.first).then(|| url_of(sequence - 1)),
         after: (sequence < head.sequence).then(|| url_of(sequence + 1)),
         is_too_old: then.is_none(),
@@ -131,7 +134,7 @@ impl Compared {
 impl Target {
     /// The last principal in a target, or else the role.
     fn of(target: &str) -> Option<Self> {
-        let principal = target.split(' ').filter_map(super::principal).next_back();
+        let principal = target.split(' ').filter_map(names::principal).next_back();
         let role = || RoleName::parse(target.strip_prefix("role/")?.split([' ', ',']).next()?).ok();
         principal.map(Self::Principal).or_else(|| role().map(Self::Role))
     }
@@ -150,14 +153,14 @@ impl Target {
             Self::Principal(principal @ Principal::User(id)) => {
                 let user = user::find(rows, account, *id)?.map(|row| row.value);
                 let status = user.as_ref().map(|user| match user.status {
-                    UserStatus::Active => "enabled",
+                    UserStatus::Active => "active",
                     UserStatus::Disabled => "disabled",
                     UserStatus::Deleted => "deleted",
                 });
                 let user = user.as_ref();
                 vec![
-                    ("User name", listed(user.and_then(|user| user.name.as_ref()))),
-                    ("E-mail address", listed(user.and_then(|user| user.email.as_ref()))),
+                    ("Username", listed(user.and_then(|user| user.name.as_ref()))),
+                    ("Email address", listed(user.and_then(|user| user.email.as_ref()))),
                     ("First name", listed(user.and_then(|user| user.first_name.as_ref()))),
                     ("Last name", listed(user.and_then(|user| user.last_name.as_ref()))),
                     ("Status", listed(status)),
@@ -166,7 +169,7 @@ impl Target {
             }
             Self::Principal(principal @ Principal::Service(id)) => {
                 let service = service::find(rows, account, *id)?.map(|row| row.value);
-                let status = |is_active: bool| if is_active { "enabled" } else { "disabled" };
+                let status = |is_active: bool| if is_active { "active" } else { "disabled" };
                 vec![
                     ("Name", listed(service.as_ref().map(|service| &service.name))),
                     ("Status", listed(service.as_ref().map(|service| status(service.is_active)))),

@@ -110,7 +110,7 @@ pub(super) async fn verify(page: &Page<'_>) -> Answer {
     // The header also works without JavaScript.
     let next = outcome.rest.as_ref().map(|(.., next)| HeaderValue::from_str(&format!("0; url={next}")));
     let template = Verified {
-        frame: Frame::new(page, Section::Audit, "Verify the audit log")?,
+        frame: Frame::new(page, Section::Audit, "Verify integrity")?,
         list: format!("/console/{account}/audit"),
         is_checks: trail == TrailName::Checks,
         first: grouped(head.first),
@@ -127,7 +127,7 @@ pub(super) async fn verify(page: &Page<'_>) -> Answer {
     Ok(response)
 }
 
-fn count(head: &AuditHead) -> u64 {
+pub(super) fn count(head: &AuditHead) -> u64 {
     if head.first == 0 { 0 } else { head.sequence - head.first + 1 }
 }
 

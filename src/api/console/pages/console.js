@@ -42,7 +42,7 @@ const showTimes = (root) => {
 // Tells users of screen readers what a list contains now. An open dialog has its own element for that, which is the
 // last.
 const tell = (list) => {
-  const rows = `Rows: ${list.querySelectorAll("tbody tr, .list > li").length}.`;
+  const rows = `Rows: ${list.querySelectorAll("tbody tr, .list > :is(li, details)").length}.`;
   const said = [list.querySelector(".empty")?.textContent ?? rows, list.querySelector(".pager span")?.textContent];
   [...document.querySelectorAll("[data-told]")].at(-1).textContent = said.join(" ");
 };

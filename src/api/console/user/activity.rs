@@ -5,24 +5,22 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::About;
-use crate::api::console::audit::labels::done;
+use crate::api::console::audit::{self as log_page, Sentence};
 use crate::api::console::members::Names;
 use crate::api::console::time::Moment;
 use crate::app::Permit;
 use crate::app::permit::ReadAudit;
-use crate::domain::audit::search::{By, Found, NotHere, Order, Pattern, Records, Wanted, page};
+use crate::domain::audit::search::{Found, NotHere, Order, Pattern, Records, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::session::Session;
 use crate::domain::{Actor, Lifetime, Origin, Principal, Timestamp};
 use crate::http::problem::Problem;
 
-/// An audit record as text.
+/// An audit record in a list.
 pub(super) struct Act {
     pub(super) at: Moment,
-    pub(super) what: String,
-    pub(super) is_refused: bool,
-    /// The name of the principal, if it is not the user.
-    pub(super) by: Option<String>,
+    pub(super) sentence: Sentence,
+    pub(super) sequence: u64,
     pub(super) address: Option<String>,
 }
 
@@ -31,7 +29,7 @@ pub(super) struct Act {
 struct Newest<'r>(&'r mut dyn Records);
 
 /// The maximum number of records that one search reads.
-const ROOM: u64 = 1_000;
+const ROOM: u64 = 2_000;
 /// The number of records on the page of the user, which links to the rest.
 const SHOWN: usize = 10;
 /// The number of records on a page of the rest.
@@ -41,56 +39,52 @@ const WITH_ORIGIN: usize = 10;
 /// How long to wait for the records. The page is useful without them.
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The newest records of the user's actions and of actions on the user.
+/// The newest records of the user's actions and of actions on the user, as sentences.
 pub(super) async fn of(
     about: &About<'_>,
     log: &Permit<ReadAudit>,
     deadline: Instant,
 ) -> Result<Vec<Act>, Problem> {
-    let found = read(about, log, whole(about), Order::NewestFirst, SHOWN, deadline).await?;
-    merged(found, SHOWN).records.into_iter().map(|record| Act::new(about, record)).collect()
+    let records = records(about, log, deadline).await?;
+    let names = log_page::names(about.page)?;
+    let act = |record: AuditRecord| {
+        Ok(Act {
+            at: about.moment(record.at),
+            sentence: Sentence::new(&names, &record)?,
+            sequence: record.sequence,
+            address: record.origin.address,
+        })
+    };
+    records.into_iter().map(act).collect()
 }
 
-/// A page of all these records, also of those in files: starts after the record `after`, and returns where the next page starts.
-pub(super) async fn behind(
+/// The same records as they are stored.
+pub(super) async fn records(
+    about: &About<'_>,
+    log: &Permit<ReadAudit>,
+    deadline: Instant,
+) -> Result<Vec<AuditRecord>, Problem> {
+    let found = read(about, log, vec![involving(about)], Order::NewestFirst, SHOWN, deadline).await?;
+    Ok(found.into_iter().flat_map(|found| found.records).collect())
+}
+
+/// A page of all these records, also of those in files. It starts after the record `after`.
+pub(super) async fn records_behind(
     about: &About<'_>,
     log: &Permit<ReadAudit>,
     after: Option<u64>,
     deadline: Instant,
-) -> Result<(Vec<Act>, Option<u64>), Problem> {
-    let (rows, account, filter) = (log.rows(), log.account(), whole(about));
+) -> Result<Found, Problem> {
+    let (rows, account, filter) = (log.rows(), log.account(), involving(about));
     let (head, at) = (audit::head(rows, account, Trail::Acts)?, (Order::NewestFirst, after));
     let reading = about.page.app.read_trail(rows, account, Trail::Acts, deadline, move |records| {
-        let mut found = Vec::new();
-        for filter in &filter {
-            found.push(page(records, &head, filter, at, PAGE)?);
-        }
-        Ok(found)
+        page(records, &head, &filter, at, PAGE)
     });
-    let Found { records, next } = merged(reading.await?, PAGE);
-    Ok((records.into_iter().map(|record| Act::new(about, record)).collect::<Result<_, _>>()?, next))
+    Ok(reading.await?)
 }
 
-/// The searches for the user's actions, and for actions on the user.
-fn whole(about: &About<'_>) -> Vec<Wanted> {
-    let by = Some(By::Principals(vec![about.principal()]));
-    vec![
-        Wanted { by, ..Wanted::default() },
-        Wanted { about: Some(about.user.id.to_string()), ..Wanted::default() },
-    ]
-}
-
-/// Merges the newest records of several searches, down to the record that all searches have reached.
-fn merged(found: Vec<Found>, most: usize) -> Found {
-    let reached = found.iter().filter_map(|found| found.next).max();
-    let mut records: Vec<AuditRecord> = found.into_iter().flat_map(|found| found.records).collect();
-    records.retain(|record| reached.is_none_or(|reached| reached <= record.sequence));
-    records.sort_by_key(|record| std::cmp::Reverse(record.sequence));
-    records.dedup_by_key(|record| record.sequence);
-    let is_cut = records.len() > most;
-    records.truncate(most);
-    let next = if is_cut { records.last().map(|record| record.sequence) } else { reached };
-    Found { records, next }
+fn involving(about: &About<'_>) -> Wanted {
+    Wanted { involves: Some(about.principal()), ..Wanted::default() }
 }
 
 /// The origins of the sessions, in their order. The list ends after the first [`WITH_ORIGIN`].
@@ -157,78 +151,16 @@ impl Records for Newest<'_> {
     }
 }
 
-impl Act {
-    fn new(about: &About<'_>, record: AuditRecord) -> Result<Self, Problem> {
-        let own = about.principal();
-        let is_own = matches!(&record.by, Actor::SignedIn { principal, .. } if *principal == own);
-        let is_named = !is_own && record.by != Actor::Anonymous;
-        let by = if is_named { Some(name_of(about, &record.by)?) } else { None };
-        Ok(Self {
-            at: about.moment(record.at),
-            what: describe(&record),
-            is_refused: !record.success,
-            by,
-            address: record.origin.address,
-        })
-    }
-}
-
 /// The name of the principal who acted.
 pub(super) fn name_of(about: &About<'_>, actor: &Actor) -> Result<String, Problem> {
     Ok(match actor {
         Actor::SignedIn { principal, .. } => name_of_principal(about, principal)?,
-        Actor::Anonymous => "somebody who was not signed in".to_owned(),
-        Actor::System => "the cluster".to_owned(),
-        Actor::KeyHolder(_) => "the key of the account".to_owned(),
+        Actor::Anonymous => "someone who was not signed in".to_owned(),
+        Actor::System => "the system".to_owned(),
+        Actor::KeyHolder(_) => "the account key".to_owned(),
     })
 }
 
 pub(super) fn name_of_principal(about: &About<'_>, principal: &Principal) -> Result<String, Problem> {
     Ok(Names::new(about.page)?.of(principal)?.name)
-}
-
-/// The text of a record, such as `Role given: ops`.
-fn describe(record: &AuditRecord) -> String {
-    let role = record.target.strip_prefix("role/").and_then(|target| target.split(' ').next());
-    let more = [role.unwrap_or_default(), record.detail.as_str()];
-    let more = more.into_iter().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(", ");
-    let what = done(&record.action);
-    if more.is_empty() { what.to_owned() } else { format!("{what}: {more}") }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn found(sequences: &[u64], next: Option<u64>) -> Found {
-        let record = |sequence: &u64| AuditRecord {
-            sequence: *sequence,
-            at: Timestamp(0),
-            revision: 0,
-            by: Actor::System,
-            origin: Origin::default(),
-            action: String::new(),
-            target: String::new(),
-            success: true,
-            detail: String::new(),
-            count: 1,
-            previous: [0; 32],
-            hash: [0; 32],
-        };
-        Found { records: sequences.iter().map(record).collect(), next }
-    }
-
-    #[test]
-    fn no_record_is_left_out_or_shown_twice_where_one_search_has_come_further() {
-        for (one, other, most, shown, next) in [
-            (found(&[90, 60, 40], Some(40)), found(&[95, 90, 70], Some(70)), 9, vec![95, 90, 70], Some(70)),
-            (found(&[60, 40], Some(40)), found(&[], None), 9, vec![60, 40], Some(40)),
-            (found(&[60, 40], None), found(&[50], None), 9, vec![60, 50, 40], None),
-            (found(&[60, 40], None), found(&[50], None), 2, vec![60, 50], Some(50)),
-        ] {
-            let merged = merged(vec![one, other], most);
-            let sequences: Vec<u64> = merged.records.iter().map(|record| record.sequence).collect();
-            assert_eq!((sequences, merged.next), (shown, next));
-        }
-    }
 }

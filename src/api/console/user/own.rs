@@ -4,16 +4,21 @@
 use askama::Template;
 use serde::Deserialize;
 
-use super::activity::{self, Act};
+use super::activity;
 use super::parts::{Devices, Factors, Profile, Sessions};
 use super::removal::Leaving;
 use super::{About, edit};
+use crate::api::console::audit::labels;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::leaving::schedule;
 use crate::api::console::members::called;
 use crate::api::console::page::{Page, page};
+use crate::api::console::time::Moment;
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadAudit;
+use crate::domain::Actor;
+use crate::domain::audit::AuditRecord;
+use crate::domain::audit::search::Found;
 use crate::domain::mail::link::{self, Purpose};
 use crate::domain::mail::{self};
 use crate::domain::openid::consent;
@@ -64,6 +69,16 @@ struct ActivityPage {
     next: Option<u64>,
 }
 
+/// An audit record as text.
+struct Act {
+    at: Moment,
+    what: String,
+    is_refused: bool,
+    /// The name of the actor, if it is not the user.
+    by: Option<String>,
+    address: Option<String>,
+}
+
 #[derive(Deserialize)]
 struct Cursor {
     after: Option<u64>,
@@ -79,7 +94,7 @@ async fn own_page(page: &Page<'_>) -> Answer {
     let (rows, account, user) = (about.permit.rows(), about.permit.account(), about.user.id);
     let (log, deadline) = (about.permit_for::<ReadAudit>()?, page.deadline);
     let activity = match &log {
-        Some(log) => activity::of(&about, log, deadline).await?,
+        Some(log) => acts(&about, activity::records(&about, log, deadline).await?)?,
         None => Vec::new(),
     };
     let applications = consent::connected(rows, account, user, about.now)?;
@@ -110,6 +125,21 @@ async fn own_page(page: &Page<'_>) -> Answer {
     Ok(response)
 }
 
+fn acts(about: &About<'_>, records: Vec<AuditRecord>) -> Result<Vec<Act>, Problem> {
+    let act = |record: AuditRecord| {
+        let is_own = matches!(record.by, Actor::SignedIn { principal, .. } if principal == about.principal());
+        let is_named = !is_own && record.by != Actor::Anonymous;
+        Ok(Act {
+            at: about.moment(record.at),
+            what: labels::done(&record.action).to_owned(),
+            is_refused: !record.success,
+            by: is_named.then(|| activity::name_of(about, &record.by)).transpose()?,
+            address: record.origin.address,
+        })
+    };
+    records.into_iter().map(act).collect()
+}
+
 /// Replaces the id of an administrator whose name the user may not read, and hides the addresses of all other users.
 fn for_user(mut activity: Vec<Act>) -> Vec<Act> {
     for act in &mut activity {
@@ -124,10 +154,11 @@ fn for_user(mut activity: Vec<Act>) -> Vec<Act> {
 
 async fn all_activity(page: &Page<'_>) -> Answer {
     let (about, Cursor { after }) = (About::new(page)?, page.call.query()?);
-    let (activity, next) = match about.permit_for::<ReadAudit>()? {
-        Some(log) => activity::behind(&about, &log, after, page.deadline).await?,
-        None => (Vec::new(), None),
+    let Found { records, next } = match about.permit_for::<ReadAudit>()? {
+        Some(log) => activity::records_behind(&about, &log, after, page.deadline).await?,
+        None => Found::default(),
     };
+    let activity = acts(&about, records)?;
     let frame = Frame::new(page, Section::Me, "My activity")?;
     page.show(&ActivityPage { frame, activity: for_user(activity), next })
 }
@@ -153,7 +184,6 @@ async fn change(page: &Page<'_>, action: Action, message: &str) -> Answer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::api::console::time::Moment;
     use crate::domain::Timestamp;
 
     #[test]

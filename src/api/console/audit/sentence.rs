@@ -1,0 +1,262 @@
+//! Turns an audit record into a sentence with names: "Ben Novak added Amara Okafor to the group On-call".
+
+#[cfg(test)]
+mod tests;
+
+use askama::Template;
+use askama::filters::HtmlSafe;
+
+use super::names::{Kind, Name, Named, Names, capitalized};
+use super::{labels, phrases};
+use crate::domain::Rejection;
+use crate::domain::audit::AuditRecord;
+use crate::domain::audit::search::things;
+
+/// A record for people. In a template, it renders as HTML with the names in bold.
+#[derive(Template)]
+#[template(path = "sentence.html", config = "src/api/console/pages/askama.toml")]
+pub(in crate::api::console) struct Sentence {
+    parts: Vec<Part>,
+    pub(in crate::api::console) icon: &'static str,
+    pub(in crate::api::console) is_failure: bool,
+    pub(in crate::api::console) actor: Name,
+    pub(in crate::api::console) targets: Vec<Name>,
+}
+
+impl HtmlSafe for Sentence {}
+
+struct Part {
+    text: String,
+    is_name: bool,
+}
+
+/// The values of the placeholders in a phrase.
+struct Values<'r> {
+    record: &'r AuditRecord,
+    named: &'r Named,
+}
+
+/// The most names in a list. The rest are counted.
+const LISTED: usize = 3;
+/// Words of targets that only connect other words, or stand for nothing in particular.
+const FILLERS: [&str; 6] = ["for", "of", "may", "nobody", "all", "..."];
+
+impl Sentence {
+    pub(in crate::api::console) fn new(names: &Names<'_>, record: &AuditRecord) -> Result<Self, Rejection> {
+        Ok(Self::compose(record, names.of_record(record)?))
+    }
+
+    fn compose(record: &AuditRecord, named: Named) -> Self {
+        let values = Values { record, named: &named };
+        let (phrase, states_failure) = phrases::of(record).unwrap_or_default();
+        let mut alternatives = phrase.split(" | ").filter(|phrase| !phrase.is_empty());
+        let filled = alternatives.find_map(|phrase| values.fill(phrase));
+        let mut parts = filled.unwrap_or_else(|| {
+            // The record is from a newer release, or its target has another form.
+            let mut parts = values.name(&named.actor, false);
+            parts.push(plain(format!(": {}", labels::done(&record.action))));
+            parts
+        });
+        if !record.success && !states_failure {
+            parts.insert(0, plain("Failed: "));
+        }
+        if let Some(first) = parts.first_mut().filter(|part| !part.is_name) {
+            first.text = capitalized(&first.text);
+        }
+        let is_failure = states_failure || !record.success;
+        let icon = match (is_failure, record.detail.ends_with("locked")) {
+            (true, true) => "lock",
+            (true, false) if record.success => "alert",
+            (true, false) => "ban",
+            (false, _) => labels::icon(&record.action),
+        };
+        Self { parts, icon, is_failure, actor: named.actor, targets: named.targets }
+    }
+
+    /// The sentence without markup.
+    pub(in crate::api::console) fn text(&self) -> String {
+        self.parts.iter().map(|part| part.text.as_str()).collect()
+    }
+}
+
+impl Values<'_> {
+    /// `None` if a placeholder has no value.
+    fn fill(&self, phrase: &str) -> Option<Vec<Part>> {
+        let mut parts = Vec::new();
+        for (index, piece) in phrase.split(['{', '}']).enumerate().filter(|(_, piece)| !piece.is_empty()) {
+            if index % 2 == 0 {
+                parts.push(plain(piece));
+            } else {
+                parts.extend(self.value(piece)?);
+            }
+        }
+        Some(parts)
+    }
+
+    fn value(&self, placeholder: &str) -> Option<Vec<Part>> {
+        let Named { actor, targets, .. } = self.named;
+        let (placeholder, has_noun) =
+            placeholder.strip_prefix("the ").map_or((placeholder, false), |rest| (rest, true));
+        let list = |is_meant: &dyn Fn(&Name) -> bool| {
+            self.list(&targets.iter().filter(|name| is_meant(name)).collect::<Vec<_>>(), has_noun)
+        };
+        match placeholder {
+            "actor" => Some(self.name(actor, false)),
+            "user" => list(&Name::is_principal),
+            "other" => list(&|name| name.is_principal() && name.id != actor.id),
+            "client" => list(&|name| name.kind == Kind::Client),
+            "group" => list(&|name| name.kind == Kind::Group),
+            "role" => list(&|name| name.kind == Kind::Role),
+            "webhook" => list(&|name| name.kind == Kind::Webhook),
+            "node" => list(&|name| name.kind == Kind::Node),
+            "recipient" => list(&|name| name.kind == Kind::Recipient && name.text.is_some()),
+            _ => match self.quoted(placeholder) {
+                Some(text) => Some(vec![Part { text, is_name: true }]),
+                None => self.words(placeholder).map(|text| vec![plain(text)]),
+            }
+            .filter(|parts| parts.iter().all(|part| !part.text.is_empty())),
+        }
+    }
+
+    /// Values from the record that stand out like names.
+    fn quoted(&self, placeholder: &str) -> Option<String> {
+        let target = self.record.target.as_str();
+        match placeholder {
+            "target" => Some(target.to_owned()),
+            "value" => {
+                let is_value = |word: &&str| Kind::of_word(word).is_none() && !FILLERS.contains(word);
+                Some(target.split(' ').filter(is_value).collect::<Vec<_>>().join(" "))
+            }
+            // `GET /v1/… iam:users:read`
+            "permission" => target.split(' ').nth(2).filter(|word| word.contains(':')).map(str::to_owned),
+            "number" => target.split_once('/').map(|(_, number)| number.to_owned()),
+            "template" => {
+                let (kind, language) = target.strip_prefix("mail-text/")?.split_once('/')?;
+                Some(format!("{} ({language})", kind.replace(['_', '-'], " ")))
+            }
+            _ => None,
+        }
+    }
+
+    fn words(&self, placeholder: &str) -> Option<String> {
+        let AuditRecord { target, detail, .. } = self.record;
+        Some(match placeholder {
+            "method" => phrases::method(detail)?.1.to_owned(),
+            "reason" => phrases::reason(detail).to_owned(),
+            "factor" => self.named.factor.unwrap_or("an MFA method").to_owned(),
+            "browsers" if target.contains("device/") => "a remembered browser".to_owned(),
+            "browsers" => "all remembered browsers".to_owned(),
+            "emails" => match things(target).filter(|word| word.starts_with("mail/")).count() {
+                1 => "an email".to_owned(),
+                count if self.is_cut() => format!("more than {count} emails"),
+                count => format!("{count} emails"),
+            },
+            "fields" => fields(detail),
+            "topic" => topic(&self.record.action, detail)?.to_owned(),
+            "order" => {
+                let name = |word: &str| {
+                    let (_, id) = Kind::of_word(word)?;
+                    self.named.targets.iter().find(|name| name.id == id).map(Name::label)
+                };
+                let words = target.split(' ').map(|word| name(word).unwrap_or_else(|| word.to_owned()));
+                words.collect::<Vec<_>>().join(" ")
+            }
+            _ => return None,
+        })
+    }
+
+    /// Whether the target names only the first objects of a longer list.
+    fn is_cut(&self) -> bool {
+        self.record.target.contains(",...")
+    }
+
+    /// `A, B and C`, or `A, B and 5 others`.
+    fn list(&self, names: &[&Name], has_noun: bool) -> Option<Vec<Part>> {
+        let (first, rest) = names.split_first()?;
+        if rest.is_empty() {
+            return Some(self.name(first, has_noun));
+        }
+        let mut parts = Vec::new();
+        if has_noun {
+            parts.push(plain(format!("the {}s ", first.kind.noun())));
+        }
+        let shown = if names.len() > LISTED { LISTED - 1 } else { names.len() };
+        for (index, name) in names.iter().take(shown).enumerate() {
+            if index > 0 {
+                parts.push(plain(if index + 1 == names.len() { " and " } else { ", " }));
+            }
+            parts.extend(self.name(name, false));
+        }
+        if shown < names.len() {
+            let more = if self.is_cut() { "more than " } else { "" };
+            parts.push(plain(format!(" and {more}{} others", names.len() - shown)));
+        }
+        Some(parts)
+    }
+
+    fn name(&self, name: &Name, has_noun: bool) -> Vec<Part> {
+        let (action, noun) = (self.record.action.as_str(), name.kind.noun());
+        let article = if name.kind == Kind::Client { "an" } else { "a" };
+        // "Deleted a deleted group" would say it twice.
+        let says_deleted = has_noun && action.ends_with("delete");
+        let Some(text) = &name.text else {
+            return vec![plain(match name.kind {
+                Kind::Anonymous => noun.to_owned(),
+                Kind::System | Kind::AccountKey => format!("the {noun}"),
+                _ if name.is_deleted && says_deleted => format!("{article} {noun}"),
+                // Anybody can send any client ID.
+                _ if name.is_deleted && action.starts_with("client.refuse") => format!("an unknown {noun}"),
+                _ if name.is_deleted && has_noun && action.ends_with(".create") => {
+                    format!("{article} {noun} (since deleted)")
+                }
+                _ if name.is_deleted => format!("a deleted {noun}"),
+                Kind::User | Kind::Service | Kind::Subject => format!("{noun} {}", name.short_id()),
+                Kind::Client | Kind::Group | Kind::Role | Kind::Webhook | Kind::Recipient | Kind::Node => {
+                    format!("{article} {noun}")
+                }
+            })];
+        };
+        let before = has_noun.then(|| plain(format!("the {noun} ")));
+        let after = (name.is_deleted && !says_deleted).then(|| plain(" (deleted)"));
+        before.into_iter().chain([Part { text: text.clone(), is_name: true }]).chain(after).collect()
+    }
+}
+
+fn plain(text: impl Into<String>) -> Part {
+    Part { text: text.into(), is_name: false }
+}
+
+/// The changed fields of a user, if they are few.
+fn fields(detail: &str) -> String {
+    let names = detail.split(", ").filter_map(|field| match field {
+        "name" => Some("username"),
+        "email" => Some("email address"),
+        "first_name" => Some("first name"),
+        "last_name" => Some("last name"),
+        "email_verified" if field == detail => Some("email verification status"),
+        _ => None,
+    });
+    let names: Vec<&str> = names.collect();
+    if (1..=2).contains(&names.len()) { names.join(" and ") } else { "profile".to_owned() }
+}
+
+/// The subject of changed settings, if all have the same.
+fn topic(action: &str, detail: &str) -> Option<&'static str> {
+    const TOPICS: [(&str, &str); 8] = [
+        ("second_factor", "MFA settings"),
+        ("remember_days", "MFA settings"),
+        ("lockout.", "lockout settings"),
+        ("passwords", "password policy"),
+        ("retention.", "retention of the audit log"),
+        ("registration", "registration settings"),
+        ("brand.", "branding"),
+        ("language", "default language"),
+    ];
+    let of =
+        |change: &str| TOPICS.iter().find(|(prefix, _)| change.starts_with(prefix)).map(|(_, topic)| *topic);
+    let mut topics = detail.split(", ").filter(|change| change.contains(": ")).map(of);
+    let first = topics.next()??;
+    // In the OIDC settings, `registration` is about applications.
+    let is_about_clients = action == "openid-settings.update" && first == "registration settings";
+    (!is_about_clients && topics.all(|topic| topic == Some(first))).then_some(first)
+}

@@ -1,0 +1,265 @@
+//! Every action has a sentence, and `docs/reference/audit-events.md` lists them all.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use uuid::Uuid;
+
+use super::*;
+use crate::domain::{Actor, Origin, Principal, SessionId, Timestamp, UserId};
+
+/// The sections of the reference, each with the prefixes of its actions. The first match decides.
+const SECTIONS: [(&str, &[&str]); 11] = [
+    ("Sign-ins and sessions", &["session.", "sign-in-", "denied"]),
+    ("Users and invitations", &["user.", "invitation.", "registration.", "password-", "email."]),
+    ("MFA", &["factor", "recovery-codes.", "device."]),
+    ("Groups and roles", &["group.", "role."]),
+    ("Service accounts", &["service-account.", "api-key."]),
+    ("Applications", &["client", "consent."]),
+    ("Emails and webhooks", &["mail.", "mail-text.", "support-address.", "test-mail.", "webhook"]),
+    ("Account", &["account.", "settings.", "signing-key.", "openid-key.", "openid-settings.", "audit."]),
+    ("Accounts of a client key", &["account-key.", "user-key."]),
+    ("Cluster and operators", &[""]),
+    ("Permission checks and queries", &[]),
+];
+
+/// Prefixes of actions, each with the form of its target. The first match decides.
+#[rustfmt::skip]
+const TARGETS: &[(&[&str], &str)] = &[
+    (&["account.restore-rows", "account.begin-", "account.abandon-"], "restore/ID"),
+    (&["account.restore", "backup.", "user.restore-all"], "backup/ID"),
+    (&["account.update"], "slug fernway"),
+    (&["api-key."], "service-account/ID/KEY"),
+    (&["audit.read"], "acts"),
+    (&["certificate.issue"], "node/2 certificate/ID"),
+    (&["certificate.", "node.demote", "node.promote", "node.re"], "node/2"),
+    (&["check.membership"], "role/editor of subject/amara"),
+    (&["check.permission"], "docs:write for user/ID"),
+    (&["check.user-key", "user-key."], "subject/amara/KEY"),
+    (&["check.who-can"], "docs:write"),
+    (&["check.workflow-who"], "docs:write,docs:publish"),
+    (&["check.workflow"], "docs:write,docs:publish for user/ID"),
+    (&["client.decide-device"], "allowed"),
+    (&["client.sign-in"], "client/ID session/ID of user/ID"),
+    (&["client.open-session"], "client/ID session/ID of service-account/ID"),
+    (&["client.end-on-reuse", "client.notice-failed"], "client/ID session/ID"),
+    (&["client.refuse-redirect"], "client/ID URI"),
+    (&["client.void-tokens", "session.end-on-reuse"], "session/ID"),
+    (&["client-secret."], "client/ID secret/ID"),
+    (&["consent.give"], "client/ID openid,email"),
+    (&["client.", "consent."], "client/ID"),
+    (&["cluster.raise-level"], "level/6"),
+    (&["cluster.recover", "cluster.restore"], "cluster"),
+    (&["cluster.reseal"], "authority"),
+    (&["cluster.set-up"], "Fernway"),
+    (&["denied"], "METHOD ROUTE iam:users:write"),
+    (&["device."], "user/ID device/ID"),
+    (&["factor.reset", "factor.refuse"], "user/ID"),
+    (&["factor.", "recovery-codes."], "user/ID factor/ID"),
+    (&["group.add-", "group.remove-", "group.set-"], "group/ID user/ID"),
+    (&["group."], "group/ID"),
+    (&["invitation.withdraw"], "invitation/ID"),
+    (&["join-token.", "node.admit"], "join-token/ID"),
+    (&["list.roles"], "all"),
+    (&["list.user-", "list.memberships"], "subject/amara"),
+    (&["mail.settle"], "mail/ID sent"),
+    (&["mail.retry"], "mail/ID"),
+    (&["mail-server.set"], "smtps://smtp.example.com"),
+    (&["mail-text."], "mail-text/invitation/en"),
+    (&["openid-base."], "https://id.example.com"),
+    (&["openid-key.reseal"], "openid-key/ID"),
+    (&["operator.order"], "remove node/2"),
+    (&["operator.set"], "user/ID may operate"),
+    (&["password-reset.request", "registration.", "sign-in-code."], "login/HASH"),
+    (&["read.settings", "settings."], "settings"),
+    (&["role.assign", "role.set"], "role/editor to user/ID"),
+    (&["role.unassign"], "role/editor from user/ID"),
+    (&["role.grant", "role.withdraw"], "role/editor docs:write"),
+    (&["role.", "user.invite", "list.permissions"], "role/editor"),
+    (&["service-account."], "service-account/ID"),
+    (&["session.open", "session.refresh"], "session/ID of user/ID"),
+    (&["session.end-all", "session.challenge", "session.refuse"], "user/ID"),
+    (&["session."], "session/ID"),
+    (&["sign-up."], "accounts closed, key accounts closed"),
+    (&["signing-key."], "signing-key/ID"),
+    (&["webhook.create"], "webhook/ID at HOST"),
+    (&["webhook.replay"], "webhook/ID records 1 to 9"),
+    (&["webhook"], "webhook/ID"),
+    (&["user.", "account.create", "email.", "factor-code.", "invitation.", "operator.", "password-", "sign-in-link.", "token."], "user/ID"),
+];
+
+const BY_SYSTEM: [&str; 11] = [
+    "account.clear-up",
+    "backup.",
+    "certificate.",
+    "client.forget-",
+    "cluster.",
+    "join-token.",
+    "mail-server.",
+    "node.",
+    "openid-base.",
+    "openid-key.add",
+    "webhook.disable",
+];
+const BY_ANYONE: [&str; 4] = ["account-key.recover", "password-reset.", "registration.", "sign-in-code."];
+
+fn record(action: &str, target: &str, detail: &str) -> AuditRecord {
+    let (user, session) = (UserId::new(Uuid::nil()), SessionId::new(Uuid::nil()));
+    let mut record = AuditRecord {
+        sequence: 1,
+        at: Timestamp(0),
+        revision: 1,
+        by: Actor::SignedIn { principal: Principal::User(user), session },
+        origin: Origin::default(),
+        action: action.to_owned(),
+        target: target.to_owned(),
+        success: true,
+        detail: detail.to_owned(),
+        count: 1,
+        previous: [0; 32],
+        hash: [0; 32],
+    };
+    record.success = phrases::of(&record).is_none_or(|(_, is_failure)| !is_failure);
+    record
+}
+
+fn example(action: &str) -> AuditRecord {
+    let found = TARGETS.iter().find(|(prefixes, _)| prefixes.iter().any(|prefix| action.starts_with(prefix)));
+    let detail = match action {
+        "session.open" => "passkey",
+        "session.refuse" => "wrong password",
+        "user.update" => "last_name",
+        _ => "",
+    };
+    record(action, found.map_or("", |(_, target)| target), detail)
+}
+
+fn known(kind: Kind, id: &str) -> Name {
+    let text = match kind {
+        Kind::User if id == "ben" => "Ben Novak".to_owned(),
+        Kind::User => "Amara Okafor".to_owned(),
+        Kind::Service => "terraform".to_owned(),
+        Kind::Client => "Grafana".to_owned(),
+        Kind::Group => "On-call".to_owned(),
+        Kind::Webhook => "hr.example.com".to_owned(),
+        Kind::Recipient => "elif@example.com".to_owned(),
+        Kind::Node => format!("node {id}"),
+        Kind::Subject | Kind::Role | Kind::System | Kind::AccountKey | Kind::Anonymous => id.to_owned(),
+    };
+    Name::new(kind, id).with(Some(text))
+}
+
+/// The sentence, with `name` in place of the lookup of targets.
+fn said(record: &AuditRecord, name: fn(Kind, &str) -> Name) -> Sentence {
+    let action = record.action.as_str();
+    let invited = (action == "user.invite").then(|| "mail/1-0".to_owned());
+    let words = invited.into_iter().chain(things(&record.target));
+    let targets = words.filter_map(|word| Kind::of_word(&word).map(|(kind, id)| name(kind, id))).collect();
+    let actor = if BY_SYSTEM.iter().any(|prefix| action.starts_with(prefix)) || action.ends_with(".reseal") {
+        Name::new(Kind::System, "system")
+    } else if BY_ANYONE.iter().any(|prefix| action.starts_with(prefix)) {
+        Name::new(Kind::Anonymous, "anonymous")
+    } else {
+        known(Kind::User, "ben")
+    };
+    Sentence::compose(record, Named { actor, targets, factor: Some("a passkey") })
+}
+
+fn gone(kind: Kind, id: &str) -> Name {
+    match kind {
+        Kind::Role => Name { is_deleted: true, ..known(kind, id) },
+        Kind::Node | Kind::Subject => known(kind, id),
+        Kind::User | Kind::Service | Kind::Client | Kind::Group | Kind::Webhook => {
+            Name::new(kind, id).with(None)
+        }
+        Kind::Recipient | Kind::System | Kind::AccountKey | Kind::Anonymous => Name::new(kind, id),
+    }
+}
+
+fn hidden(kind: Kind, id: &str) -> Name {
+    if matches!(kind, Kind::Role | Kind::Node | Kind::Subject) {
+        known(kind, id)
+    } else {
+        Name::new(kind, id)
+    }
+}
+
+#[test]
+fn every_action_has_a_sentence_also_if_it_failed_or_its_names_are_gone_or_hidden() {
+    for action in labels::actions() {
+        assert!(phrases::of(&example(action)).is_some(), "{action} has no phrase");
+        for (success, name) in
+            [true, false].into_iter().flat_map(|success| [known, gone, hidden].map(|name| (success, name)))
+        {
+            let sentence = said(&AuditRecord { success, ..example(action) }, name);
+            let text = sentence.text();
+            assert!(!text.ends_with(&format!(": {}", labels::done(action))), "no alternative fits: {text}");
+            let is_clean = !text.replace("://", "").contains(['/', '{', '}', '|']) && !text.contains("  ");
+            assert!(is_clean && text == text.trim() && !text.contains("nonymous"), "{action}: {text}");
+            assert!(success || sentence.is_failure, "{action}");
+        }
+    }
+}
+
+#[test]
+#[rustfmt::skip]
+fn sentences_say_what_happened() {
+    type Lookup = fn(Kind, &str) -> Name;
+    let cases: &[(&str, &str, &str, Lookup, &str)] = &[
+        ("group.add-member", "group/1 user/2", "", known, "Ben Novak added Amara Okafor to the group On-call"),
+        ("group.add-member", "group/1 user/2", "", gone, "Ben Novak added a deleted user to a deleted group"),
+        ("group.add-member", "group/1 user/3f2a91c0-77", "", hidden, "Ben Novak added user 3f2a91c0 to a group"),
+        ("group.create", "group/1", "", gone, "Ben Novak created a group (since deleted)"),
+        ("client.delete", "client/1", "", gone, "Ben Novak deleted an application"),
+        ("role.assign", "role/ops to user/2", "", gone, "Ben Novak assigned the role ops (deleted) to a deleted user"),
+        ("role.set", "role/a,b,c,d,... to user/2", "", known, "Ben Novak set the roles of Amara Okafor to a, b and more than 2 others"),
+        ("role.set", "role/ to user/2", "", known, "Ben Novak removed all roles from Amara Okafor"),
+        ("user.invite", "role/a role/b", "", known, "Ben Novak invited elif@example.com with the roles a and b"),
+        ("user.invite", "", "", gone, "Ben Novak sent an invitation"),
+        ("user.update", "user/ben", "email, email_verified", known, "Ben Novak changed their email address"),
+        ("session.refuse", "login/ab12", "unknown user", known, "A sign-in failed: unknown user"),
+        ("session.refuse", "user/2", "wrong password; locked", known, "Amara Okafor was locked out after too many failed attempts"),
+        ("settings.update", "sign-in", "second_factor: not required -> required of all after 7 days", known, "Ben Novak changed the MFA settings"),
+        ("mail.settle", "mail/1-0 refused", "", known, "The SMTP server rejected an email to elif@example.com"),
+        ("mail.settle", "mail/1-0 sent,mail/1-1 sent", "", hidden, "The SMTP server accepted 2 emails"),
+        ("new.thing", "thing/1", "", known, "Ben Novak: new.thing"),
+    ];
+    for (action, target, detail, name, expected) in cases {
+        assert_eq!(said(&record(action, target, detail), *name).text(), *expected);
+    }
+}
+
+#[test]
+fn names_stay_text() {
+    let name = |kind: Kind, id: &str| Name::new(kind, id).with(Some("<i>{actor}".to_owned()));
+    let html = said(&example("user.unlock"), name).render().unwrap();
+    assert_eq!(html, "<b><bdi>Ben Novak</bdi></b> unlocked <b><bdi>&#60;i&#62;{actor}</bdi></b>");
+}
+
+#[test]
+fn the_reference_lists_all_actions() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/audit-events.md");
+    let page = std::fs::read_to_string(&path).unwrap();
+    let section_of = |action: &str| {
+        let found = SECTIONS
+            .iter()
+            .position(|(_, prefixes)| prefixes.iter().any(|prefix| action.starts_with(prefix)));
+        if labels::is_check(action) { Some(SECTIONS.len() - 1) } else { found }
+    };
+    let mut expected = page.split(&format!("\n## {}\n", SECTIONS[0].0)).next().unwrap().to_owned();
+    for (index, (title, _)) in SECTIONS.iter().enumerate() {
+        write!(expected, "\n## {title}\n\n| `action` | `target` | in the console |\n|---|---|---|\n")
+            .unwrap();
+        for action in labels::actions().filter(|action| section_of(action) == Some(index)) {
+            let record = example(action);
+            let target =
+                if record.target.is_empty() { String::new() } else { format!("`{}` ", record.target) };
+            writeln!(expected, "| `{action}` | {target}| {} |", said(&record, known).text()).unwrap();
+        }
+    }
+    if std::env::var_os("CONCLAVE_GOLDEN").is_some() {
+        std::fs::write(&path, &expected).unwrap();
+    } else {
+        assert!(page == expected, "out of date: CONCLAVE_GOLDEN=write cargo test --lib the_reference_lists");
+    }
+}

@@ -1,0 +1,203 @@
+//! "Needs attention": problems that an administrator can solve, the most urgent first.
+
+use conclave_cluster::state::View;
+
+use super::counted;
+use crate::api::console::calendar::Date;
+use crate::api::console::page::Page;
+use crate::app::Failure;
+use crate::app::user_list::State;
+use crate::domain::authority::permission;
+use crate::domain::mail::outbox::{self, MailState};
+use crate::domain::mail::{invitation, is_configured};
+use crate::domain::openid::{client, secret};
+use crate::domain::webhook::{self, WebhookStatus};
+use crate::domain::{AccountId, Lifetime, Rejection, Timestamp, factor, sign_in, user};
+use crate::http::problem::Problem;
+
+pub(super) struct Issue {
+    /// `bad`, `warn` or `info`.
+    pub(super) tone: &'static str,
+    pub(super) icon: &'static str,
+    pub(super) title: String,
+    pub(super) hint: String,
+    /// What follows `/console/{account}/`.
+    pub(super) path: String,
+    pub(super) button: &'static str,
+}
+
+/// Users who need an administrator.
+#[derive(Default)]
+struct People {
+    locked: usize,
+    waiting: usize,
+    without_mfa: usize,
+    /// Whether there may be more such users among those who were not checked.
+    is_part: bool,
+}
+
+/// The maximum number of users that are checked, so that the page is fast in large accounts too.
+const USERS: usize = 5_000;
+/// The same for applications, invitations and emails.
+const OTHERS: usize = 200;
+/// The most applications that get a line of their own.
+const SECRETS: usize = 3;
+const TWO_DAYS: Lifetime = Lifetime::from_secs(2 * 86_400);
+const WEEK: Lifetime = Lifetime::from_secs(7 * 86_400);
+const TWO_WEEKS: Lifetime = Lifetime::from_secs(14 * 86_400);
+
+pub(super) async fn issues(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
+    let (view, account, now) = (page.view, page.account, page.now());
+    let mut issues = Vec::new();
+    if page.holds(permission::READ_USERS)? {
+        let rows = view.clone();
+        let counting = tokio::task::spawn_blocking(move || People::count(&rows, account, now));
+        issues = counting.await.map_err(|_| Failure::Internal("counting users panicked"))??.issues();
+        issues.extend(invitations(view, account, now)?);
+        issues.extend(emails(view, account, now)?);
+    }
+    if page.holds(permission::READ_CLIENTS)? {
+        issues.extend(secrets(view, account, now)?);
+    }
+    if page.holds(permission::READ_WEBHOOKS)? {
+        issues.extend(webhooks(view, account)?);
+    }
+    issues.sort_by_key(|issue| ["bad", "warn", "info"].iter().position(|tone| *tone == issue.tone));
+    Ok(issues)
+}
+
+impl Issue {
+    fn new(tone: &'static str, icon: &'static str, title: String, hint: &str, path: &str) -> Self {
+        Self { tone, icon, title, hint: hint.to_owned(), path: path.to_owned(), button: "Review" }
+    }
+}
+
+impl People {
+    fn count(view: &View, account: AccountId, now: Timestamp) -> Result<Self, Rejection> {
+        let (policy, users) = (sign_in::of(view, account)?, user::list(view, account, None, USERS)?);
+        let mut people = Self { is_part: users.len() == USERS, ..Self::default() };
+        for user in users.into_iter().map(|row| row.value) {
+            if user.is_active() {
+                people.locked += usize::from(State::Locked.is_of(view, account, &user, now)?);
+                let needs_mfa =
+                    policy.demand.is_some() && sign_in::demanded_from(view, account, &user)?.is_some();
+                people.without_mfa += usize::from(needs_mfa && !factor::has_any(view, account, user.id)?);
+            } else if policy.needs_approval && State::Waiting.is_of(view, account, &user, now)? {
+                people.waiting += 1;
+            }
+        }
+        Ok(people)
+    }
+
+    fn issues(&self) -> Vec<Issue> {
+        let title = |count, one, many, rest| {
+            let at_least = if self.is_part { "At least " } else { "" };
+            (count > 0).then(|| format!("{at_least}{} {rest}", counted(count, one, many)))
+        };
+        let locked = title(self.locked, "user is", "users are", "locked out").map(|title| {
+            Issue::new("bad", "lock", title, "Too many wrong passwords or codes", "users?state=locked")
+        });
+        let waiting = title(self.waiting, "user is", "users are", "waiting for approval").map(|title| {
+            Issue::new("warn", "user", title, "They cannot sign in until then", "users?state=waiting")
+        });
+        let without_mfa = title(self.without_mfa, "user has", "users have", "no MFA").map(|title| {
+            Issue::new(
+                "warn",
+                "shield",
+                title,
+                "Your settings require it of them",
+                "users?factor=none&state=active",
+            )
+        });
+        [locked, waiting, without_mfa].into_iter().flatten().collect()
+    }
+}
+
+fn invitations(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issue>, Rejection> {
+    let all = invitation::list(view, account, None, OTHERS, now)?;
+    let count = all.iter().filter(|one| one.by.is_some() && one.expires_at < now.plus(TWO_DAYS)).count();
+    let title = format!("{} within 2 days", at_least(count, "invitation expires", "invitations expire"));
+    Ok((count > 0).then(|| Issue {
+        button: "Resend",
+        ..Issue::new("info", "mail", title, "Not accepted yet", "invitations")
+    }))
+}
+
+fn emails(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issue>, Rejection> {
+    if !is_configured(view)? {
+        return Ok(None);
+    }
+    let is_lost = |state: &MailState| match state {
+        MailState::Failed { at } | MailState::Expired { at } => now < at.plus(WEEK),
+        MailState::Queued { .. } | MailState::Sent { .. } | MailState::Shown { .. } => false,
+    };
+    let count = outbox::list(view, account, None, OTHERS)?.iter().filter(|mail| is_lost(&mail.state)).count();
+    let title = format!("{} not delivered", at_least(count, "email was", "emails were"));
+    Ok((count > 0)
+        .then(|| Issue::new("bad", "mail", title, "Rejected by the SMTP server, or expired", "mail")))
+}
+
+/// A count among the first [`OTHERS`].
+fn at_least(count: usize, one: &str, many: &str) -> String {
+    let text = counted(count, one, many);
+    if count == OTHERS { format!("At least {text}") } else { text }
+}
+
+/// Applications whose last secret expires soon, or has expired lately.
+fn secrets(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Issue>, Rejection> {
+    let mut expiring = Vec::new();
+    for client in client::list(view, account, None, OTHERS)?.into_iter().map(|row| row.value) {
+        let secrets = secret::list(view, account, &client.id)?;
+        let last = secrets.iter().map(|secret| secret.expires_at.unwrap_or(Timestamp(u64::MAX))).max();
+        let last =
+            last.filter(|at| client.is_enabled && *at < now.plus(TWO_WEEKS) && now < at.plus(TWO_WEEKS));
+        expiring.extend(last.map(|at| (at, client)));
+    }
+    expiring.sort_by_key(|(at, _)| *at);
+    let issue = |(at, client): (Timestamp, client::Client)| {
+        // The isolates keep the direction of the name from changing the sentence.
+        let (name, day) = (format!("\u{2068}{}\u{2069}", client.name), Date::new(at).day());
+        let (tone, title, hint) = if at <= now {
+            ("bad", format!("The secret of {name} has expired"), format!("It cannot get tokens since {day}"))
+        } else {
+            (
+                "warn",
+                format!("The secret of {name} expires on {day}"),
+                "After that, it cannot get tokens".to_owned(),
+            )
+        };
+        Issue {
+            button: "Rotate",
+            ..Issue::new(tone, "key", title, &hint, &format!("applications/{}", client.id))
+        }
+    };
+    Ok(expiring.into_iter().take(SECRETS).map(issue).collect())
+}
+
+fn webhooks(view: &View, account: AccountId) -> Result<Option<Issue>, Rejection> {
+    let mut count = 0;
+    for row in webhook::list(view, account)? {
+        let state = webhook::state(view, account, row.value.id)?;
+        let is_failing = state
+            .is_some_and(|state| state.status == WebhookStatus::Disabled || state.failing_since.is_some());
+        count += usize::from(is_failing);
+    }
+    let title = format!("{} failing", counted(count, "webhook is", "webhooks are"));
+    Ok((count > 0)
+        .then(|| Issue::new("bad", "bolt", title, "The endpoint does not accept events", "webhooks")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_count_among_some_of_the_users_is_a_lower_bound() {
+        let titles =
+            |people: People| people.issues().into_iter().map(|issue| issue.title).collect::<Vec<_>>();
+        let people = People { locked: 1, without_mfa: 1_200, ..People::default() };
+        assert_eq!(titles(people), ["1 user is locked out", "1,200 users have no MFA"]);
+        let people = People { waiting: 2, is_part: true, ..People::default() };
+        assert_eq!(titles(people), ["At least 2 users are waiting for approval"]);
+    }
+}

@@ -1,0 +1,95 @@
+//! Rankings: the applications, methods, reasons and IP addresses with the most sign-ins or failures.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::tile::share;
+use crate::api::console::audit::{self, capitalized, phrases};
+use crate::api::console::numbers::grouped;
+use crate::api::console::page::Page;
+use crate::api::reply;
+use crate::app::statistics::Statistics;
+use crate::domain::authority::permission;
+use crate::http::problem::Problem;
+use crate::http::query::encode;
+
+pub(super) struct Ranking {
+    pub(super) title: &'static str,
+    /// The color of the bars.
+    pub(super) class: &'static str,
+    /// A label and its URL.
+    pub(super) link: Option<(&'static str, String)>,
+    pub(super) ranks: Vec<Rank>,
+}
+
+pub(super) struct Rank {
+    pub(super) label: String,
+    pub(super) count: String,
+    pub(super) percent: u64,
+    pub(super) to: Option<String>,
+}
+
+const TOP: usize = 5;
+
+/// The rankings that have entries.
+pub(super) fn all(page: &Page<'_>, statistics: &Statistics) -> Result<Vec<Ranking>, Problem> {
+    let (sum, base) = (statistics.sum(), format!("/console/{}", page.account));
+    let since = statistics.parts.first().map(|(start, _)| reply::time(*start)).unwrap_or_default();
+    let failures = |name: &str, value: &str| {
+        format!("{base}/audit?{}", encode(&[(name, value), ("success", "false"), ("since", &since)]))
+    };
+    let names = audit::names(page)?;
+    let mut applications = ranks(sum.applications.clone(), sum.applications.values().sum(), TOP);
+    for rank in &mut applications {
+        if let Some(name) = names.of_word(&format!("client/{}", rank.label))? {
+            rank.label = name.label();
+        }
+    }
+    let mut addresses = ranks(statistics.addresses.iter().cloned(), sum.all_refused(), TOP);
+    for rank in &mut addresses {
+        rank.to = Some(failures("address", &rank.label));
+    }
+    let method = |detail: &str| phrases::method(detail).map_or("Unknown", |(label, _)| label).to_owned();
+    let reason = |detail: &str| capitalized(phrases::reason(detail));
+    let all_applications =
+        page.holds(permission::READ_CLIENTS)?.then(|| ("View all", format!("{base}/applications")));
+    let rankings = [
+        Ranking { title: "Top applications", class: "", link: all_applications, ranks: applications },
+        Ranking {
+            title: "Sign-in methods",
+            class: "",
+            link: None,
+            ranks: ranks(relabeled(&sum.sign_ins, method), sum.all_sign_ins(), usize::MAX),
+        },
+        Ranking {
+            title: "Why sign-ins failed",
+            class: "bad",
+            link: Some(("View events", failures("action", "session.refuse"))),
+            ranks: ranks(relabeled(&sum.refused, reason), sum.all_refused(), usize::MAX),
+        },
+        Ranking { title: "Failed sign-ins by IP address", class: "bad", link: None, ranks: addresses },
+    ];
+    Ok(rankings.into_iter().filter(|ranking| !ranking.ranks.is_empty()).collect())
+}
+
+/// Adds up the counts that get the same label.
+fn relabeled(counts: &BTreeMap<String, u64>, label: impl Fn(&str) -> String) -> BTreeMap<String, u64> {
+    let mut sums = BTreeMap::new();
+    for (key, count) in counts {
+        *sums.entry(label(key)).or_default() += count;
+    }
+    sums
+}
+
+/// The most frequent first.
+fn ranks(counts: impl IntoIterator<Item = (String, u64)>, total: u64, most: usize) -> Vec<Rank> {
+    let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
+    counts.sort_by_key(|(_, count)| Reverse(*count));
+    let rank = |(label, count)| Rank {
+        label,
+        count: grouped(count),
+        percent: share(count, total).unwrap_or_default(),
+        to: None,
+    };
+    counts.into_iter().take(most).map(rank).collect()
+}
