@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+prepare() { api DELETE users/me; }
