@@ -125,13 +125,12 @@ def use_script(visitor: Visitor) -> None:
             page.get_by_role("link", name=name, exact=True).click()
     page.set_viewport_size(DESK)
 
-    # A preview opens in another tab, and saves nothing.
+    # A preview opens in its frame, and saves nothing.
     visitor.open(f"{console}/mail")
-    visitor.press(re.compile("."), "link", "#texts td.name")
+    visitor.press(re.compile("."), "link", "#texts li")
     visitor.fill(subject="In better words")
-    with visitor.context.expect_page() as preview:
-        page.get_by_role("button", name="Preview", exact=True).click()
-    preview.value.close()
+    page.get_by_role("button", name="Preview", exact=True).click()
+    page.frame_locator("iframe.preview").get_by_role("heading", name="In better words").wait_for()
     asks = page.evaluate("!dispatchEvent(new Event('beforeunload', { cancelable: true }))")
     expect(bool(asks), "what was typed is lost without a question")
     visitor.press("Save")
@@ -329,8 +328,8 @@ def register_application(visitor: Visitor) -> None:
 
 def change_mail_text(visitor: Visitor) -> None:
     """Change the text of a mail."""
-    visitor.press("Mail", "link", "nav.side")
-    visitor.press(re.compile("."), "link", "#texts td.name")
+    visitor.press("Email", "link", "nav.side")
+    visitor.press(re.compile("."), "link", "#texts li")
     visitor.fill(subject="In our own words")
     visitor.press("Save")
     visitor.is_told("Undo")
@@ -373,7 +372,7 @@ def set_mail_server(visitor: Visitor) -> None:
     visitor.press("Email", "link", "main nav")
     visitor.fill(**{"from": "Acme <login@example.com>"})
     visitor.press("Save")
-    visitor.is_told("The mail server answers")
+    visitor.is_told("The connection to the SMTP server works")
 
 
 def add_node(visitor: Visitor) -> None:

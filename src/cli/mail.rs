@@ -1,9 +1,9 @@
-//! `conclave mail`: shows and sets the server that sends the cluster's mails.
+//! `conclave mail`: shows and sets the cluster's SMTP server.
 //!
-//! # Why the password is not an argument
-//! Every user of a machine can see command lines, and shells store them. The password is read from standard input or a file.
+//! # Why secrets are not arguments
+//! Every user of a machine can see command lines, and shells store them. Secrets are read from standard input or files.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, BufReader, Write};
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ use crate::secret::Secret;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum MailCliCommand {
-    /// Show the mail server and the delivery status of mails.
+    /// Show the SMTP server and the delivery status.
     Show {
         #[command(flatten)]
         place: PlaceArgs,
@@ -25,9 +25,9 @@ pub(super) enum MailCliCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Set the server that takes mails.
-    Set(SetArgs),
-    /// Remove the mail server. From then on, no mails are sent.
+    /// Set the SMTP server, and test the connection.
+    Set(Box<SetArgs>),
+    /// Remove the SMTP server, which disables email.
     Remove {
         #[command(flatten)]
         place: PlaceArgs,
@@ -38,30 +38,48 @@ pub(super) enum MailCliCommand {
 pub(super) struct SetArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// `smtps://mail.example.com`, `smtp://mail.example.com` (with STARTTLS), or for a server on this machine
-    /// `smtp+plain://localhost`.
+    /// `smtps://HOST` (TLS), `smtp://HOST` (STARTTLS), or without TLS: `smtp+private://HOST` for a relay in a private network,
+    /// `smtp+plain://localhost` for this machine.
     url: String,
-    /// Sender of the mails, for example `Example <login@example.com>`.
+    /// Sender of all emails, for example `Example <login@example.com>`.
     #[arg(long, value_name = "ADDRESS")]
     from: String,
-    /// User name at the mail server.
+    /// Username for SMTP authentication. With OAuth, the email address of the sending mailbox.
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Read the user's password from standard input, one line. If address and user stay the same, you can leave it out.
+    /// Read the password from standard input, one line. Omit it to keep the stored one for the same URL and username.
     #[arg(long, conflicts_with = "password_file")]
     password_stdin: bool,
-    /// Read the user's password from the first line of a file.
+    /// Read the password from the first line of a file.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// Address for replies.
+    /// Reply-To address.
     #[arg(long, value_name = "ADDRESS")]
     reply_to: Option<String>,
-    /// Mails a second, at most. 10 by default.
+    /// The most emails a second. Default: 10.
     #[arg(long, value_name = "NUMBER")]
     rate: Option<u32>,
+    /// OAuth token endpoint. With it, the cluster authenticates by XOAUTH2 instead of a password.
+    #[arg(long, value_name = "URL", requires = "oauth_client_id")]
+    oauth_token_url: Option<String>,
+    /// OAuth client ID.
+    #[arg(long, value_name = "ID", requires = "oauth_token_url")]
+    oauth_client_id: Option<String>,
+    /// Read the OAuth client secret from a file. Omit it to keep the stored one.
+    #[arg(long, value_name = "FILE", requires = "oauth_token_url")]
+    oauth_client_secret_file: Option<PathBuf>,
+    /// Read the OAuth refresh token from a file. Omit it to keep the stored one.
+    #[arg(long, value_name = "FILE", requires = "oauth_token_url")]
+    oauth_refresh_token_file: Option<PathBuf>,
+    /// Scope of token requests.
+    #[arg(long, value_name = "SCOPE", requires = "oauth_token_url")]
+    oauth_scope: Option<String>,
+    /// OAuth grant. Default: `refresh_token` if there is a refresh token, else `client_credentials`.
+    #[arg(long, value_name = "GRANT", requires = "oauth_token_url", value_parser = ["client_credentials", "refresh_token"])]
+    oauth_grant_type: Option<String>,
 }
 
-/// The answer of `GET /v1/cluster/mail`.
+/// The response of `GET /v1/cluster/mail`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct ClusterMail {
@@ -79,6 +97,7 @@ pub(super) struct Server {
     pub(super) url: String,
     from: String,
     rate: u32,
+    pub(super) oauth_token_url: Option<String>,
 }
 
 pub(super) const PATH: &str = "/v1/cluster/mail";
@@ -105,7 +124,7 @@ pub(super) async fn run(config: &Config, command: &MailCliCommand) -> Result<(),
         MailCliCommand::Set(args) => set(config, args).await?,
         MailCliCommand::Remove { .. } => {
             operator::ask(config, "DELETE", PATH).await?;
-            return Ok(writeln!(io::stdout(), "no mails are sent any more")?);
+            return Ok(writeln!(io::stdout(), "SMTP server removed: email is disabled")?);
         }
     };
     Ok(writeln!(io::stdout(), "{}", text(&serde_json::from_str(&answer)?))?)
@@ -117,10 +136,24 @@ async fn set(config: &Config, args: &SetArgs) -> Result<String, Failure> {
         None if args.password_stdin => Some(admin::first_line(&mut io::stdin().lock())?),
         None => None,
     };
-    let body = json!({
+    let client_secret = oauth_secret(args.oauth_client_secret_file.as_deref())?;
+    let refresh_token = oauth_secret(args.oauth_refresh_token_file.as_deref())?;
+    let mut body = json!({
         "url": args.url, "from": args.from, "user": args.user, "reply_to": args.reply_to, "rate": args.rate,
         "password": password.as_ref().map(Secret::expose),
     });
+    // A node of an older release rejects these fields.
+    if let Some(fields) = body.as_object_mut().filter(|_| args.oauth_token_url.is_some()) {
+        let oauth = [
+            ("oauth_token_url", args.oauth_token_url.as_ref()),
+            ("oauth_client_id", args.oauth_client_id.as_ref()),
+            ("oauth_client_secret", client_secret.as_ref().map(Secret::expose)),
+            ("oauth_refresh_token", refresh_token.as_ref().map(Secret::expose)),
+            ("oauth_scope", args.oauth_scope.as_ref()),
+            ("oauth_grant_type", args.oauth_grant_type.as_ref()),
+        ];
+        fields.extend(oauth.map(|(name, value)| (name.to_owned(), json!(value))));
+    }
     let body = Secret::new(body.to_string());
     operator::send(config, "PUT", PATH, Some(body.expose())).await
 }
@@ -128,26 +161,32 @@ async fn set(config: &Config, args: &SetArgs) -> Result<String, Failure> {
 fn first_line(path: &Path) -> Result<Secret<String>, Failure> {
     let unreadable = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
     let file = File::open(path).map_err(|error| unreadable(&error))?;
-    let unfit = "its first line is no password";
+    let unfit = "its first line is not a password";
     Ok(admin::first_line(&mut BufReader::new(file)).map_err(|_| unreadable(&unfit))?)
+}
+
+/// The content of a file with an OAuth secret, which can be longer than a password.
+fn oauth_secret(path: Option<&Path>) -> Result<Option<Secret<String>>, Failure> {
+    let read = |path: &Path| fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()));
+    Ok(path.map(read).transpose()?.map(Secret::new))
 }
 
 /// Formats the status for people.
 fn text(mail: &ClusterMail) -> String {
     let Some(server) = &mail.server else {
-        return "no mails are sent: set a server with `conclave mail set`".to_owned();
+        return "email is disabled: set an SMTP server with `conclave mail set`".to_owned();
     };
-    let Server { url, from, rate } = server;
-    let mut lines = vec![format!("{url} takes mails from {from}, {rate} a second")];
+    let Server { url, from, rate, oauth_token_url } = server;
+    let mut lines = vec![format!("SMTP server {url}, sender {from}, at most {rate} emails a second")];
+    lines.extend(oauth_token_url.as_ref().map(|url| format!("OAuth tokens from {url}")));
     if !mail.is_sending {
-        let what = "none are sent yet: set the address of the cluster with `conclave openid base`";
-        lines.push(what.to_owned());
+        lines.push("no emails are sent yet: set the cluster's URL with `conclave openid base`".to_owned());
     }
     lines.push(format!("last day: {} sent, {} failed; {} queued", mail.sent, mail.failed, mail.queued));
     if let Some(since) = &mail.oldest_queued_at {
-        lines.push(format!("the oldest queued mail waits since {since}"));
+        lines.push(format!("the oldest email has been queued since {since}"));
     }
-    lines.extend(mail.answer.as_ref().map(|answer| format!("last answer: {answer}")));
+    lines.extend(mail.answer.as_ref().map(|answer| format!("last error: {answer}")));
     lines.join("\n")
 }
 

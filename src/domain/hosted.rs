@@ -40,7 +40,7 @@ impl HostedPage {
     pub fn matters_to(&self, action: &Action) -> bool {
         let is_link = matches!(action, Action::Link(_));
         let has_reader = action.each().iter().any(|action| reader_of(action).is_some());
-        (self.way_back.is_some() && is_link) || (self.language.is_some() && has_reader)
+        (self.way_back.is_some() && is_link) || (self.language.is_some() && (is_link || has_reader))
     }
 
     /// Stores the language before the action, so that the emails of the action use it.
@@ -51,6 +51,7 @@ impl HostedPage {
 
     /// Stores the application with the links that the action has created, and with a new user who waits for approval.
     pub(crate) fn after(&self, context: &mut Context<'_>, action: &Action) -> Result<(), Rejection> {
+        mail::prefer_stored_language(context)?;
         let Some(way_back) = &self.way_back else { return Ok(()) };
         for id in mail::links_of_command(context)? {
             tables::LINK_WAY_BACK.put(context.rows, context.account, &id.to_bytes(), way_back)?;

@@ -68,6 +68,8 @@ pub const HOSTED_FLOWS: u32 = 6;
 pub const USER_EVENTS: u32 = 6;
 /// An idle cluster forgets expired history and requests, and expired sessions do not become history.
 pub const FORGETTING: u32 = 6;
+/// Support addresses, names in email templates, and SMTP with OAuth or through a private relay.
+pub const EMAIL_OPTIONS: u32 = 6;
 /// Restores of accounts of any size, in steps.
 pub const STEPPED_RESTORE: u32 = 6;
 /// The setup for an organization, closed sign-up, slugs and the main account.

@@ -13,6 +13,8 @@ struct State {
     mails: Vec<(usize, String)>,
     /// In place of taking the next mails.
     answers: VecDeque<String>,
+    /// The `AUTH` commands.
+    logins: Vec<String>,
 }
 
 const TAKEN: &str = "250 2.0.0 taken";
@@ -48,7 +50,7 @@ impl Mailbox {
         format!("smtp+plain://{}", self.address)
     }
 
-    /// Answers so in place of taking the next mail, or with `MAIL ` or `RCPT ` in front its sender or recipient.
+    /// Answers so in place of taking the next mail, or with `AUTH `, `MAIL ` or `RCPT ` in front to that command.
     pub(crate) fn answer_next(&self, answer: &str) {
         self.state.lock().unwrap().answers.push_back(answer.to_owned());
     }
@@ -56,6 +58,11 @@ impl Mailbox {
     /// What was taken, each with the number of the connection that brought it.
     pub(crate) fn mails(&self) -> Vec<(usize, String)> {
         self.state.lock().unwrap().mails.clone()
+    }
+
+    /// The `AUTH` commands that it has got.
+    pub(crate) fn logins(&self) -> Vec<String> {
+        self.state.lock().unwrap().logins.clone()
     }
 
     /// Until the other one has gone.
@@ -66,6 +73,11 @@ impl Mailbox {
             let command = line(&mut stream).await?;
             let answer = match command.split_whitespace().next()? {
                 "QUIT" => return stream.write_all(b"221 bye\r\n").await.ok(),
+                "EHLO" => "250-mailbox\r\n250 AUTH PLAIN XOAUTH2".to_owned(),
+                "AUTH" => {
+                    self.state.lock().unwrap().logins.push(command.trim_end().to_owned());
+                    self.answer_to("AUTH")
+                }
                 "DATA" => {
                     stream.write_all(b"354 go on\r\n").await.ok()?;
                     let mut mail = String::new();

@@ -8,6 +8,8 @@ mod languages;
 mod passwords;
 mod self_service;
 mod sign_in;
+mod smtp;
+mod support;
 mod tab;
 mod texts;
 mod trouble;

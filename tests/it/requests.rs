@@ -196,6 +196,7 @@ impl Things {
             ("PUT", "mail/texts/{kind}/{language}") | ("POST", "mail/texts/{kind}/{language}/preview") => {
                 json!({"subject": "Welcome", "text": "{{link}}"})
             }
+            ("PUT", "mail/support") => json!({"email": email}),
             ("POST", "invitations") => json!({"emails": [email]}),
             ("POST", "invitations/accept") => json!({"token": "none", "password": PASSWORD}),
             _ => return None,

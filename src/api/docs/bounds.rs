@@ -101,6 +101,7 @@ fn of(schema: &str, member: &str) -> Option<Value> {
             | "NewUser"
             | "UserPatch"
             | "Registration"
+            | "NewSupportAddress"
             | "TestMail",
             "language",
         ) => Some(json!({"enum": languages().map(Some).chain([None]).collect::<Vec<_>>()})),
@@ -118,9 +119,10 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         | ("NewClient" | "ClientPatch", "scopes" | "default_scopes" | "open_scopes") => text(PERMISSION),
         (_, "first_name" | "last_name" | "firstName" | "lastName" | "description")
         | ("ClientSecretRequest" | "AuthenticatorAppRequest" | "NewPasskey" | "FactorPatch", "label")
-        | ("MailServerRequest", "url" | "user" | "from" | "reply_to") => {
-            Some(json!({"maxLength": 200, "pattern": r"^[^\u0000-\u001f\u007f-\u009f]*$"}))
-        }
+        | (
+            "MailServerRequest",
+            "url" | "user" | "from" | "reply_to" | "oauth_token_url" | "oauth_client_id" | "oauth_scope",
+        ) => Some(json!({"maxLength": 200, "pattern": r"^[^\u0000-\u001f\u007f-\u009f]*$"})),
         (_, "refresh_token_seconds") => between(60, 366 * 86_400),
         ("ClientSecretRequest", "expires_in") => between(1, 3_650 * 86_400),
         (_, "tokenLifetime" | "access_token_seconds") | ("LockoutRule", "lock_for_s") => between(60, 86_400),
@@ -133,6 +135,9 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("SettingsPatch", "remember_days") => between(0, 90),
         ("SettingsPatch", "registration_domains") => {
             Some(json!({"pattern": "^([*]|[a-z0-9]+([.-][a-z0-9]+)*)$", "maxLength": 60}))
+        }
+        ("MailServerRequest", "oauth_grant_type") => {
+            Some(json!({"enum": ["client_credentials", "refresh_token", null]}))
         }
         ("MailServerRequest", "rate") => between(1, 1_000),
         ("NewMailText" | "TriedMailText", "subject") => Some(json!({

@@ -1,4 +1,4 @@
-//! Mails: the sent mails, their delivery status, and the mail server.
+//! Email: recent deliveries, and the SMTP server.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -13,10 +13,10 @@ use crate::api::names::{given, masked};
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteSettings, WriteUsers, Writer, signed_command};
 use crate::app::Failure;
-use crate::app::mail::{MailStatus, NewMailServer};
+use crate::app::mail::{MailStatus, NewMailServer, NewOAuthClient};
 use crate::app::permit::ReadUsers;
 use crate::domain::mail::outbox::{self, Mail, MailCommand, MailState};
-use crate::domain::mail::server::MailServer;
+use crate::domain::mail::server::{self, MailServer, OAuthClient};
 use crate::domain::mail::{self, ItemId};
 use crate::domain::{Action, Reply};
 use crate::secret::Secret;
@@ -25,88 +25,83 @@ use conclave_cluster::state::View;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/mail", Reader<ReadUsers> => list)
-            .read("listMails", "Lists the account's emails, newest first")
-            .about(
-                "Sent emails are listed for at least a day, others for a week. `answer` is the SMTP server's last \
-                 response, or why it could not be reached. The state `shown` means that no email is sent: an \
-                 administrator got the link instead.",
-            )
+            .read("listMails", "Lists recent emails and their delivery status, newest first")
+            .about("Sent emails are listed for at least a day, failed and expired ones for a week.")
             .query::<PageQuery>()
             .lists::<MailView>(),
         route!(POST "/v1/accounts/{account}/mail/test", Writer<WriteSettings> => test)
-            .write("sendTestMail", "Sends a test email to yourself")
+            .write("sendTestMail", "Sends a test email to the caller")
             .may_take::<TestMail>(json!({"language": "en"}))
             .gives::<MailView>()
             .refuses(&[409]),
         route!(POST "/v1/accounts/{account}/mail/{mail}/retry", Writer<WriteUsers> => retry, mail)
             .write("retryMail", "Retries a failed or queued email now")
-            .about("An email whose link has expired is rejected: its user must request a new one.")
+            .about("Rejected if the link in the email has expired: the user must request a new one.")
             .gives::<MailView>()
             .refuses(&[400, 409]),
     ]
 }
 
-/// The mail server, for operators.
+/// The SMTP server, for operators.
 pub(super) fn cluster_operations() -> Vec<Operation> {
     let server = json!({
-        "url": "smtps://mail.example.com", "user": "conclave", "password": "a password of that server",
+        "url": "smtps://mail.example.com", "user": "conclave", "password": "the SMTP password",
         "from": "Example <login@example.com>",
     });
     vec![
         route!(GET "/v1/cluster/mail", operator => show_server)
-            .local("getClusterMail", "Shows the SMTP server and the email delivery status")
-            .about("Works without a leader too.")
+            .local("getClusterMail", "Shows the SMTP server and the delivery status")
+            .about("Also works without a leader.")
             .stamped()
             .gives::<ClusterMailView>(),
         route!(PUT "/v1/cluster/mail", operator => set_server)
-            .local("setMailServer", "Configures the SMTP server")
+            .local("setMailServer", "Sets the SMTP server")
             .about(
-                "`url` is `smtps://host`, `smtp://host` (with STARTTLS) or, for a server on the same machine, \
-                 `smtp+plain://localhost`. The password is never shown again. You can omit it if `url` and `user` \
-                 are unchanged. The node tests the connection: if that fails, `answer` says why.",
+                "Replaces all settings. Secrets are encrypted and never returned. You can omit them if `url` and `user` (and, \
+                 for OAuth, `oauth_token_url` and `oauth_client_id`) are unchanged. The node then tests the connection: if \
+                 that fails, the settings stay saved, and `answer` has the error.",
             )
             .stamped()
             .takes::<MailServerRequest>(server)
             .refuses(&[400, 503])
             .gives::<ClusterMailView>(),
         route!(DELETE "/v1/cluster/mail", operator => remove_server)
-            .local("removeMailServer", "Removes the SMTP server")
-            .about("From now on, no emails are sent.")
+            .local("removeMailServer", "Removes the SMTP server, which disables email")
             .stamped()
             .refuses(&[400, 503])
             .gives::<Changed>(),
     ]
 }
 
-/// An outgoing email.
+/// An email and its delivery status.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Mail)]
 struct MailView {
     /// The email's ID.
     id: String,
-    /// The template that it uses, such as `invitation`.
+    /// The kind of email, such as `invitation` or `new_password`.
     kind: &'static str,
-    /// The recipient, masked except for the beginning and the domain.
+    /// The recipient, masked: the first character and the domain.
     to: String,
-    /// `queued`, `sent`, `failed`, `expired` or `shown`.
+    /// `queued`, `sent`, `failed`, `expired`, or `shown` if an administrator got the link instead.
     state: &'static str,
     /// The number of delivery attempts.
     attempts: u32,
-    /// The SMTP server's last response, or why it could not be reached.
+    /// The last response of the SMTP server, or the connection error.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     answer: Option<String>,
-    /// When it was created (RFC 3339).
+    /// When the email was queued.
     #[schema(format = DateTime)]
     created_at: String,
-    /// After this time, it is no longer sent (RFC 3339).
+    /// The email is not sent after this time.
     #[schema(format = DateTime)]
     expires_at: String,
-    /// The time of the next delivery attempt (RFC 3339).
+    /// The next attempt for a queued email.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     next_at: Option<String>,
-    /// When it was delivered or failed permanently (RFC 3339).
+    /// When the email was sent, failed or expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     ended_at: Option<String>,
@@ -140,7 +135,7 @@ impl MailView {
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TestMail {
-    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
+    /// The language of the email. Default: the caller's, or else the account's.
     language: Option<String>,
 }
 
@@ -174,80 +169,116 @@ async fn retry(api: &Api, call: &Call, by: &Writer<WriteUsers>, mail: &str) -> A
     Ok(reply::at(done.revision, StatusCode::OK, &MailView::new(&mail)))
 }
 
-/// The cluster's email delivery status. The counts cover the last day; with very many emails, only a part.
+/// The SMTP server and the delivery status of all accounts. The counts cover at most 5,000 emails.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ClusterMail)]
 struct ClusterMailView {
-    /// The SMTP server. Missing if none is configured.
+    /// The SMTP server. Missing if none is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     server: Option<MailServerView>,
     /// Whether emails are sent. This also requires the cluster's URL: `PUT /v1/cluster/openid`.
     is_sending: bool,
-    /// The number of queued emails.
+    /// The number of emails that wait to be sent.
     queued: usize,
-    /// When the oldest queued email was created (RFC 3339).
+    /// When the oldest of them was queued.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     oldest_queued_at: Option<String>,
-    /// The number of emails that the SMTP server accepted.
+    /// The number of emails sent in the last 24 hours.
     sent: usize,
-    /// The number of emails that failed permanently.
+    /// The number of emails that failed or expired in the last 24 hours.
     failed: usize,
-    /// The SMTP server's response to the newest queued or failed email, or why it could not be reached.
+    /// The SMTP server's response to the newest queued or failed email, or the connection error.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     answer: Option<String>,
 }
 
+/// The SMTP settings, without secrets.
 #[derive(Serialize, ToSchema)]
 #[schema(as = MailServer)]
 struct MailServerView {
-    /// The URL of the SMTP server, such as `smtps://smtp.example.com`, without credentials.
+    /// The server's URL. Its scheme selects the encryption.
     url: String,
     /// The username for SMTP authentication.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     user: Option<String>,
-    /// The sender, such as `Fernway <id@example.com>`.
+    /// The sender of all emails.
     from: String,
     /// The `Reply-To` address.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reply_to: Option<String>,
-    /// The maximum number of emails a second: 1 to 1000, by default 10.
+    /// The most emails a second.
     rate: u32,
+    /// The OAuth token endpoint. Missing if OAuth is not used.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    oauth_token_url: Option<String>,
+    /// The OAuth client ID.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    oauth_client_id: Option<String>,
+    /// The scope that token requests ask for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    oauth_scope: Option<String>,
+    /// `client_credentials` or `refresh_token`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    oauth_grant_type: Option<&'static str>,
 }
 
-impl From<MailServer> for MailServerView {
-    fn from(server: MailServer) -> Self {
+impl MailServerView {
+    fn new(server: MailServer, oauth: Option<&OAuthClient>) -> Self {
         Self {
             url: server.url.to_string(),
-            user: server.user.map(|user| user.to_string()),
+            user: server.user.map(String::from),
             from: server.from.to_string(),
-            reply_to: server.reply_to.map(|reply_to| reply_to.to_string()),
+            reply_to: server.reply_to.map(String::from),
             rate: server.rate,
+            oauth_token_url: oauth.map(|oauth| oauth.token_url.to_string()),
+            oauth_client_id: oauth.map(|oauth| oauth.client_id.to_string()),
+            oauth_scope: oauth.and_then(|oauth| oauth.scope.clone()).map(String::from),
+            oauth_grant_type: oauth.map(|oauth| oauth.grant.name()),
         }
     }
 }
 
-/// The SMTP server and sender.
+/// The SMTP settings.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MailServerRequest {
-    /// The URL of the SMTP server, such as `smtps://smtp.example.com`, without credentials.
+    /// `smtps://host` (TLS, port 465), `smtp://host` (STARTTLS, port 587), or without TLS (port 25): `smtp+private://host` for
+    /// a relay in a private network, `smtp+plain://localhost` for the same machine.
     url: String,
-    /// The username for SMTP authentication.
+    /// The username for SMTP authentication. With OAuth, the email address of the sending mailbox.
     user: Option<String>,
-    /// The password for SMTP authentication. It is stored encrypted and never shown.
+    /// The user's password. Not with OAuth.
     #[schema(value_type = Option<String>, format = Password)]
     password: Option<Secret<String>>,
-    /// The sender, such as `Fernway <id@example.com>`.
+    /// The sender of all emails: `login@example.com` or `Example <login@example.com>`.
     from: String,
-    /// The `Reply-To` address.
+    /// The `Reply-To` address, if replies should not go to the sender.
     reply_to: Option<String>,
-    /// The maximum number of emails a second: 1 to 1000, by default 10.
+    /// The most emails a second. Default: 10.
     rate: Option<u32>,
+    /// The OAuth token endpoint. With it, the cluster authenticates by `XOAUTH2`.
+    oauth_token_url: Option<String>,
+    /// The OAuth client ID. Required with `oauth_token_url`.
+    oauth_client_id: Option<String>,
+    /// The OAuth client secret. Required for `client_credentials`.
+    #[schema(value_type = Option<String>, format = Password)]
+    oauth_client_secret: Option<Secret<String>>,
+    /// The refresh token, for the grant `refresh_token`. If the provider rotates it, the new one is stored.
+    #[schema(value_type = Option<String>, format = Password)]
+    oauth_refresh_token: Option<Secret<String>>,
+    /// The scope of token requests, such as `https://outlook.office365.com/.default`.
+    oauth_scope: Option<String>,
+    /// `client_credentials` or `refresh_token`. Default: `refresh_token` if there is a new or a stored refresh token.
+    oauth_grant_type: Option<String>,
 }
 
 async fn show_server(api: &Api, _: &Call) -> Answer {
@@ -256,9 +287,18 @@ async fn show_server(api: &Api, _: &Call) -> Answer {
 }
 
 async fn set_server(api: &Api, call: &Call) -> Answer {
-    let MailServerRequest { url, user, password, from, reply_to, rate } = call.json()?;
-    let wanted = NewMailServer { url, user, password, from, reply_to, rate };
-    let done = api.app.set_mail_server(wanted, &call.request("", "operator")?).await?;
+    let body: MailServerRequest = call.json()?;
+    let oauth = NewOAuthClient {
+        token_url: body.oauth_token_url,
+        client_id: body.oauth_client_id,
+        client_secret: body.oauth_client_secret,
+        refresh_token: body.oauth_refresh_token,
+        scope: body.oauth_scope,
+        grant_type: body.oauth_grant_type,
+    };
+    let MailServerRequest { url, user, password, from, reply_to, rate, .. } = body;
+    let server = NewMailServer { url, user, password, from, reply_to, rate };
+    let done = api.app.set_mail_server_with(server, oauth, &call.request("", "operator")?).await?;
     let fault = api.app.try_mail_server(&done.view, call.context.deadline).await?;
     let view = shown(api, &done.view)?;
     let view = ClusterMailView { answer: fault.or(view.answer), ..view };
@@ -273,8 +313,9 @@ async fn remove_server(api: &Api, call: &Call) -> Answer {
 
 fn shown(api: &Api, rows: &View) -> Result<ClusterMailView, Failure> {
     let MailStatus { queued, oldest_queued_at, sent, failed, answer } = api.app.mail_status(rows)?;
+    let oauth = server::find_oauth(rows)?;
     Ok(ClusterMailView {
-        server: api.app.mail_server(rows)?.map(MailServerView::from),
+        server: api.app.mail_server(rows)?.map(|server| MailServerView::new(server, oauth.as_ref())),
         is_sending: mail::is_configured(rows)?,
         queued,
         oldest_queued_at: oldest_queued_at.map(time),

@@ -1,4 +1,4 @@
-//! Sign-in with a code from a mail, without a password.
+//! Sign-in with an emailed code, without a password.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -20,12 +20,12 @@ use crate::secret::Secret;
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(POST "/v1/accounts/{account}/sign-in/email", open => ask, account)
-            .write("requestSignInCode", "Emails a code to a user, to sign in without a password")
+            .write("requestSignInCode", "Emails a code for passwordless sign-in")
             .about(
-                "Only if the account has enabled `sign_in_by_mail`. The response is the same whether or not the \
-                 user exists. The code is valid for 10 minutes, and only with this `flow`. A user gets at most 3 \
-                 unused codes in 15 minutes, and 10 in a day; after that, a new one is sent only when the last \
-                 has expired. An email address that users entered themselves gets codes only once it is verified.",
+                "Requires the account setting `sign_in_by_mail`. The response is the same whether or not the user exists. The \
+                 code is valid for 10 minutes, and only with this `flow`. A user gets at most 3 unused codes in 15 minutes and 10 \
+                 a day; after that, the next one when the last has expired. An address that users entered themselves gets codes \
+                 only after it is confirmed.",
             )
             .takes::<MailCodeRequest>(json!({"login": "dev@example.com"}))
             .accepts::<MailCodeFlow>()
@@ -34,9 +34,8 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/sign-in/email/code", open => sign_in, account)
             .write("signInWithMailCode", "Signs a user in with the emailed code")
             .about(
-                "After a wrong code (`bad_credentials`), send another with the same `flow`. After 5 wrong codes, \
-                 or the error `sign_in_expired`, request a new email. A user with MFA must also complete it, as \
-                 after a password.",
+                "After a wrong code (`bad_credentials`), you can try another with the same `flow`. After 5 wrong codes, or with \
+                 the error `sign_in_expired`, request a new email. Users with MFA must then verify a factor, as after a password.",
             )
             .takes::<MailCode>(json!({"flow": "the flow of the request", "code": "12345678"}))
             .gives::<TokensView<'_>>()
@@ -44,20 +43,20 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A request for a sign-in code by email.
+/// A request for a sign-in code.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MailCodeRequest {
     /// The username or email address.
     login: String,
-    /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
+    /// The language of the email. Default: the user's, or else the account's.
     language: Option<String>,
 }
 
-/// A sign-in that waits for the emailed code.
+/// A sign-in that waits for its code.
 #[derive(Serialize, ToSchema)]
 struct MailCodeFlow {
-    /// Identifies this sign-in. Send it back with the code.
+    /// Send this back with the code. It is valid for 10 minutes.
     flow: String,
 }
 
@@ -70,16 +69,17 @@ async fn ask(api: &Api, call: &Call, account: &str) -> Answer {
     Ok(json::reply(StatusCode::ACCEPTED, &MailCodeFlow { flow }))
 }
 
+/// An emailed sign-in code.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct MailCode {
-    /// `flow` from the response that requested the code.
+    /// The `flow` from the request for the code.
     #[schema(value_type = String)]
     flow: Secret<String>,
-    /// The code in the email.
+    /// The 8 digits from the email.
     #[schema(value_type = String, format = Password)]
     code: Secret<String>,
-    /// The kind of refresh token: `rotating` (the default) or `fixed`.
+    /// Whether and how the response includes a refresh token.
     #[serde(default, deserialize_with = "or_default")]
     refresh: Refresh,
     /// `aal2` requires MFA from every user who has a factor, as after a password.
@@ -94,11 +94,11 @@ async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
     match api.app.sign_in_with_mail_code(account, flow, code, &terms, &request).await {
         Err(Failure::Rejected(Rejection::Unauthenticated)) => Err(Problem::unauthenticated(
             "sign_in_expired",
-            "This code was asked for more than 10 minutes ago. Ask for a new one.",
+            "This code was requested more than 10 minutes ago. Request a new one.",
         )),
         Err(Failure::Rejected(Rejection::BadCredentials)) => Err(Problem::unauthenticated(
             "bad_credentials",
-            "The code is wrong, or was used already. After 5 wrong ones, ask for a new one.",
+            "The code is wrong, or was used already. After 5 wrong codes, request a new one.",
         )),
         other => given(other),
     }

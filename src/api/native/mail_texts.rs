@@ -1,4 +1,4 @@
-//! The texts of the mails of an account, with a preview.
+//! The email templates of an account, with a preview.
 
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
@@ -9,11 +9,11 @@ use warp::http::StatusCode;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::reply;
 use crate::api::signed::{Reader, WriteSettings, Writer, signed_command};
-use crate::app::mail::{Preview, built_in_text, languages};
+use crate::app::mail::{Preview, built_in_text, fallback_language, languages};
 use crate::app::permit::ReadSettings;
 use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::text::{self, MailText, TextKind};
-use crate::domain::{AccountId, Action, Label, Rejection};
+use crate::domain::{AccountId, Action, Label, Rejection, level, mail};
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({
@@ -26,100 +26,108 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(KINDS)
             .gives::<MailTextView>(),
         route!(PUT "/v1/accounts/{account}/mail/texts/{kind}/{language}", Writer<WriteSettings> => set, kind, language)
-            .write("setMailText", "Customizes an email template")
+            .write("setMailText", "Sets an email template in one language")
             .about(
-                "Templates are plain text: each line is a paragraph. Placeholders such as `{{site}}` are filled \
-                 in; `placeholders` lists the available ones. `{{link}}` becomes the button, and `{{code}}` the \
-                 code. Where the template lists them, each must be on a line of its own, `{{code}}` directly \
-                 below `{{link}}`. Your own links and email addresses are rejected, also in the subject.",
+                "Templates are plain text, and each line is a paragraph. `placeholders` lists the values that you can insert, such \
+                 as `{{site}}`. `{{link}}` becomes the button and `{{code}}` the code: where they are listed, each needs its own \
+                 line, `{{code}}` directly below `{{link}}`. URLs and email addresses are rejected; use `{{support}}` for a \
+                 contact. An English or German template is also sent to users whose language has no template.",
             )
             .takes::<NewMailText>(example.clone())
             .gives::<MailTextView>(),
         route!(DELETE "/v1/accounts/{account}/mail/texts/{kind}/{language}", Writer<WriteSettings> => reset, kind, language)
-            .write("resetMailText", "Restores the built-in email template")
+            .write("resetMailText", "Resets an email template to the built-in text")
             .gives::<MailTextView>(),
         route!(POST "/v1/accounts/{account}/mail/texts/{kind}/{language}/preview", Writer<WriteSettings> => preview, kind, language)
-            .write("previewMailText", "Previews an email template before you save it")
-            .about("The link in the preview leads nowhere. With `send`, your own email address must be verified.")
+            .write("previewMailText", "Previews an email template without saving it")
+            .about("The link in the preview does not work. `send` requires that your own email address is confirmed.")
             .takes::<TriedMailText>(example)
             .gives::<MailPreviewView>()
             .refuses(&[409]),
     ]
 }
 
-/// The event that causes each kind of mail.
+/// The event that causes each kind of email.
 const KINDS: &str = "\
 | kind | sent when |
 |---|---|
-| `new_password` | somebody asks for a new password |
-| `address_restored` | a user has taken an old e-mail address back, and needs a new password |
-| `confirm_address` | a user enters an e-mail address |
+| `new_password` | somebody requests a password reset |
+| `address_restored` | a user undoes an address change, and needs a new password |
+| `confirm_address` | a user enters an email address |
 | `invitation` | somebody is invited |
-| `registration` | somebody registers on the pages |
+| `registration` | somebody registers on the hosted pages |
 | `approval_requested` | a registration needs approval; to the administrators |
 | `approval_pending` | a user who awaits approval asks for a link or a code |
 | `approval_granted` | an administrator has approved a registration |
 | `approval_denied` | an administrator has deleted a user who awaited approval |
-| `address_changed` | a user has another e-mail address; to the old one |
+| `address_changed` | a user changes their email address; to the old one |
 | `address_replaced` | the same, if an administrator has changed it |
 | `unconfirmed_address_changed` | the same, if the user entered the old address and never confirmed it |
 | `password_changed` | a password was changed |
 | `factor_added`, `factor_removed` | a user has added or removed a second factor |
 | `factors_reset` | an administrator has removed all second factors of a user |
 | `new_recovery_codes`, `recovery_code_used` | recovery codes were created, or one was used |
-| `codes_locked` | somebody entered the right password, or a code from a mail, and then several wrong codes |
+| `codes_locked` | somebody entered the right password, or a code from an email, and then several wrong codes |
 | `sign_in_locked` | somebody entered several wrong passwords |
 | `new_sign_in` | a user has signed in from a new IP address |
-| `webhook_fails` | the receiver of a webhook has not answered for a day |
-| `test` | an administrator tests whether mails arrive |
+| `webhook_fails` | the endpoint of a webhook has failed for a day |
+| `test` | an administrator tests the delivery |
 | `sign_in` | somebody asks for a code to sign in with |
 | `step_up_code` | a user needs a code to add or change second factors on the hosted pages |
-| `password_demanded` | an administrator demands a new password in the console |
+| `password_demanded` | an administrator requires a new password in the console |
 
 ";
 
+/// The template of one kind of email in one language.
 #[derive(Serialize, ToSchema)]
 #[schema(as = MailText)]
 struct MailTextView {
-    /// The subject line, with placeholders in double braces.
+    /// The subject, with placeholders.
     subject: String,
-    /// The body as plain text, with placeholders in double braces.
+    /// The body, with placeholders. Each line is a paragraph.
     text: String,
-    /// Whether this is the built-in template, which the account has not customized.
+    /// Whether this is the built-in text, because the account has no template in this language.
     is_built_in: bool,
-    /// The placeholders that the template can use in double braces.
+    /// The language of the account's template that is sent instead of this built-in text: `en` or `de`. Missing if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    fallback_language: Option<&'static str>,
+    /// The names that the template may contain in double braces.
     placeholders: Vec<&'static str>,
 }
 
+/// A template to save.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewMailText {
-    /// The subject line, with placeholders in double braces.
+    /// The subject: one line, without `{{link}}`, `{{code}}` and `{{support}}`.
     subject: String,
-    /// The body as plain text, with placeholders in double braces.
+    /// The body, as plain text. Each line is a paragraph.
     text: String,
 }
 
+/// A template to preview.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TriedMailText {
-    /// The subject line, with placeholders in double braces.
+    /// The subject: one line, without `{{link}}`, `{{code}}` and `{{support}}`.
     subject: String,
-    /// The body as plain text, with placeholders in double braces.
+    /// The body, as plain text. Each line is a paragraph.
     text: String,
-    /// Also sends the email to you. Default: `false`.
+    /// Whether to also send the email to the caller. Default: `false`.
     #[serde(default)]
     send: bool,
 }
 
+/// An email with example values.
 #[derive(Serialize, ToSchema)]
 #[schema(as = MailPreview)]
 struct MailPreviewView {
-    /// The rendered subject line.
+    /// The subject.
     subject: String,
-    /// The plain text part.
+    /// The plain-text part.
     text: String,
-    /// The HTML part.
+    /// The HTML part, with the logo as a `data:` URL.
     html: String,
 }
 
@@ -169,6 +177,9 @@ async fn preview(api: &Api, call: &Call, by: &Writer<WriteSettings>, kind: &str,
     } else {
         api.app.rows_for(request).await?
     };
+    if !mail::is_configured(&rows)? {
+        return Err(Rejection::NoMail.into());
+    }
     let Preview { subject, text, html } =
         api.app.preview_mail(&rows, caller.account(), kind, language, text)?;
     Ok(reply::at(rows.revision(), StatusCode::OK, &MailPreviewView { subject, text, html }))
@@ -177,7 +188,7 @@ async fn preview(api: &Api, call: &Call, by: &Writer<WriteSettings>, kind: &str,
 /// The kind and the language that a path names.
 fn named(kind: &str, language: &str) -> Result<(TextKind, Label), Rejection> {
     let kind = TextKind::parse(kind)?;
-    let all = || format!("mails are in {}", languages().collect::<Vec<_>>().join(", "));
+    let all = || format!("emails are in {}", languages().collect::<Vec<_>>().join(", "));
     let tag = languages().find(|tag| *tag == language);
     Ok((kind, Label::parse(tag.ok_or_else(|| Rejection::invalid("language", &all()))?)?))
 }
@@ -186,7 +197,14 @@ fn shown(rows: &View, revision: u64, account: AccountId, kind: TextKind, languag
     let own = text::find(rows, account, kind, language.as_str())?;
     let is_built_in = own.is_none();
     let MailText { subject, text } = own.unwrap_or_else(|| built_in_text(kind, language));
-    let view = MailTextView { subject, text, is_built_in, placeholders: kind.names() };
+    let fallback_language = fallback_language(rows, account, kind, language)?;
+    let view = MailTextView {
+        subject,
+        text,
+        is_built_in,
+        fallback_language,
+        placeholders: kind.names(level::of(rows)?),
+    };
     Ok(reply::at(revision, StatusCode::OK, &view))
 }
 

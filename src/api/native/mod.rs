@@ -25,6 +25,7 @@ mod links;
 mod lockout;
 mod mail;
 mod mail_sign_in;
+mod mail_support;
 mod mail_texts;
 mod memberships;
 mod nodes;
@@ -114,8 +115,8 @@ pub(super) fn operations() -> Vec<Section> {
         section("Transactions", "Several changes, applied atomically.", transactions::operations()),
         section(
             "Emails",
-            "Email delivery status and templates.",
-            [mail::operations(), mail_texts::operations()].concat(),
+            "Email delivery status, templates and the support address.",
+            [mail::operations(), mail_texts::operations(), mail_support::operations()].concat(),
         ),
         section(
             "Audit",

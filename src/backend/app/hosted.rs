@@ -39,11 +39,15 @@ impl App {
 /// The end of a URL's query that names the application; empty without an application.
 pub(super) fn query(way_back: Option<&WayBack>) -> String {
     let Some(way_back) = way_back else { return String::new() };
+    let pair = |(name, value): (&str, String)| format!("{name}={}", escaped(&value));
+    format!("&{}", way_back.parameters().into_iter().map(pair).collect::<Vec<_>>().join("&"))
+}
+
+/// A value of a query or a form, percent-encoded.
+pub(super) fn escaped(value: &str) -> String {
     let escaped = |byte: u8| match byte {
         b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'-' | b'.' | b'_' => char::from(byte).to_string(),
         _ => format!("%{byte:02X}"),
     };
-    let pair =
-        |(name, value): (&str, String)| format!("{name}={}", value.bytes().map(escaped).collect::<String>());
-    format!("&{}", way_back.parameters().into_iter().map(pair).collect::<Vec<_>>().join("&"))
+    value.bytes().map(escaped).collect()
 }

@@ -100,7 +100,9 @@ impl App {
                 let found = user::find(&view, account, user)?;
                 found.map(|row| OpenLink::NewPassword { login: row.value.login() })
             }
-            Purpose::Address => issued()?.map(|issued| OpenLink::Address { email: issued.email }),
+            Purpose::Address | Purpose::Support => {
+                issued()?.map(|issued| OpenLink::Address { email: issued.email })
+            }
             Purpose::Undo => issued()?.map(|issued| OpenLink::Undo { email: issued.email }),
             Purpose::SignIn => None,
             Purpose::Invitation => match invitation::find(&view, account, link, now)? {
@@ -138,7 +140,7 @@ impl App {
                 let (sent, now) = (outbox::find(view, account, name.link)?, self.now(view));
                 sent.is_none_or(|mail| mail.expires_at <= now).then_some(ExpiredLink::Registration)
             }
-            Purpose::NewPassword | Purpose::Undo | Purpose::SignIn => None,
+            Purpose::NewPassword | Purpose::Undo | Purpose::SignIn | Purpose::Support => None,
         })
     }
 
@@ -288,7 +290,7 @@ impl App {
         self.execute(&caller.command(request, Vec::new(), Action::Link(command)), request).await
     }
 
-    /// Uses a link from [`App::ask_address`].
+    /// Uses a link from [`App::ask_address`], or the link to a support address.
     ///
     /// # Errors
     /// [`Rejection::LinkExpired`]; [`Rejection::EmailTaken`] if another user has the address by now.
@@ -298,9 +300,14 @@ impl App {
         token: &str,
         request: &Request,
     ) -> Result<Done, Failure> {
-        let name = self.named_by(account, token, Purpose::Address)?;
+        let name = self.named_by(account, token, Purpose::Address);
+        let name = name.or_else(|_| self.named_by(account, token, Purpose::Support))?;
         self.issued(&self.rows_for(request).await?, account, name)?;
-        let command = LinkCommand::ConfirmAddress { user: name.user, link: name.link };
+        let command = if name.purpose == Purpose::Support {
+            LinkCommand::ConfirmSupport { link: name.link }
+        } else {
+            LinkCommand::ConfirmAddress { user: name.user, link: name.link }
+        };
         self.execute_anonymously(account, command, request).await
     }
 

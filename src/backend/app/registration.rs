@@ -141,6 +141,9 @@ fn given_by_link(
         | LinkCommand::VerifyAddress { .. }
         | LinkCommand::AskStepUpCode { .. }
         | LinkCommand::DemandPassword { .. }
+        | LinkCommand::AskSupport { .. }
+        | LinkCommand::ConfirmSupport { .. }
+        | LinkCommand::RemoveSupport
         | LinkCommand::CreatePasswordLink { .. } => return Ok(None),
     };
     let issued = link::find_valid(rows, account, user, purpose, link, Timestamp(0))?;

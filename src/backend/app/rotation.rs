@@ -209,7 +209,7 @@ impl std::fmt::Display for InRow {
         match &self.secret {
             SealedSecret::MintKey => f.write_str("the cluster's mint key"),
             SealedSecret::NodeAuthority => f.write_str("the key of the cluster's CA"),
-            SealedSecret::MailPassword => f.write_str("the password of the SMTP server"),
+            SealedSecret::MailPassword => f.write_str("the credentials of the SMTP server"),
             SealedSecret::SigningKey(id) | SealedSecret::OpenIdKey(id) => {
                 write!(f, "signing key {id} of account {}", self.account)
             }

@@ -20,13 +20,14 @@ use crate::secret::Secret;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkName {
     pub purpose: Purpose,
-    /// The user of the link; nil for an invitation, which has no user yet.
+    /// The user of the link; nil for an invitation and for a support address.
     pub user: UserId,
     pub link: ItemId,
 }
 
 /// The purposes of links: a sign-in has only a code.
-const PURPOSES: [Purpose; 4] = [Purpose::NewPassword, Purpose::Address, Purpose::Undo, Purpose::Invitation];
+const PURPOSES: [Purpose; 5] =
+    [Purpose::NewPassword, Purpose::Address, Purpose::Undo, Purpose::Invitation, Purpose::Support];
 /// Purpose, user and id.
 const NAME_BYTES: usize = 1 + 16 + 10;
 /// 144 bits: with the name a multiple of three bytes, so that a link has one spelling.
@@ -101,6 +102,7 @@ const fn number(purpose: Purpose) -> u8 {
         Purpose::Undo => 3,
         Purpose::Invitation => 4,
         Purpose::SignIn => 5,
+        Purpose::Support => 6,
     }
 }
 
@@ -151,7 +153,7 @@ mod tests {
             assert_eq!(LinkName::read(&key(1), AccountId::DEFAULT, text.expose()), None);
             assert!(seen.insert(name.code(&key(1), account()).expose().clone()));
         }
-        assert_eq!(seen.len(), 7);
+        assert_eq!(seen.len(), 8);
     }
 
     #[test]

@@ -18,7 +18,7 @@ pub struct ParsedMail {
     pub subject: String,
     /// The text as plain text.
     pub text: String,
-    /// The text as HTML.
+    /// The text as HTML, with the attached logo as a `data:` URL.
     pub html: String,
 }
 
@@ -26,16 +26,15 @@ impl ParsedMail {
     /// Parses a mail. Missing parts are empty.
     pub fn read(mail: &[u8]) -> Self {
         let mail = String::from_utf8_lossy(mail);
-        let kind = header(&mail, "Content-Type");
-        let boundary = kind.split_once("boundary=").map(|(_, rest)| format!("--{}", rest.trim_matches('"')));
-        let parts: Vec<&str> = match &boundary {
-            Some(boundary) => mail.split(boundary.as_str()).skip(1).collect(),
-            None => Vec::new(),
-        };
-        let part = |kind: &str| {
-            let found = parts.iter().find(|part| header(part, "Content-Type").starts_with(kind));
-            found.map(|part| content(part)).unwrap_or_default()
-        };
+        let parts = leaves(&mail);
+        let find = |kind: &str| parts.iter().find(|part| header(part, "Content-Type").starts_with(kind));
+        let part = |kind: &str| find(kind).map(|part| content(part)).unwrap_or_default();
+        let mut html = part("text/html");
+        if let Some(logo) = find("image/png") {
+            let id = format!("cid:{}", header(logo, "Content-ID").trim_matches(['<', '>']));
+            let base64: String = halves(logo).1.split_whitespace().collect();
+            html = html.replace(&id, &format!("data:image/png;base64,{base64}"));
+        }
         Self {
             id: header(&mail, "Message-ID"),
             date: header(&mail, "Date"),
@@ -43,9 +42,22 @@ impl ParsedMail {
             to: header(&mail, "To"),
             subject: header(&mail, "Subject"),
             text: part("text/plain"),
-            html: part("text/html"),
+            html,
         }
     }
+}
+
+/// The parts of an email that have no parts themselves.
+fn leaves(part: &str) -> Vec<&str> {
+    let kind = header(part, "Content-Type");
+    let Some((_, boundary)) = kind.split_once("boundary=") else { return vec![part] };
+    // Only the body is split, so that each part is shorter than this one.
+    halves(part)
+        .1
+        .split(format!("--{}", boundary.trim_matches('"')).as_str())
+        .skip(1)
+        .flat_map(leaves)
+        .collect()
 }
 
 /// Splits a mail or a part into its headers and its body.

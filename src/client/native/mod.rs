@@ -54,7 +54,8 @@ pub use links::{
     SentInvitations, SkippedAddress,
 };
 pub use mail::{
-    ClusterMail, Mail, MailPreview, MailServer, MailState, MailText, Mails, NewMailServer, NewMailText,
+    ClusterMail, ClusterMailOAuth, Mail, MailOAuth, MailPreview, MailServer, MailState, MailText,
+    MailTextFallback, Mails, NewMailOAuth, NewMailServer, NewMailText, SupportAddress,
 };
 pub use memberships::{Changed, Memberships, Principal, PrincipalKind, PrincipalView};
 pub use nodes::{

@@ -57,6 +57,10 @@ pub(super) fn stands_behind(
     let command = match purpose {
         Purpose::Address => LinkCommand::AskAddress { user, email: email.clone(), language: None },
         Purpose::NewPassword => LinkCommand::CreatePasswordLink { user },
+        Purpose::Support => {
+            let command = LinkCommand::AskSupport { email: email.clone(), language: None };
+            return may_repeat(rows, account, &author, &command);
+        }
         Purpose::Undo | Purpose::Invitation | Purpose::SignIn => return Ok(true),
     };
     Ok(may_repeat(rows, account, &author, &command)? && !operator::yields_to(rows, account, user, &author)?)

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::outbox::Content;
 use super::sent::{self, DAY, Kind};
-use super::{ItemId, address, author, invitation, password, sign_in};
+use super::{ItemId, address, author, invitation, password, sign_in, support};
 use crate::authority::{Me, permission};
 use crate::lockout::beginning_of_hash;
 use crate::rows::tables;
@@ -28,6 +28,8 @@ pub enum Purpose {
     Invitation,
     /// Sign in with a code. The mail contains no link.
     SignIn,
+    /// Confirm the support address of the account.
+    Support,
 }
 
 /// A link or code that was sent to a user.
@@ -82,6 +84,12 @@ pub enum LinkCommand {
     /// Tells the user that an administrator demands a new password, with a link to set it. In a transaction, this replaces the
     /// notice of an earlier action that has changed the password.
     DemandPassword { user: UserId },
+    /// Sends a link to an address, which becomes the support address of the account when the link is used.
+    AskSupport { email: Email, language: Option<Label> },
+    /// Uses such a link.
+    ConfirmSupport { link: ItemId },
+    /// Removes the support address, and revokes the link to a pending one.
+    RemoveSupport,
 }
 
 /// How long the code in a mail can be used instead of the link.
@@ -94,7 +102,7 @@ impl Purpose {
     pub const fn lifetime(self) -> Lifetime {
         match self {
             Self::NewPassword => Lifetime::from_secs(1_800),
-            Self::Address => DAY,
+            Self::Address | Self::Support => DAY,
             Self::SignIn => CODE_LIFETIME,
             Self::Undo | Self::Invitation => Lifetime::from_secs(7 * 86_400),
         }
@@ -108,6 +116,7 @@ impl Purpose {
             Self::Undo => 2,
             Self::Invitation => 3,
             Self::SignIn => 4,
+            Self::Support => 5,
         }
     }
 }
@@ -140,6 +149,10 @@ impl Rule for LinkCommand {
             | Self::CreatePasswordLink { .. } => standalone(level::MAILS, Callers::SignedIn),
             Self::VerifyAddress { .. } => standalone(level::ADDRESSES, Callers::SignedIn),
             Self::AskStepUpCode { .. } => standalone(level::STEP_UP, Callers::SignedIn),
+            Self::AskSupport { .. } | Self::RemoveSupport => {
+                standalone(level::EMAIL_OPTIONS, Callers::SignedIn)
+            }
+            Self::ConfirmSupport { .. } => standalone(level::EMAIL_OPTIONS, Callers::Anyone),
             // It follows the action that replaces the password.
             Self::DemandPassword { .. } => Spec::new(level::STEP_UP, Callers::SignedIn),
         }
@@ -166,7 +179,9 @@ impl Rule for LinkCommand {
                 me.give_new(roles)
             }
             Self::Uninvite { .. } | Self::DemandPassword { .. } => me.need(permission::WRITE_USERS),
+            Self::AskSupport { .. } | Self::RemoveSupport => me.need(permission::WRITE_SETTINGS),
             Self::AskNewPassword { .. }
+            | Self::ConfirmSupport { .. }
             | Self::SetPassword { .. }
             | Self::ConfirmAddress { .. }
             | Self::UndoAddress { .. }
@@ -181,7 +196,10 @@ impl Rule for LinkCommand {
         Ok(match self {
             Self::AskAddress { user, email, .. } => factor::is_new_email(context, *user, email)?,
             Self::Invite { roles, .. } => !roles.is_empty(),
-            Self::CreatePasswordLink { .. } | Self::VerifyAddress { .. } => true,
+            Self::CreatePasswordLink { .. }
+            | Self::VerifyAddress { .. }
+            | Self::AskSupport { .. }
+            | Self::RemoveSupport => true,
             // The other commands need a link, or change no user.
             Self::AskNewPassword { .. }
             | Self::SetPassword { .. }
@@ -194,6 +212,7 @@ impl Rule for LinkCommand {
             | Self::AskSignIn { .. }
             | Self::AskStepUpCode { .. }
             | Self::DemandPassword { .. }
+            | Self::ConfirmSupport { .. }
             | Self::AskFactorCode { .. } => false,
         })
     }
@@ -230,6 +249,9 @@ impl Rule for LinkCommand {
                 sign_in::ask_before_factor(context, *user, language.as_ref(), Content::StepUpCode)
             }
             Self::DemandPassword { user } => password::demand(context, *user),
+            Self::AskSupport { email, language } => support::ask(context, email, language.as_ref()),
+            Self::ConfirmSupport { link } => support::confirm(context, *link),
+            Self::RemoveSupport => support::remove(context),
         }
     }
 
@@ -259,6 +281,9 @@ impl Rule for LinkCommand {
             Self::DemandPassword { user } => ("password-reset.request", of(user)),
             Self::CreatePasswordLink { user } => ("password-link.create", of(user)),
             Self::VerifyAddress { user, .. } => ("email.verify", of(user)),
+            Self::AskSupport { .. } => ("support-address.request", String::new()),
+            Self::ConfirmSupport { .. } => ("support-address.confirm", String::new()),
+            Self::RemoveSupport => ("support-address.remove", String::new()),
         }
     }
 }

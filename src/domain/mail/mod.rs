@@ -21,6 +21,7 @@ mod queue;
 mod sent;
 pub mod server;
 pub mod sign_in;
+pub mod support;
 pub mod text;
 
 use std::fmt;
@@ -31,7 +32,7 @@ use serde::{Deserialize, Serialize};
 use super::{Context, Read, Rejection, UserId, openid};
 pub use address::{ConfirmedEmail, check_former, confirmed_email, is_confirmed};
 pub(super) use address_change::{address_changed, can_undo_to, password_changed};
-pub(super) use queue::{due_key, links_of_command};
+pub(super) use queue::{due_key, links_of_command, prefer_stored_language};
 pub use sent::next_confirmation_at;
 pub(super) use sent::{revoke_all, revoke_all_but_undo};
 

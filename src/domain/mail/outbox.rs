@@ -5,13 +5,16 @@ use serde::{Deserialize, Serialize};
 use super::link::Purpose;
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
+use super::server::{MailServer, OAuthClient};
 use super::text::{self, MailText, TextKind};
 use super::{ItemId, server};
 use crate::authority::{Caller, Me, permission, system_only};
 use crate::rows::{check_available, tables};
 use crate::rule::{Callers, Rule, Spec};
 use crate::user::{self, UserStatus};
-use crate::{AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Timestamp, UserId, level};
+use crate::{
+    AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Sealed, Timestamp, UserId, level,
+};
 
 /// A mail in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,6 +93,8 @@ pub enum Content {
     StepUpCode,
     /// A link to set a new password, because an administrator has invalidated the old one.
     PasswordDemanded,
+    /// A link to confirm the support address of the account.
+    ConfirmSupport,
 }
 
 /// An event that the user should know about, because an attacker may have caused it. New variants go at the end.
@@ -131,7 +136,7 @@ pub enum Notice {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MailCommand {
     /// Sets or removes the mail server. It belongs to the cluster.
-    SetServer(Option<super::server::MailServer>),
+    SetServer(Option<MailServer>),
     /// Stores the results of delivery attempts.
     RecordResults(Vec<(ItemId, Outcome)>),
     /// Sends a failed mail again, or a waiting one immediately.
@@ -144,6 +149,10 @@ pub enum MailCommand {
     ResetText { kind: TextKind, language: Label },
     /// Sends a sample of a text to the signed-in user.
     TryText { kind: TextKind, language: Label, text: MailText },
+    /// Sets an SMTP server that older releases cannot use: one with OAuth, or a private relay.
+    SetServerWith { server: MailServer, oauth: Option<OAuthClient> },
+    /// Stores the OAuth secrets with a rotated refresh token, unless they have changed since they were read.
+    RotateToken { was: Sealed, now: Sealed },
 }
 
 /// The result of a delivery attempt.
@@ -187,6 +196,7 @@ impl Content {
             Self::ConfirmAddress | Self::StepUpCode => Some(Purpose::Address),
             Self::Invitation | Self::Registration => Some(Purpose::Invitation),
             Self::SignIn => Some(Purpose::SignIn),
+            Self::ConfirmSupport => Some(Purpose::Support),
             Self::AddressChanged { .. } => Some(Purpose::Undo),
             Self::AddressReplaced | Self::Notice(_) | Self::Test | Self::Sample { .. } => None,
         }
@@ -198,6 +208,7 @@ impl Content {
             Self::NewPassword => TextKind::NewPassword,
             Self::AddressRestored => TextKind::AddressRestored,
             Self::ConfirmAddress => TextKind::ConfirmAddress,
+            Self::ConfirmSupport => TextKind::ConfirmSupport,
             Self::Invitation => TextKind::Invitation,
             Self::Registration => TextKind::Registration,
             Self::SignIn => TextKind::SignIn,
@@ -255,6 +266,7 @@ impl Content {
             Self::NewPassword
             | Self::AddressRestored
             | Self::ConfirmAddress
+            | Self::ConfirmSupport
             | Self::Registration
             | Self::SignIn
             | Self::StepUpCode
@@ -295,6 +307,9 @@ impl Rule for MailCommand {
     fn spec(&self) -> Spec {
         let spec = match self {
             Self::SetServer(_) | Self::RecordResults(_) => Spec::new(level::MAILS, Callers::System),
+            Self::SetServerWith { .. } | Self::RotateToken { .. } => {
+                Spec::new(level::EMAIL_OPTIONS, Callers::System)
+            }
             Self::Retry { .. } | Self::Test { .. } => Spec::new(level::MAILS, Callers::SignedIn),
             Self::SetText { kind, .. } | Self::ResetText { kind, .. } | Self::TryText { kind, .. } => {
                 Spec::new(kind.level(), Callers::SignedIn)
@@ -305,7 +320,10 @@ impl Rule for MailCommand {
 
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
-            Self::SetServer(_) | Self::RecordResults(_) => Err(system_only()),
+            Self::SetServer(_)
+            | Self::SetServerWith { .. }
+            | Self::RotateToken { .. }
+            | Self::RecordResults(_) => Err(system_only()),
             Self::Retry { .. } => me.need(permission::WRITE_USERS),
             Self::Test { .. } | Self::SetText { .. } | Self::ResetText { .. } | Self::TryText { .. } => {
                 me.need(permission::WRITE_SETTINGS)
@@ -319,6 +337,8 @@ impl Rule for MailCommand {
             Self::SetText { .. } => true,
             Self::ResetText { .. } => context.level >= level::STEP_UP,
             Self::SetServer(_)
+            | Self::SetServerWith { .. }
+            | Self::RotateToken { .. }
             | Self::RecordResults(_)
             | Self::Retry { .. }
             | Self::Test { .. }
@@ -328,14 +348,16 @@ impl Rule for MailCommand {
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
-            Self::SetServer(server) => server::set(context, server.as_ref()),
+            Self::SetServer(server) => server::set(context, server.as_ref(), None),
+            Self::SetServerWith { server, oauth } => server::set(context, Some(server), oauth.as_ref()),
+            Self::RotateToken { was, now } => server::rotate_token(context, was, now),
             Self::RecordResults(outcomes) => queue::record_results(context, outcomes),
             Self::Retry { mail } => queue::retry(context, *mail),
             Self::Test { language } => test(context, language.as_ref(), Content::Test),
             Self::SetText { kind, language, text } => text::set(context, *kind, language, Some(text)),
             Self::ResetText { kind, language } => text::set(context, *kind, language, None),
             Self::TryText { kind, language, text } => {
-                text.check(*kind)?;
+                text.check(*kind, context.level)?;
                 test(context, Some(language), Content::Sample { kind: *kind, text: text.clone() })
             }
         }
@@ -343,7 +365,10 @@ impl Rule for MailCommand {
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {
         match self {
-            Self::SetServer(Some(server)) => ("mail-server.set", server.url.to_string()),
+            Self::SetServer(Some(server)) | Self::SetServerWith { server, .. } => {
+                ("mail-server.set", server.url.to_string())
+            }
+            Self::RotateToken { .. } => ("mail-token.rotate", String::new()),
             Self::SetServer(None) => ("mail-server.remove", String::new()),
             Self::RecordResults(outcomes) => {
                 let named = outcomes.iter().take(NAMED);

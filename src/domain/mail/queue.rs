@@ -30,7 +30,7 @@ pub(super) fn write(
     to: &Recipient<'_>,
     content: Content,
 ) -> Result<Option<ItemId>, Rejection> {
-    if sent::is_too_much(context, sent::recipient_id(to.user, to.email), content.kind())? {
+    if sent::is_too_much(context, sent::counted_by(to.user, to.email, &content), content.kind())? {
         return Ok(None);
     }
     write_always(context, to, content).map(Some)
@@ -78,7 +78,8 @@ fn add(
 ) -> Result<ItemId, Rejection> {
     let id = next(context)?;
     let expires_at = context.at.plus(content.purpose().map_or(sent::DAY, Purpose::lifetime));
-    sent::issue(context, sent::recipient_id(to.user, to.email), content.kind(), id, to.email, expires_at)?;
+    let recipient = sent::counted_by(to.user, to.email, &content);
+    sent::issue(context, recipient, content.kind(), id, to.email, expires_at)?;
     let language = match (to.language, to.user) {
         (None, Some(user)) => crate::language::of(context.rows, context.account, user)?,
         (requested, _) => requested.cloned(),
@@ -254,10 +255,26 @@ fn next(context: &Context<'_>) -> Result<ItemId, Rejection> {
 
 /// The mails with a link that this command has stored.
 pub(crate) fn links_of_command(context: &Context<'_>) -> Result<Vec<ItemId>, Rejection> {
-    let of_command = context.revision.to_be_bytes().map(|byte| !byte);
-    let mails = tables::MAIL.scan(context.rows, context.account, &of_command, None, usize::MAX)?;
-    let mails = mails.into_iter().map(|(_, row)| row.value);
+    let mails = of_command(context)?.into_iter();
     Ok(mails.filter(|mail| mail.content.purpose().is_some()).map(|mail| mail.id).collect())
+}
+
+/// Gives the emails of this command the stored language of their users. Anybody can request an email on a page in any language.
+pub(crate) fn prefer_stored_language(context: &mut Context<'_>) -> Result<(), Rejection> {
+    for mail in of_command(context)? {
+        let Some(user) = mail.user else { continue };
+        let language = crate::language::of(context.rows, context.account, user)?;
+        if language.is_some() && language != mail.language {
+            store(context, mail.id, Some(&Mail { language, ..mail }))?;
+        }
+    }
+    Ok(())
+}
+
+fn of_command(context: &Context<'_>) -> Result<Vec<Mail>, Rejection> {
+    let prefix = context.revision.to_be_bytes().map(|byte| !byte);
+    let mails = tables::MAIL.scan(context.rows, context.account, &prefix, None, usize::MAX)?;
+    Ok(mails.into_iter().map(|(_, row)| row.value).collect())
 }
 
 /// The key of a mail. The newest mail comes first.

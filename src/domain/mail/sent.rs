@@ -17,8 +17,8 @@
 use sha2::{Digest, Sha256};
 
 use super::link::{IssuedLink, Purpose};
-use super::outbox::Mail;
-use super::{ItemId, address};
+use super::outbox::{Content, Mail};
+use super::{ItemId, address, support};
 use crate::rows::tables;
 use crate::{AccountId, Context, Email, Lifetime, Read, Rejection, Timestamp, UserId};
 
@@ -204,8 +204,13 @@ pub(super) fn recipient_id(user: Option<UserId>, email: &Email) -> UserId {
     })
 }
 
+/// The same for an email with this content.
+pub(super) fn counted_by(user: Option<UserId>, email: &Email, content: &Content) -> UserId {
+    if *content == Content::ConfirmSupport { support::NOBODY } else { recipient_id(user, email) }
+}
+
 fn key_of(mail: &Mail) -> Vec<u8> {
-    key(recipient_id(mail.user, &mail.to), mail.content.kind(), mail.id)
+    key(counted_by(mail.user, &mail.to, &mail.content), mail.content.kind(), mail.id)
 }
 
 pub(super) fn key(recipient: UserId, kind: Kind, link: ItemId) -> Vec<u8> {

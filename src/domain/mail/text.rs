@@ -6,7 +6,7 @@
 //!
 //! # Why they must not contain addresses
 //! Anyone can open an account and invite people. All its mails come from the operator's mail server, so they must not
-//! contain links to other sites.
+//! contain links to other sites. The only contact is the confirmed [support address](super::support).
 
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +47,8 @@ pub enum TextKind {
     StepUpCode,
     /// An administrator has invalidated the password.
     PasswordDemanded,
+    /// Not in [`TextKind::ALL`]: a template could hide from the recipient what the link confirms.
+    ConfirmSupport,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -64,9 +66,17 @@ pub const MAX_TEXT: usize = 2_000;
 
 const LINK: &str = "link";
 const CODE: &str = "code";
+/// The placeholder of the support address.
+pub const SUPPORT: &str = "support";
+
+/// File name extensions that are no top-level domains, so `Node.js` leads nowhere. `md`, `py`, `rs`, `sh` and `zip` are domains.
+const EXTENSIONS: [&str; 26] = [
+    "conf", "cpp", "css", "csv", "dmg", "docx", "exe", "html", "ini", "jpg", "js", "json", "jsx", "msi",
+    "pdf", "php", "png", "pptx", "svg", "toml", "ts", "txt", "xlsx", "xml", "yaml", "yml",
+];
 
 impl TextKind {
-    /// All kinds, in the order of the enum.
+    /// All kinds that can have a template, in the order of the enum.
     pub const ALL: [Self; 26] = [
         Self::NewPassword,
         Self::AddressRestored,
@@ -125,6 +135,7 @@ impl TextKind {
             Self::UnconfirmedAddressChanged => ("unconfirmed_address_changed", None, &[]),
             Self::StepUpCode => ("step_up_code", None, &[CODE]),
             Self::PasswordDemanded => ("password_demanded", None, &[LINK]),
+            Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
         }
     }
 
@@ -134,6 +145,8 @@ impl TextKind {
             level::MAILS
         } else if matches!(self, Self::StepUpCode | Self::PasswordDemanded) {
             level::STEP_UP
+        } else if matches!(self, Self::ConfirmSupport) {
+            level::EMAIL_OPTIONS
         } else {
             level::INVITATIONS
         }
@@ -159,23 +172,27 @@ impl TextKind {
         self.described().2
     }
 
-    /// All placeholders that the text may contain.
-    pub fn names(self) -> Vec<&'static str> {
-        [self.values().as_slice(), self.places()].concat()
+    /// All placeholders that the text may contain at this feature level.
+    pub fn names(self, level: u32) -> Vec<&'static str> {
+        let support = (level >= level::EMAIL_OPTIONS).then_some(SUPPORT);
+        [self.values(level).as_slice(), support.as_slice(), self.places()].concat()
     }
 
     /// The placeholders that the subject may contain too.
-    fn values(self) -> Vec<&'static str> {
-        ["site", "when", "address"].into_iter().chain(self.described().1).collect()
+    fn values(self, level: u32) -> Vec<&'static str> {
+        let has_user = !matches!(self, Self::Invitation | Self::Registration | Self::ConfirmSupport);
+        let person = if self == Self::Invitation { Some("inviter") } else { has_user.then_some("name") };
+        let person = person.filter(|_| level >= level::EMAIL_OPTIONS);
+        ["site", "when", "address"].into_iter().chain(self.described().1).chain(person).collect()
     }
 }
 
 impl MailText {
-    /// Checks the text for this kind of mail.
+    /// Checks the text for this kind of email, by the rules of this feature level.
     ///
     /// # Errors
     /// [`Rejection::Invalid`] with the reason, and with the valid placeholders.
-    pub fn check(&self, kind: TextKind) -> Result<(), Rejection> {
+    pub fn check(&self, kind: TextKind, level: u32) -> Result<(), Rejection> {
         if !fits(&self.subject, MAX_SUBJECT) || self.subject.contains(char::is_control) {
             let rule = format!("it is one line of 1 to {MAX_SUBJECT} characters");
             return Err(Rejection::invalid("subject", &rule));
@@ -185,10 +202,10 @@ impl MailText {
             let rule = format!("it has 1 to {MAX_TEXT} characters, and no control characters but line ends");
             return Err(Rejection::invalid("text", &rule));
         }
-        check_names("subject", &self.subject, &kind.values(), &[])?;
-        check_names("text", &self.text, &kind.names(), kind.places())?;
-        check_addresses("subject", &self.subject)?;
-        check_addresses("text", &self.text)?;
+        check_names("subject", &self.subject, &kind.values(level), &[])?;
+        check_names("text", &self.text, &kind.names(level), kind.places())?;
+        check_addresses("subject", &self.subject, level)?;
+        check_addresses("text", &self.text, level)?;
         if self.paragraphs(kind).is_none() {
             let lines = listed(kind.places());
             let rule = format!("it needs these once, in lines of their own, one after the other: {lines}");
@@ -230,24 +247,46 @@ fn check_names(field: &str, text: &str, all: &[&str], needed: &[&str]) -> Result
 }
 
 /// Refuses a text that contains an address.
-fn check_addresses(field: &str, text: &str) -> Result<(), Rejection> {
+fn check_addresses(field: &str, text: &str, level: u32) -> Result<(), Rejection> {
     // A value may be inserted into the middle of an address, so the placeholder counts as a word here.
-    let Some(word) = address_in(&text.replace(['{', '}'], "")).map(beginning) else { return Ok(()) };
-    let rule = format!(
-        "mail programs make a link of `{word}`, and mails have no links but their own: leave it out, or put a space into it"
-    );
-    Err(Rejection::invalid(field, &rule))
+    let text = text.replace(['{', '}'], "");
+    let rule = if level >= level::EMAIL_OPTIONS {
+        address_in(&text).map(beginning).map(|word| {
+            format!(
+                "email programs turn `{word}` into a link, and templates must not contain links: remove it, put a space \
+                 into it, or use {} for your support address",
+                in_braces(SUPPORT)
+            )
+        })
+    } else {
+        text.split_whitespace().find(|word| is_address(word, &[])).map(beginning).map(|word| {
+            format!(
+                "mail programs make a link of `{word}`, and mails have no links but their own: leave it out, or put a space into it"
+            )
+        })
+    };
+    rule.map_or(Ok(()), |rule| Err(Rejection::invalid(field, &rule)))
 }
 
-/// The first word that mail programs may recognize as an address and display as a link.
+/// The first word that email programs may recognize as an address and display as a link.
 pub fn address_in(text: &str) -> Option<&str> {
     text.split_whitespace().find(|word| {
-        let parts = || word.split('.').skip(1);
-        // No top-level domain has one letter. This allows abbreviations such as `e.g.`.
-        let is_host = |part: &str| part.chars().take_while(|c| c.is_alphabetic()).count() > 1;
-        let is_ip_address = parts().filter(|part| part.starts_with(char::is_numeric)).count() > 2;
-        word.contains('@') || word.contains("//") || is_ip_address || parts().any(is_host)
+        let rest = word.trim_start_matches(['(', '"', '“']).strip_prefix(".NET");
+        is_address(rest.unwrap_or(word), &EXTENSIONS)
     })
+}
+
+fn is_address(word: &str, extensions: &[&str]) -> bool {
+    let parts = || word.split('.').skip(1);
+    let is_extension = |part: &str| {
+        let letters = part.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default();
+        extensions.iter().any(|extension| extension.eq_ignore_ascii_case(letters))
+    };
+    // No top-level domain has one letter. This allows abbreviations such as `e.g.`.
+    let is_host =
+        |part: &str| part.chars().take_while(|c| c.is_alphabetic()).count() > 1 && !is_extension(part);
+    let is_ip_address = parts().filter(|part| part.starts_with(char::is_numeric)).count() > 2;
+    word.contains('@') || word.contains("//") || is_ip_address || parts().any(is_host)
 }
 
 /// A list of placeholders for error messages.
@@ -293,7 +332,7 @@ pub(super) fn set(
     let key = key(kind, language.as_str());
     match text {
         Some(text) => {
-            text.check(kind)?;
+            text.check(kind, context.level)?;
             tables::MAIL_TEXT.put(context.rows, context.account, &key, text)?;
         }
         None => tables::MAIL_TEXT.delete(context.rows, context.account, &key),
@@ -325,15 +364,15 @@ mod tests {
             (Test, "{{site}}: 24/7", "Dear colleagues, e.g. at {{site}}. Version 1.2.3 is from 24.12.2026."),
             (Test, "{site} }}", &long[..2 * MAX_TEXT]),
         ] {
-            assert_eq!(written(subject, text).check(kind), Ok(()), "{subject}");
+            assert_eq!(written(subject, text).check(kind, level::LEVEL), Ok(()), "{subject}");
         }
         for (kind, subject, text, expected) in [
             (Invitation, "Hi", "{{nme}}", "text: unknown: {{nme}}; missing: {{link}}; there are {{site}}, "),
             (ConfirmAddress, "Hi", "{{link}}", "text: missing: {{code}}; there are {{site}}, "),
             (Invitation, "{{link}}", "{{link}}", "subject: unknown: {{link}}; there are {{site}}, "),
             (Test, "Hi", "{{site and\nmore", "text: unknown: {{site and\\nmore}}; there are {{site}}, "),
-            (Test, "Hi", "See evil.example/x", "text: mail programs make a link of `evil.example/x`, "),
-            (Test, "evil.{{site}}", "Hi", "subject: mail programs make a link of `evil.site`, "),
+            (Test, "Hi", "See evil.example/x", "text: email programs turn `evil.example/x` into a link, "),
+            (Test, "evil.{{site}}", "Hi", "subject: email programs turn `evil.site` into a link, "),
             (Invitation, "Hi", "Open {{link}}", PLACES),
             (Invitation, "Hi", "{{link}}\n{{link}}", PLACES),
             (ConfirmAddress, "Hi", "{{link}}\nor\n{{code}}", PLACES),
@@ -343,8 +382,24 @@ mod tests {
             (Test, "Hi", "\0", "text: it has 1 to 2000 characters"),
             (Test, "Hi", &long, "text: it has 1 to 2000 characters"),
         ] {
-            let refused = written(subject, text).check(kind).unwrap_err().to_string();
+            let refused = written(subject, text).check(kind, level::LEVEL).unwrap_err().to_string();
             assert!(refused.starts_with(expected), "{refused}");
+        }
+    }
+
+    #[test]
+    fn names_the_support_address_and_file_names_need_the_new_level() {
+        for (kind, text) in [
+            (TextKind::Test, "Hello {{name}}"),
+            (TextKind::Test, "Write to {{support}}."),
+            (TextKind::Test, "We use Node.js, Vue.JS (.NET) and Node.jsを. See handbook.pdf."),
+            (TextKind::Invitation, "From {{inviter}}\n{{link}}"),
+        ] {
+            assert_eq!(written("Hi", text).check(kind, level::EMAIL_OPTIONS), Ok(()), "{text}");
+            assert!(written("Hi", text).check(kind, level::MAILS).is_err(), "{text}");
+        }
+        for (kind, subject) in [(TextKind::Test, "{{inviter}}"), (TextKind::Test, "{{support}}")] {
+            assert!(written(subject, "Hi").check(kind, level::LEVEL).is_err(), "{subject}");
         }
     }
 
@@ -357,6 +412,11 @@ mod tests {
             ("see evil.example", "evil.example"),
             ("(WWW.EVIL.EXAMPLE)", "(WWW.EVIL.EXAMPLE)"),
             ("bücher.рф now", "bücher.рф"),
+            ("Node.js.org", "Node.js.org"),
+            ("evil.jobs", "evil.jobs"),
+            ("ASP.NET", "ASP.NET"),
+            (".NET.example", ".NET.example"),
+            ("setup.zip", "setup.zip"),
             ("https://x", "https://x"),
             ("mail a@b", "a@b"),
             ("at 192.0.2.1/x", "192.0.2.1/x"),

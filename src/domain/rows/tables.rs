@@ -10,15 +10,15 @@ use crate::holder::KeyHolder;
 use crate::hosted::WayBack;
 use crate::key::SigningKey;
 use crate::level::{
-    ADDRESSES, CLIENT_SESSIONS, CONSOLE, FACTORS, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID,
-    STEP_UP,
+    ADDRESSES, CLIENT_SESSIONS, CONSOLE, EMAIL_OPTIONS, FACTORS, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, MAILS,
+    OPENID, STEP_UP,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::invitation::Invitation;
 use crate::mail::link::IssuedLink;
 use crate::mail::outbox::Mail;
-use crate::mail::server::MailServer;
+use crate::mail::server::{MailServer, OAuthClient};
 use crate::mail::text::MailText;
 use crate::membership::Membership;
 use crate::openid::Base;
@@ -218,6 +218,7 @@ tables! {
     INVITATION: Invitation = 0xa1, since MAILS, restore Never, times dropped;
     /// By the name of the kind, NUL, language.
     MAIL_TEXT: MailText = 0xa2, since MAILS, restore FromBackup, times none;
+    SUPPORT_ADDRESS: Email = 0xb4, since EMAIL_OPTIONS, restore FromBackup, times none;
     /// By user id.
     USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;
     /// By the id of the email.
@@ -242,6 +243,8 @@ pub(crate) const SETUP_OFFER: GlobalTable<SetupOffer> = GlobalTable::new(0x08);
 /// The public URL of the cluster, for applications and browsers.
 pub(crate) const OPENID_BASE: GlobalTable<Base> = GlobalTable::new(0x09);
 pub(crate) const MAIL_SERVER: GlobalTable<MailServer> = GlobalTable::new(0x0a);
+/// Only if the SMTP server requires OAuth.
+pub(crate) const MAIL_OAUTH: GlobalTable<OAuthClient> = GlobalTable::new(0xb5);
 /// By rank, then time (big endian), account and id: the time at which an email must be sent, expires or must be
 /// deleted. The value is the time from which the email need not be sent.
 pub(crate) const MAIL_DUE: GlobalTable<Timestamp> = GlobalTable::new(0x0b);

@@ -109,7 +109,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("First", variants::of::<crate::session::First>().len(), 2),
         ("Why", variants::of::<crate::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 26),
+        ("TextKind", variants::of::<TextKind>().len(), 27),
     ];
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
@@ -198,7 +198,8 @@ fn lines() -> String {
     variants_of("NewKind", &factors::new_kinds(), &mut text);
     variants_of("SignInSetting", &mails::sign_in_settings(), &mut text);
     variants_of("MailCommand", &mails::mail_commands(), &mut text);
-    variants_of("TextKind", &TextKind::ALL, &mut text);
+    variants_of("TextKind", &[TextKind::ALL.as_slice(), &[TextKind::ConfirmSupport]].concat(), &mut text);
+    variants_of("OAuthGrant", &mails::oauth_grants(), &mut text);
     variants_of("Content", &mails::contents(), &mut text);
     variants_of("Notice", &mails::notices(), &mut text);
     variants_of("MailState", &mails::states(), &mut text);
@@ -364,6 +365,7 @@ fn rows(text: &mut String) {
         MAIL(b"serial") = mails::stored_mail();
         INVITATION(b"serial") = mails::stored_invitation();
         MAIL_TEXT(b"path") = mails::stored_text();
+        SUPPORT_ADDRESS(&[]) = sample::email();
         USER_LANGUAGE(b"id") = sample::label();
         LINK_WAY_BACK(b"serial") = mails::way_back();
         USER_WAY_BACK(b"id") = mails::way_back();
@@ -401,6 +403,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("OPENID_BASE", rows, text);
     tables::MAIL_SERVER.put(rows, &[], &mails::stored_server()).unwrap();
     put("MAIL_SERVER", rows, text);
+    tables::MAIL_OAUTH.put(rows, &[], &mails::stored_oauth()).unwrap();
+    put("MAIL_OAUTH", rows, text);
     tables::MAIL_DUE.put(rows, b"path", &sample::at()).unwrap();
     put("MAIL_DUE", rows, text);
     tables::OPERATOR.put(rows, b"id", &Rights::Operate).unwrap();

@@ -78,6 +78,7 @@ scripts!(
     link_authors,
     lockout,
     mail_codes,
+    mail_options,
     mails,
     operators,
     roles,

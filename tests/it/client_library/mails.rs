@@ -13,6 +13,12 @@ pub(super) async fn texts(mails: &Mails) {
     let new = NewMailText { subject: "Welcome".to_owned(), text: "{{link}}".to_owned() };
     let changed = mails.set_text("invitation", "en", &new).await.unwrap().value;
     assert_eq!((changed.is_built_in, changed.subject.as_str()), (false, "Welcome"));
+    let french = mails.text_fallback("invitation", "fr").await.unwrap().value;
+    assert_eq!(french.fallback_language.as_deref(), Some("en"));
+    let refused = mails.set_support_address("help@example.com", Some("de")).await.unwrap_err();
+    assert_eq!(refused.code(), Some("mail_not_configured"));
+    assert_eq!(mails.support_address().await.unwrap().value.email, None);
+    assert_eq!(mails.remove_support_address().await.unwrap().value.pending_email, None);
     let refused = mails.preview_text("invitation", "en", &new, true).await.unwrap_err();
     assert_eq!(refused.code(), Some("mail_not_configured"));
     assert_eq!(mails.reset_text("invitation", "en").await.unwrap().value, built_in);

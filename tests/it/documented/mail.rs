@@ -36,13 +36,17 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     let mails = mailbox.mails();
     assert_eq!(mails.len(), 1, "{mails:?}");
     texts(asker).await;
+    let pending = asker.example_of(&at("PUT ../support"), &[], 200).await;
+    assert_eq!(asker.ask(&at("GET ../support"), &[], None, 200).await, pending);
+    ended(asker, "sent").await;
+    assert_eq!(asker.ask(&at("DELETE ../support"), &[], None, 200).await, json!({}));
     let (_, text) = &mails[0];
     for part in ["From: Example <login@example.com>\r\n", "Auto-Submitted: auto-generated\r\n", "a test"] {
         assert!(text.contains(part), "{part} in {text}");
     }
     as_operator(asker);
     let status = asker.ask("GET /v1/cluster/mail", &[], None, 200).await;
-    assert_eq!((&status["sent"], &status["queued"]), (&json!(1), &json!(0)), "{status}");
+    assert_eq!((&status["sent"], &status["queued"]), (&json!(2), &json!(0)), "{status}");
     asker.ask("DELETE /v1/cluster/mail", &[], None, 200).await;
     asker.token = token;
 }

@@ -101,3 +101,33 @@ async fn the_api_sets_and_removes_the_language() {
     let person = json!({"name": "bob", "password": PASSWORD, "language": "ja"});
     assert_eq!(post.post(0, account.at("/register")).json(&person).await.is(201).json["language"], "ja");
 }
+
+#[tokio::test]
+async fn the_stored_language_wins_over_the_page_but_not_over_the_api() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let (_, email) = post.user(&account, "ann").await;
+    let reset = format!("/oidc/{}/reset?ui_locales=fr", account.id);
+    Tab::new(&post).open(&reset).await.submit(&[("login", "ann")]).await;
+    post.letter(&email, "mot de passe").await;
+    account.send(&post, 0, "PATCH", "/users/ann", json!({"language": "ar"})).await.is(200);
+    Tab::new(&post).open(&reset).await.submit(&[("login", "ann")]).await;
+    let arabic = post.letter(&email, "مرور").await;
+    assert!(arabic.html.contains("<html lang=\"ar\" dir=\"rtl\""), "{}", arabic.html);
+    post.get(1, link_in(&arabic)).await.is(200);
+    post.post(2, account.at("/password-reset"))
+        .json(&json!({"login": "ann", "language": "ja"}))
+        .await
+        .is(202);
+    post.letter(&email, "パスワード").await;
+}
+
+#[tokio::test]
+async fn emails_exist_in_all_languages_of_the_pages() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let unknown =
+        account.send(&post, 0, "POST", "/mail/test", json!({"language": "xx"})).await.is(400).text("detail");
+    let languages: Vec<&str> = conclave::app::mail::languages().collect();
+    assert!(unknown.trim_end_matches('.').ends_with(&languages.join(", ")), "{unknown}");
+}

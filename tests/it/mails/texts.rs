@@ -73,3 +73,63 @@ async fn a_brand_name_forms_no_link_in_the_text_or_the_subject() {
     );
     assert_eq!(invite("Acme").await.subject, "Hi");
 }
+
+#[tokio::test]
+async fn a_template_goes_to_other_languages_until_they_have_their_own() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let write = async |language: &str| {
+        let own = json!({"subject": format!("In {language}"), "text": "{{link}}"});
+        account.send(&post, 0, "PUT", &format!("/mail/texts/invitation/{language}"), own).await.is(200);
+    };
+    let invite = async |language: &str| {
+        let email = address("ann");
+        account
+            .send(&post, 1, "POST", "/invitations", json!({"emails": [email], "language": language}))
+            .await
+            .is(201);
+        post.letter(&email, "").await
+    };
+    assert!(invite("fr").await.subject.starts_with("Votre invitation"));
+    write("en").await;
+    let letter = invite("fr").await;
+    assert!(letter.subject == "In en" && letter.text.contains("Accept the invitation"), "{letter:?}");
+    account.send(&post, 2, "PATCH", "/openid", json!({"language": "de"})).await.is(200);
+    assert!(invite("fr").await.subject.starts_with("Votre invitation"));
+    write("de").await;
+    assert_eq!(invite("fr").await.subject, "In de");
+    write("fr").await;
+    let letter = invite("fr").await;
+    assert!(letter.subject == "In fr" && letter.text.contains("Accepter"), "{letter:?}");
+    assert_eq!(invite("ja").await.subject, "In de");
+}
+
+#[tokio::test]
+async fn names_are_filled_in_unless_they_form_a_link() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let own = json!({"subject": "From {{inviter}}", "text": "Node.js, by {{inviter}}com\n{{link}}"});
+    account.send(&post, 0, "PUT", "/mail/texts/invitation/en", own).await.is(200);
+    account.send(&post, 0, "PATCH", "/openid", json!({"brand": {"name": "Acme"}})).await.is(200);
+    for (name, subject) in [
+        ("Maya <b>", "From Maya <b>"),
+        ("see evil.example", "From Acme"),
+        ("evil.", "Your invitation to Acme"),
+    ] {
+        account.send(&post, 1, "PATCH", "/users/me", json!({"first_name": name})).await.is(200);
+        let email = address("ann");
+        account.send(&post, 2, "POST", "/invitations", json!({"emails": [email]})).await.is(201);
+        let letter = post.letter(&email, "").await;
+        assert_eq!(letter.subject, subject);
+        assert!(!letter.html.contains("<b>") && !letter.text.contains("evil"), "{letter:?}");
+    }
+
+    let own = json!({"subject": "Hello {{name}}", "text": "{{link}}"});
+    account.send(&post, 0, "PUT", "/mail/texts/new_password/en", own).await.is(200);
+    let (_, email) = post.user(&account, "ann").await;
+    for (name, shown) in [("", "ann"), ("Ann", "Ann"), ("evil.example", email.as_str())] {
+        account.send(&post, 1, "PATCH", "/users/ann", json!({"first_name": name})).await.is(200);
+        post.post(2, account.at("/password-reset")).json(&json!({"login": "ann"})).await.is(202);
+        post.letter(&email, &format!("Hello {shown}")).await;
+    }
+}

@@ -1,60 +1,87 @@
-//! The names of the kinds of mails, and when they are sent.
+//! The names of the kinds of emails, when they are sent, and their order in the list of templates.
 
-use crate::domain::mail::text::TextKind;
+use crate::domain::mail::text::TextKind as K;
+
+/// All kinds that can have a template, by topic. The most common one comes first.
+#[rustfmt::skip]
+pub(super) const TOPICS: [(&str, &[K]); 5] = [
+    ("Invitations and registration", &[
+        K::Invitation, K::Registration, K::ApprovalRequested, K::ApprovalPending, K::ApprovalGranted, K::ApprovalDenied,
+    ]),
+    ("Passwords and sign-in", &[K::NewPassword, K::PasswordDemanded, K::PasswordChanged, K::SignIn, K::NewSignIn, K::SignInLocked]),
+    ("MFA", &[
+        K::FactorAdded, K::StepUpCode, K::FactorRemoved, K::FactorsReset, K::NewRecoveryCodes, K::RecoveryCodeUsed, K::CodesLocked,
+    ]),
+    ("Email addresses", &[
+        K::ConfirmAddress, K::AddressChanged, K::AddressReplaced, K::UnconfirmedAddressChanged, K::AddressRestored,
+    ]),
+    ("For administrators", &[K::WebhookFails, K::Test]),
+];
 
 /// The name, and the end of a sentence that starts with "Sent when".
-pub(super) const fn of(kind: TextKind) -> (&'static str, &'static str) {
+#[rustfmt::skip]
+pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
     match kind {
-        TextKind::NewPassword => ("New password", "somebody asks for a new password"),
-        TextKind::AddressRestored => {
-            ("Address taken back", "a user has taken an old address back, and needs a new password")
-        }
-        TextKind::ConfirmAddress => ("Confirm an address", "a user enters an e-mail address"),
-        TextKind::Invitation => ("Invitation", "somebody is invited"),
-        TextKind::Registration => ("Registration", "somebody registers"),
-        TextKind::AddressChanged => {
-            ("Address changed", "a user has another e-mail address, and goes to the old one")
-        }
-        TextKind::AddressReplaced => {
-            ("Address replaced", "an administrator has changed an address, and goes to the old one")
-        }
-        TextKind::UnconfirmedAddressChanged => (
-            "Unconfirmed address changed",
-            "a user has replaced an unconfirmed address, and goes to that one",
-        ),
-        TextKind::PasswordChanged => ("Password changed", "a password was changed"),
-        TextKind::FactorAdded => ("Second factor added", "a user has added a second factor"),
-        TextKind::FactorRemoved => ("Second factor removed", "a user has removed a second factor"),
-        TextKind::FactorsReset => {
-            ("Second factors reset", "an administrator has removed all second factors of a user")
-        }
-        TextKind::NewRecoveryCodes => ("New recovery codes", "a user has made new recovery codes"),
-        TextKind::RecoveryCodeUsed => ("Recovery code used", "somebody has signed in with a recovery code"),
-        TextKind::CodesLocked => {
-            ("Wrong codes", "somebody has the right password, and has entered several wrong codes")
-        }
-        TextKind::SignInLocked => ("Wrong passwords", "somebody has entered several wrong passwords"),
-        TextKind::NewSignIn => ("New sign-in", "a user has signed in from a new IP address"),
-        TextKind::Test => ("Test", "an administrator tries whether mails arrive"),
-        TextKind::SignIn => ("Sign-in code", "somebody asks for a code to sign in with"),
-        TextKind::StepUpCode => {
-            ("Code for MFA changes", "a user needs a code to add or change second factors")
-        }
-        TextKind::PasswordDemanded => ("New password demanded", "an administrator demands a new password"),
-        TextKind::WebhookFails => {
-            ("Webhook without answer", "the receiver of a webhook has not answered for a day")
-        }
-        TextKind::ApprovalRequested => {
-            ("Approval requested", "a registration needs approval, and goes to administrators")
-        }
-        TextKind::ApprovalPending => {
-            ("Approval pending", "a user who awaits approval asks for a link or a code")
-        }
-        TextKind::ApprovalGranted => {
-            ("Registration approved", "an administrator enables a user who awaits approval")
-        }
-        TextKind::ApprovalDenied => {
-            ("Registration declined", "an administrator deletes a user who awaits approval")
+        K::NewPassword => ("Password reset", "somebody requests a password reset"),
+        K::AddressRestored => ("Address restored", "a user undoes an address change, and needs a new password"),
+        K::ConfirmAddress => ("Email verification", "a user enters an email address"),
+        K::ConfirmSupport => ("Support address confirmation", "an administrator sets the support address"),
+        K::Invitation => ("Invitation", "somebody is invited"),
+        K::Registration => ("Registration", "somebody registers"),
+        K::AddressChanged => ("Address changed", "a user changes their address; it goes to the old one"),
+        K::AddressReplaced => ("Address replaced", "an administrator changes an address; it goes to the old one"),
+        K::UnconfirmedAddressChanged => ("Unconfirmed address changed", "a user replaces an unconfirmed address"),
+        K::PasswordChanged => ("Password changed", "a password is changed"),
+        K::FactorAdded => ("Factor added", "a user adds an authenticator app, a passkey or a security key"),
+        K::FactorRemoved => ("Factor removed", "a user removes a factor"),
+        K::FactorsReset => ("MFA reset", "an administrator removes all factors of a user"),
+        K::NewRecoveryCodes => ("New recovery codes", "a user creates new recovery codes"),
+        K::RecoveryCodeUsed => ("Recovery code used", "somebody signs in with a recovery code"),
+        K::CodesLocked => ("Wrong codes", "somebody passes the first step, then enters several wrong codes"),
+        K::SignInLocked => ("Wrong passwords", "somebody enters several wrong passwords"),
+        K::NewSignIn => ("New sign-in", "a user signs in from a new IP address"),
+        K::Test => ("Test email", "an administrator tests the delivery"),
+        K::SignIn => ("Sign-in code", "somebody requests a code to sign in without a password"),
+        K::StepUpCode => ("Code for MFA changes", "a user needs a code to add or change factors"),
+        K::PasswordDemanded => ("New password required", "an administrator requires a new password"),
+        K::WebhookFails => ("Webhook failing", "a webhook's endpoint has failed for a day"),
+        K::ApprovalRequested => ("Approval requested", "a registration needs approval; it goes to administrators"),
+        K::ApprovalPending => ("Approval pending", "a user who awaits approval requests a link or a code"),
+        K::ApprovalGranted => ("Registration approved", "an administrator approves a registration"),
+        K::ApprovalDenied => ("Registration denied", "an administrator deletes a user who awaits approval"),
+    }
+}
+
+/// What a placeholder stands for.
+pub(super) fn placeholder(name: &str) -> &'static str {
+    match name {
+        "site" => "Your brand name",
+        "when" => "Date and time of the event",
+        "address" => "The recipient's email address",
+        "name" => "The recipient's name, or else the address",
+        "inviter" => "The inviter's name, or else your brand name",
+        "support" => "Your support address. Without one, the paragraph is left out",
+        "factor" => "The name of the factor",
+        "left" => "The number of unused recovery codes",
+        "place" => "Browser, system and IP address",
+        "link" => "The button. Required, on its own line",
+        "code" => "The code. Required, on its own line",
+        _ => "",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_kind_is_listed_once_and_its_placeholders_are_explained() {
+        for kind in K::ALL {
+            let listed = TOPICS.iter().flat_map(|(_, kinds)| *kinds).filter(|other| **other == kind);
+            assert_eq!(listed.count(), 1, "{kind:?}");
+            for name in kind.names(crate::domain::level::LEVEL) {
+                assert!(!placeholder(name).is_empty(), "{name}");
+            }
         }
     }
 }

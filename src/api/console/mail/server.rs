@@ -1,21 +1,24 @@
-//! `/console/cluster/mail`: the mail server of all accounts, for operators.
+//! `/console/cluster/mail`: the SMTP server of all accounts, for operators.
 
 use askama::Template;
+use conclave_cluster::state::View;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
+use super::delivery::{self, TestResult};
 use crate::api::Answer;
 use crate::api::console::cluster::{Operator, Tabs, tabs};
-use crate::api::console::forms::ask_first;
+use crate::api::console::forms::{Errors, ask_first};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::numbers::grouped;
 use crate::api::console::page::Page;
 use crate::api::console::settings::rule_of;
 use crate::api::console::time::Moment;
-use crate::app::mail::{MailStatus, NewMailServer};
+use crate::app::mail::{MailStatus, NewMailServer, NewOAuthClient};
 use crate::app::openid::assurance::Assurance;
 use crate::app::{Failure, Request};
-use crate::domain::mail::server::MailServer;
+use crate::domain::authority::permission;
+use crate::domain::mail::server;
 use crate::domain::{Label, Rejection};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
@@ -25,134 +28,207 @@ use crate::secret::Secret;
 struct ServerPage {
     frame: Frame,
     tabs: Tabs,
-    has_server: bool,
-    /// The results of the last day.
+    /// `None` without an SMTP server.
+    status: Option<Status>,
+    may_order: bool,
+    may_test: bool,
+    /// The page to add a factor, for an operator who has none.
+    add_factor: Option<String>,
+    /// The presets: query value, label, and whether it is the current one.
+    providers: Vec<(&'static str, &'static str, bool)>,
+    input: Form,
+    errors: Errors,
+}
+
+/// The results of the last day.
+struct Status {
     sent: String,
     failed: String,
     queued: String,
     oldest: Option<Moment>,
-    /// The last response of the mail server to a mail that waits or failed.
-    answer: String,
-    may_order: bool,
-    /// The page to add a second factor, for an operator who has none.
-    add_factor: Option<String>,
-    fields: Vec<Field>,
-    /// An error that belongs to no single field.
-    error: Option<String>,
+    /// The last response of the SMTP server to an email that is queued or has failed.
+    answer: Option<Label>,
 }
 
-struct Field {
-    name: &'static str,
-    label: &'static str,
-    hint: &'static str,
-    kind: &'static str,
-    is_needed: bool,
-    value: String,
-    error: Option<String>,
-}
-
+/// The fields have the names of the API.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Form {
     url: String,
-    user: Option<String>,
+    user: String,
     password: Option<Secret<String>>,
     from: String,
-    reply_to: Option<String>,
-    rate: Option<u32>,
+    reply_to: String,
+    rate: String,
+    oauth_token_url: String,
+    oauth_client_id: String,
+    oauth_client_secret: Option<Secret<String>>,
+    oauth_refresh_token: Option<Secret<String>>,
+    oauth_scope: String,
+    oauth_grant_type: String,
+}
+
+#[derive(Deserialize)]
+struct ServerQuery {
+    provider: Option<String>,
 }
 
 const HOME: &str = "/console/cluster/mail";
+const PROVIDERS: [(&str, &str); 4] = [
+    ("smtp", "SMTP"),
+    ("microsoft", "Microsoft 365"),
+    ("google", "Google Workspace"),
+    ("relay", "Private relay"),
+];
+const FIELDS: [&str; 12] = [
+    "url",
+    "user",
+    "password",
+    "from",
+    "reply_to",
+    "rate",
+    "oauth_token_url",
+    "oauth_client_id",
+    "oauth_client_secret",
+    "oauth_refresh_token",
+    "oauth_scope",
+    "oauth_grant_type",
+];
 
 impl Form {
-    fn of(server: MailServer) -> Self {
-        Self {
-            url: server.url.to_string(),
-            user: server.user.map(String::from),
-            password: None,
-            from: server.from.to_string(),
-            reply_to: server.reply_to.map(String::from),
-            rate: Some(server.rate),
+    fn stored(rows: &View) -> Result<Self, Rejection> {
+        let Some(server) = server::find(rows)? else { return Ok(Self::default()) };
+        let text = |label: Option<Label>| label.map(String::from).unwrap_or_default();
+        let mut form = Self {
+            url: server.url.into(),
+            user: text(server.user),
+            from: server.from.into(),
+            reply_to: text(server.reply_to),
+            rate: server.rate.to_string(),
+            ..Self::default()
+        };
+        if let Some(oauth) = server::find_oauth(rows)? {
+            (form.oauth_token_url, form.oauth_client_id) = (oauth.token_url.into(), oauth.client_id.into());
+            (form.oauth_scope, form.oauth_grant_type) = (text(oauth.scope), oauth.grant.name().to_owned());
+        }
+        Ok(form)
+    }
+
+    /// The preset that these settings belong to.
+    fn provider(&self) -> &'static str {
+        if self.url.starts_with("smtp+private") {
+            "relay"
+        } else if self.url.contains("smtp.office365.com") {
+            "microsoft"
+        } else if self.url.contains("smtp.gmail.com") {
+            "google"
+        } else {
+            "smtp"
         }
     }
 
-    /// The fields, with the error of one of them.
-    fn fields(&self, wrong: Option<(&str, &str)>) -> Vec<Field> {
-        let text = |text: Option<&str>| text.unwrap_or_default().to_owned();
-        let rate = self.rate.map(|rate| rate.to_string());
-        // The page never contains the password. Without this hint, the user would not notice that it is missing.
-        let lost = wrong.and(self.password.as_ref()).map(|_| "Type it once more.");
-        [
-            (
-                "url",
-                "Server",
-                "smtps://mail.example.com, or smtp:// for STARTTLS. On this machine, smtp+plain://localhost.",
-                self.url.clone(),
-            ),
-            ("from", "Sender", "As Example <login@example.com>.", self.from.clone()),
-            ("user", "User name", "If the server asks for one.", text(self.user.as_deref())),
-            ("password", "Password", "Leave it empty to keep the one that is stored.", String::new()),
-            (
-                "reply_to",
-                "Replies to",
-                "If they go elsewhere than to the sender.",
-                text(self.reply_to.as_deref()),
-            ),
-            ("rate", "Mails a second", "As many as the server takes; 10 by default.", text(rate.as_deref())),
-        ]
-        .map(|(name, label, hint, value)| Field {
-            name,
-            label,
-            hint,
-            kind: match name {
-                "password" => "password",
-                "rate" => "number",
-                _ => "text",
-            },
-            is_needed: matches!(name, "url" | "from"),
-            value,
-            error: wrong
-                .filter(|(field, _)| *field == name)
-                .map(|(_, rule)| rule)
-                .or(lost.filter(|_| name == "password"))
-                .map(str::to_owned),
-        })
-        .into()
+    /// The form for another provider. It keeps the sender.
+    fn with_preset(self, provider: &str) -> Self {
+        let [url, oauth_token_url, oauth_scope, oauth_grant_type] = match provider {
+            "microsoft" => [
+                "smtp://smtp.office365.com:587",
+                "https://login.microsoftonline.com/TENANT_ID/oauth2/v2.0/token",
+                "https://outlook.office365.com/.default",
+                "client_credentials",
+            ],
+            "google" => {
+                ["smtps://smtp.gmail.com", "https://oauth2.googleapis.com/token", "", "refresh_token"]
+            }
+            "relay" => ["smtp+private://relay:25", "", "", ""],
+            _ => [""; 4],
+        }
+        .map(str::to_owned);
+        let Self { from, reply_to, rate, .. } = self;
+        Self { url, from, reply_to, rate, oauth_token_url, oauth_scope, oauth_grant_type, ..Self::default() }
+    }
+
+    fn uses_oauth(&self) -> bool {
+        [&self.oauth_token_url, &self.oauth_client_id, &self.oauth_scope].iter().any(|text| !text.is_empty())
+            || Self::is_typed(self.oauth_client_secret.as_ref())
+            || Self::is_typed(self.oauth_refresh_token.as_ref())
+    }
+
+    /// Whether a rejected form had a secret. The page never contains one, so the user must enter it again.
+    fn has_lost_secret(&self) -> bool {
+        [&self.password, &self.oauth_client_secret, &self.oauth_refresh_token]
+            .iter()
+            .any(|secret| Self::is_typed(secret.as_ref()))
+    }
+
+    fn is_typed(secret: Option<&Secret<String>>) -> bool {
+        secret.is_some_and(|secret| !secret.expose().is_empty())
+    }
+
+    fn settings(&self) -> (NewMailServer, NewOAuthClient) {
+        let rate = self.rate.trim();
+        let server = NewMailServer {
+            url: self.url.clone(),
+            user: Some(self.user.clone()),
+            password: self.password.clone(),
+            from: self.from.clone(),
+            reply_to: Some(self.reply_to.clone()),
+            // Zero gets the error that names the range.
+            rate: (!rate.is_empty()).then(|| rate.parse().unwrap_or(0)),
+        };
+        let oauth = NewOAuthClient {
+            token_url: Some(self.oauth_token_url.clone()),
+            client_id: Some(self.oauth_client_id.clone()),
+            client_secret: self.oauth_client_secret.clone(),
+            refresh_token: self.oauth_refresh_token.clone(),
+            scope: Some(self.oauth_scope.clone()),
+            grant_type: Some(self.oauth_grant_type.clone()),
+        };
+        (server, oauth)
     }
 }
 
 pub(super) async fn server_page(page: &Page<'_>, operator: &Operator) -> Answer {
-    let server = page.app.mail_server(page.view)?;
-    let stored = server.map(Form::of).unwrap_or_default();
-    show_server(page, operator, &stored, None)
-}
-
-/// The page, with the typed values and the reason for the rejection.
-fn show_server(page: &Page<'_>, operator: &Operator, form: &Form, refusal: Option<(&str, &str)>) -> Answer {
-    let (view, now) = (page.view, page.now());
-    let MailStatus { queued, oldest_queued_at, sent, failed, answer } = page.app.mail_status(view)?;
-    let fields = form.fields(refusal);
-    let has_field = refusal.is_some_and(|(name, _)| fields.iter().any(|field| field.name == name));
-    let lacks_factor = page.browser.within_reach == Assurance::Password;
-    let template = ServerPage {
-        frame: Frame::new(page, Section::Cluster, "Mail server")?,
-        tabs: tabs("Email"),
-        has_server: page.app.mail_server(view)?.is_some(),
-        sent: grouped(sent as u64),
-        failed: grouped(failed as u64),
-        queued: grouped(queued as u64),
-        oldest: oldest_queued_at.map(|at| Moment::new(at, now)),
-        answer: answer.map(String::from).unwrap_or_default(),
-        may_order: operator.may_order(),
-        add_factor: lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints)),
-        fields,
-        error: refusal.filter(|_| !has_field).map(|(_, rule)| rule.to_owned()),
+    let ServerQuery { provider } = page.call.query()?;
+    let stored = Form::stored(page.view)?;
+    let form = match provider.filter(|provider| provider != stored.provider()) {
+        Some(provider) => stored.with_preset(&provider),
+        None => stored,
     };
-    let status = if refusal.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    page.render(status, &template)
+    page.show(&ServerPage::new(page, operator, page.view, form, Errors::default())?)
 }
 
-/// Records who changes the mail server: the owner of the server can read the links in all mails.
+impl ServerPage {
+    fn new(
+        page: &Page<'_>,
+        operator: &Operator,
+        rows: &View,
+        input: Form,
+        errors: Errors,
+    ) -> Result<Self, Problem> {
+        let MailStatus { queued, oldest_queued_at, sent, failed, answer } = page.app.mail_status(rows)?;
+        let [sent, failed, queued] = [sent, failed, queued].map(|count| grouped(count as u64));
+        let oldest = oldest_queued_at.map(|at| Moment::new(at, page.now()));
+        let lacks_factor = page.browser.within_reach == Assurance::Password;
+        Ok(Self {
+            frame: Frame::new(page, Section::Cluster, "SMTP server")?,
+            tabs: tabs("Email"),
+            status: server::find(rows)?.map(|_| Status { sent, failed, queued, oldest, answer }),
+            may_order: operator.may_order(),
+            may_test: page.holds(permission::WRITE_SETTINGS)?,
+            add_factor: lacks_factor.then(|| format!("{}/factors", page.issuer.endpoints)),
+            providers: PROVIDERS.map(|(id, label)| (id, label, id == input.provider())).into(),
+            input,
+            errors,
+        })
+    }
+
+    /// The page with the stored settings and an error.
+    fn failed(page: &Page<'_>, operator: &Operator, rows: &View, error: String) -> Result<Self, Problem> {
+        Self::new(page, operator, rows, Form::stored(rows)?, Errors::one("", error))
+    }
+}
+
+/// Records who changes the SMTP server: its owner can read the links in all emails.
 async fn sign(page: &Page<'_>, what: &str, request: &Request) -> Result<(), Failure> {
     let reason = Label::parse("in the console")?;
     page.app.sign_order(page.caller, page.browser, what.to_owned(), &reason, request).await
@@ -162,49 +238,51 @@ pub(super) async fn save(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
     let form: Form = page.form()?;
     let request = page.request()?;
-    let signing = sign(page, "set the mail server", &request).await;
-    signing.map_err(|failure| page.problem(failure))?;
-    let Form { url, user, password, from, reply_to, rate } = &form;
-    let server = NewMailServer {
-        url: url.trim().to_owned(),
-        user: user.clone(),
-        password: password.clone(),
-        from: from.trim().to_owned(),
-        reply_to: reply_to.clone(),
-        rate: *rate,
-    };
-    let set = match page.app.set_mail_server(server, &request).await {
+    sign(page, "set the SMTP server", &request).await.map_err(|failure| page.problem(failure))?;
+    let (server, oauth) = form.settings();
+    let set = match page.app.set_mail_server_with(server, oauth, &request).await {
         Ok(set) => set,
         Err(failure) => {
-            let Some(rule) = rule_of(&failure) else { return Err(page.problem(failure)) };
-            let mut name = "";
-            if let Failure::Rejected(Rejection::Invalid { field, .. }) = &failure {
-                name = field;
-            }
-            return show_server(page, operator, &form, Some((name, rule.as_str())));
+            let other = || rule_of(&failure).map(|rule| Errors::one("", rule));
+            let Some(errors) = Errors::of(&failure, &FIELDS).or_else(other) else {
+                return Err(page.problem(failure));
+            };
+            return page.invalid(&ServerPage::new(page, operator, page.view, form, errors)?);
         }
     };
-    let message = match page.app.try_mail_server(&set.view, page.deadline).await? {
-        None => "Saved. The mail server answers, and mails are sent.".to_owned(),
-        Some(fault) => format!("Saved, but this node cannot use the mail server: {fault}"),
+    match page.app.try_mail_server(&set.view, page.deadline).await? {
+        None => page.done(HOME, "Saved. The connection to the SMTP server works.", None),
+        Some(fault) => {
+            let error = format!("Saved, but this node cannot connect: {fault}");
+            page.show(&ServerPage::failed(page, operator, &set.view, error)?)
+        }
+    }
+}
+
+/// Sends a test email to the operator.
+pub(super) async fn test(page: &Page<'_>, operator: &Operator) -> Answer {
+    let (status, error) = match delivery::test(page, None).await? {
+        TestResult::Good(message) => return page.done(HOME, &message, None),
+        TestResult::Undelivered(error) => (StatusCode::OK, error),
+        TestResult::Invalid(error) => (StatusCode::UNPROCESSABLE_ENTITY, error),
     };
-    page.done(HOME, &message, None)
+    page.render(status, &ServerPage::failed(page, operator, page.view, error)?)
 }
 
 pub(super) async fn ask_to_remove(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
-    let frame = Frame::new(page, Section::Cluster, "Remove the mail server?")?;
-    let text = "No account sends mails any more: nobody can ask for a new password, and administrators hand \
-                links on themselves. The password of the server is forgotten.";
+    let frame = Frame::new(page, Section::Cluster, "Remove the SMTP server?")?;
+    let text = "No account can send email any more: users cannot reset their passwords, and administrators must pass on \
+                links themselves. The stored credentials are deleted.";
     let same = "conclave mail remove   # DELETE /v1/cluster/mail".to_owned();
-    ask_first(page, frame, text, "Remove it", HOME.to_owned(), same)
+    ask_first(page, frame, text, "Remove SMTP server", HOME.to_owned(), same)
 }
 
 pub(super) async fn remove(page: &Page<'_>, operator: &Operator) -> Answer {
     operator.must_order()?;
     let request = page.request()?;
-    let refused = |failure| -> Problem { page.problem(failure) };
-    sign(page, "remove the mail server", &request).await.map_err(refused)?;
-    page.app.remove_mail_server(&request).await.map_err(refused)?;
-    page.done(HOME, "The mail server is removed. No more mails are sent.", None)
+    let rejected = |failure| -> Problem { page.problem(failure) };
+    sign(page, "remove the SMTP server", &request).await.map_err(rejected)?;
+    page.app.remove_mail_server(&request).await.map_err(rejected)?;
+    page.done(HOME, "The SMTP server was removed.", None)
 }

@@ -1,52 +1,58 @@
-//! The texts of mails. Administrators can change them, after a preview.
+//! Email templates, which administrators edit for each language.
 
 use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 use warp::http::StatusCode;
-use warp::http::header::{CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderName, HeaderValue};
-use warp::reply::Response;
 
-use super::labels;
+use super::{labels, preview};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::forms::{Change, Errors, undo_of};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::page::Page;
 use crate::api::console::settings::rule_of;
-use crate::app::mail::{built_in_text, languages};
+use crate::api::openid::named_languages;
+use crate::app::mail::{built_in_text, fallback_language, languages};
 use crate::app::permit::ReadSettings;
 use crate::app::{Done, Failure};
 use crate::domain::authority::permission;
 use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::text::{self, MailText, TextKind, in_braces};
 use crate::domain::openid::settings;
-use crate::domain::{AccountId, Action, Label, Rejection, Reply};
+use crate::domain::{AccountId, Action, Label, Rejection, Reply, level};
 use crate::http::problem::Problem;
 
-/// A text in the list.
+/// A group of templates in the list.
+pub(super) struct Topic {
+    pub(super) name: &'static str,
+    pub(super) rows: Vec<TextRow>,
+}
+
 pub(super) struct TextRow {
     pub(super) name: &'static str,
     pub(super) when: &'static str,
     pub(super) page: String,
-    /// Whether the account has its own text.
-    pub(super) is_own: bool,
+    /// The languages in which the account has a template.
+    pub(super) custom: Vec<&'static str>,
 }
 
 #[derive(Template)]
 #[template(path = "mail_text.html", config = "src/api/console/pages/askama.toml")]
 struct TextPage {
     frame: Frame,
-    /// The address of this page.
+    /// The path of this page.
     here: String,
     /// The name of the text in the API.
     id: String,
     when: &'static str,
-    /// The languages of this mail: address, label, and whether it is the current one.
-    languages: Vec<(String, &'static str, bool)>,
+    language: &'static str,
+    languages: Vec<LanguageLink>,
+    /// The language whose template is sent instead, because this one has none.
+    fallback: Option<&'static str>,
     input: TextInput,
-    /// The placeholders that the text may contain, in braces.
-    placeholders: Vec<String>,
+    /// The placeholders that the text may contain, in braces, and their meanings.
+    placeholders: Vec<(String, &'static str)>,
     is_own: bool,
     may_write: bool,
     /// The text that another user has saved in the meantime.
@@ -56,20 +62,28 @@ struct TextPage {
     message: Option<&'static str>,
 }
 
+struct LanguageLink {
+    tag: &'static str,
+    name: &'static str,
+    page: String,
+    is_custom: bool,
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct TextInput {
+pub(super) struct TextInput {
     subject: String,
-    body: String,
+    #[serde(alias = "body")]
+    text: String,
     /// The revision of the text that was changed.
     revision: u64,
 }
 
 /// The text in the path.
-struct TextId {
+pub(super) struct TextId {
     account: AccountId,
-    kind: TextKind,
-    language: Label,
+    pub(super) kind: TextKind,
+    pub(super) language: Label,
 }
 
 /// The values that a page shows in addition to the stored text.
@@ -81,12 +95,8 @@ struct FormState {
     message: Option<&'static str>,
 }
 
-/// A mail contains inline styles. The sandbox gives the page its own origin, without scripts and forms.
-const POLICY: &str = "sandbox; default-src 'none'; style-src 'unsafe-inline'; form-action 'none'; \
-    frame-ancestors 'none'; base-uri 'none'";
-
 impl TextId {
-    fn read(page: &Page<'_>) -> Result<Self, Problem> {
+    pub(super) fn read(page: &Page<'_>) -> Result<Self, Problem> {
         let kind = TextKind::parse(page.call.parameter("kind")).map_err(|_| bad_id())?;
         let language = languages().find(|tag| *tag == page.call.parameter("language")).ok_or_else(bad_id)?;
         Ok(Self { account: page.account, kind, language: Label::parse(language)? })
@@ -105,15 +115,15 @@ impl TextId {
         text::find(rows, self.account, self.kind, self.language.as_str())
     }
 
-    fn stored(&self, rows: &View) -> Result<MailText, Rejection> {
+    pub(super) fn stored(&self, rows: &View) -> Result<MailText, Rejection> {
         Ok(self.own(rows)?.unwrap_or_else(|| built_in_text(self.kind, &self.language)))
     }
 }
 
 impl TextInput {
-    fn text(&self) -> MailText {
+    pub(super) fn text(&self) -> MailText {
         // Browsers send line breaks as `\r\n`.
-        MailText { subject: self.subject.trim().to_owned(), text: self.body.replace("\r\n", "\n") }
+        MailText { subject: self.subject.trim().to_owned(), text: self.text.replace("\r\n", "\n") }
     }
 }
 
@@ -121,29 +131,23 @@ fn page_of(account: AccountId, kind: TextKind, language: &str) -> String {
     format!("/console/{account}/mail/texts/{}/{language}", kind.name())
 }
 
-fn name_of(language: &'static str) -> &'static str {
-    match language {
-        "en" => "English",
-        "de" => "German",
-        other => other,
-    }
+/// The name of a language in that language.
+fn name_of(language: &str) -> &'static str {
+    named_languages().find(|(tag, _)| *tag == language).map_or("", |(_, name)| name)
 }
 
-/// All texts, in the language of the account. `None` if the user may not read them.
-pub(super) fn list(page: &Page<'_>) -> Result<Option<Vec<TextRow>>, Problem> {
-    if !page.holds(permission::READ_SETTINGS)? {
-        return Ok(None);
-    }
-    let (rows, account) = (page.view, page.account);
-    let usual = settings::of(rows, account)?.language;
-    let is_usual = |tag: &&str| usual.as_ref().is_some_and(|usual| usual.as_str() == *tag);
-    let language = languages().find(is_usual).or_else(|| languages().next()).unwrap_or_default();
-    let row = |kind: TextKind| -> Result<TextRow, Problem> {
-        let (name, when) = labels::of(kind);
-        let is_own = text::find(rows, account, kind, language)?.is_some();
-        Ok(TextRow { name, when, page: page_of(account, kind, language), is_own })
+/// All templates. The links lead to the default language of the account.
+pub(super) fn list(page: &Page<'_>) -> Result<Vec<Topic>, Problem> {
+    let permit = page.current_permit::<ReadSettings>()?;
+    let (rows, account) = (permit.rows(), page.account);
+    let default = settings::of(rows, account)?.language;
+    let language = languages().find(|tag| default.as_ref().is_some_and(|default| default.as_str() == *tag));
+    let row = |kind: &TextKind| {
+        let (name, when) = labels::of(*kind);
+        let custom = languages().filter(|tag| text::revision(rows, account, *kind, tag) != 0).collect();
+        TextRow { name, when, page: page_of(account, *kind, language.unwrap_or("en")), custom }
     };
-    TextKind::ALL.into_iter().map(row).collect::<Result<_, _>>().map(Some)
+    Ok(labels::TOPICS.map(|(name, kinds)| Topic { name, rows: kinds.iter().map(row).collect() }).into())
 }
 
 pub(super) async fn text_page(page: &Page<'_>) -> Answer {
@@ -164,28 +168,32 @@ fn show_text(page: &Page<'_>, text_id: &TextId, state: FormState) -> Answer {
         // The user now sees both versions, so saving again replaces the newer one.
         Some(input) if is_stale => TextInput { revision, ..input },
         Some(input) => input,
-        None => TextInput { subject: stored.subject.clone(), body: stored.text.clone(), revision },
+        None => TextInput { subject: stored.subject.clone(), text: stored.text.clone(), revision },
     };
     let (name, when) = labels::of(text_id.kind);
-    let language = |tag: &'static str| {
-        let path = page_of(text_id.account, text_id.kind, tag);
-        (path, name_of(tag), tag == text_id.language.as_str())
+    let (account, kind) = (text_id.account, text_id.kind);
+    let link = |(tag, name)| {
+        let is_custom = text::revision(rows, account, kind, tag) != 0;
+        LanguageLink { tag, name, page: page_of(account, kind, tag), is_custom }
     };
+    let placeholders = kind.names(level::of(rows)?).into_iter();
     let template = TextPage {
-        frame: Frame::new(page, Section::Mail, format!("Mail: {name}"))?,
+        frame: Frame::new(page, Section::Mail, name)?,
         here: text_id.page(),
         id: format!("{}/{}", text_id.kind.name(), text_id.language),
         when,
-        languages: languages().map(language).collect(),
+        language: name_of(text_id.language.as_str()),
+        languages: named_languages().map(link).collect(),
+        fallback: fallback_language(rows, account, kind, &text_id.language)?.map(name_of),
         input,
-        placeholders: text_id.kind.names().into_iter().map(in_braces).collect(),
+        placeholders: placeholders.map(|name| (in_braces(name), labels::placeholder(name))).collect(),
         is_own: text_id.own(rows)?.is_some(),
         may_write: page.holds(permission::WRITE_SETTINGS)?,
         theirs: is_stale.then_some(stored),
         errors: errors.unwrap_or_default(),
         message,
     };
-    page.render(status, &template)
+    page.render(status, &template).map(preview::allow_frame)
 }
 
 /// The form again with its error, or the problem if the form cannot correct it.
@@ -207,7 +215,7 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
     }
     let command = MailCommand::SetText { kind: text_id.kind, language: text_id.language.clone(), text };
     match page.submit(&request, Action::Mail(command)).await {
-        Ok(done) => saved(page, &text_id, &done, "Saved. Mails say that from now on."),
+        Ok(done) => saved(page, &text_id, &done, "The template was saved."),
         Err(failure) => show_failure(page, &text_id, input, failure),
     }
 }
@@ -216,7 +224,7 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
 fn saved(page: &Page<'_>, text_id: &TextId, changed: &Done, message: &str) -> Answer {
     let path = text_id.page();
     if changed.reply == Reply::Changed(false) {
-        return page.done(&path, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "There were no changes.", None);
     }
     page.done(&path, message, Some(undo_of(changed, format!("{path}/restore"))))
 }
@@ -226,7 +234,7 @@ pub(super) async fn reset(page: &Page<'_>) -> Answer {
     let text_id = TextId::read(page)?;
     let command = MailCommand::ResetText { kind: text_id.kind, language: text_id.language.clone() };
     let reset = page.execute(Action::Mail(command)).await?;
-    saved(page, &text_id, &reset, "Mails say again what is built in.")
+    saved(page, &text_id, &reset, "The built-in template was restored.")
 }
 
 /// Undoes the change of this revision.
@@ -236,7 +244,7 @@ pub(super) async fn restore(page: &Page<'_>) -> Answer {
     let rows = page.rows()?;
     // A text that was reset has no revision.
     if ![0, change.revision].contains(&text_id.revision(&rows)) {
-        let why = "Somebody else has changed this text since. Nothing was undone.";
+        let why = "Somebody else has changed this template since. Nothing was undone.";
         return Err(Problem::precondition_failed(why));
     }
     let (kind, language) = (text_id.kind, text_id.language.clone());
@@ -245,33 +253,18 @@ pub(super) async fn restore(page: &Page<'_>) -> Answer {
         None => MailCommand::ResetText { kind, language },
     };
     page.execute(Action::Mail(command)).await?;
-    page.done(&text_id.page(), "Mails say what they said before.", None)
+    page.done(&text_id.page(), "The previous template was restored.", None)
 }
 
-/// Shows how the mail would look. This is a page of its own, because the pages of the console allow no inline styles.
-pub(super) async fn preview(page: &Page<'_>) -> Answer {
-    let (text_id, input): (_, TextInput) = (TextId::read(page)?, page.form()?);
-    let (account, language) = (text_id.account, text_id.language.clone());
-    let html = match page.app.preview_mail(page.view, account, text_id.kind, language, input.text()) {
-        Ok(preview) => preview.html,
-        Err(failure) => return show_failure(page, &text_id, input, failure),
-    };
-    let mut response = Response::new(html.into());
-    let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
-    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
-    headers.insert(HeaderName::from_static("x-frame-options"), HeaderValue::from_static("DENY"));
-    Ok(response)
-}
-
-/// Mails an unsaved text to the user who edits it.
+/// Sends an unsaved template to the user who edits it.
 pub(super) async fn try_out(page: &Page<'_>) -> Answer {
     let (text_id, input): (_, TextInput) = (TextId::read(page)?, page.form()?);
     let (kind, language, text) = (text_id.kind, text_id.language.clone(), input.text());
     let action = Action::Mail(MailCommand::TryText { kind, language, text });
     match page.submit(&page.request()?, action).await {
         Ok(_) => {
-            let message = Some("A mail with this text is on its way to you. The text is not saved yet.");
+            let message =
+                Some("A test email with this template is queued for you. The template is not saved yet.");
             show_text(page, &text_id, FormState { input: Some(input), message, ..FormState::default() })
         }
         Err(failure) => show_failure(page, &text_id, input, failure),

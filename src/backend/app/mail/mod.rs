@@ -16,9 +16,12 @@
 
 mod device;
 mod line_by_line;
+mod look;
 mod message;
+mod oauth;
 mod preview;
 pub mod recipient;
+mod render;
 mod round_robin;
 mod safe_text;
 mod server;
@@ -47,16 +50,19 @@ use crate::domain::{AccountId, Action, Label, Rejection, Timestamp, level};
 use server::{MailServerSettings, Transport};
 use smtp::Attempt;
 
-pub use preview::{Preview, built_in_text, languages};
+pub use oauth::NewOAuthClient;
+pub use preview::{Preview, built_in_text, fallback_language, languages};
 pub use server::NewMailServer;
 pub(super) use server::PASSWORD;
 pub use status::MailStatus;
 
-/// Number of mails since the start of this node.
+/// What this node keeps in memory about emails.
 #[derive(Default)]
-pub(super) struct Counts {
+pub(super) struct Mailer {
+    /// The number of emails since the start of this node.
     sent: AtomicU64,
     failed: AtomicU64,
+    token: oauth::TokenCache,
 }
 
 /// A mail that is ready to be handed over.
@@ -231,7 +237,7 @@ impl App {
             }
             if let Err(failure) = self.take_batch(queue, in_flight).await {
                 if queue.fault.as_ref() != Some(&failure) {
-                    tracing::warn!(%failure, "cannot send mails");
+                    tracing::warn!(%failure, "cannot send emails");
                 }
                 queue.fault = Some(failure);
                 sleep(LONG_PAUSE).await;
@@ -360,16 +366,19 @@ impl App {
 
     async fn hand_over(&self, written: Written, room: OwnedSemaphorePermit) -> DeliveryResult {
         let Written { account, mail, recipient, message, transport } = written;
-        let attempt = transport.client.send(&message).await.without(&recipient);
+        let attempt = match self.authorize_smtp(&transport).await {
+            Ok(()) => transport.client.send(&message).await.without(&recipient),
+            Err(why) => Attempt::Delayed(why),
+        };
         match &attempt {
             Attempt::Sent(_) => {
                 self.mails.sent.fetch_add(1, Ordering::Relaxed);
             }
             Attempt::Refused(answer) => {
                 self.mails.failed.fetch_add(1, Ordering::Relaxed);
-                tracing::info!(%account, %mail, answer, "the mail server refuses a mail");
+                tracing::info!(%account, %mail, answer, "the SMTP server rejected an email");
             }
-            Attempt::Delayed(answer) => tracing::info!(%account, %mail, answer, "a mail waits"),
+            Attempt::Delayed(answer) => tracing::info!(%account, %mail, answer, "an email is deferred"),
         }
         DeliveryResult { account, mail, attempt: Some(attempt), _room: Some(room) }
     }

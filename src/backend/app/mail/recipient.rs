@@ -25,7 +25,9 @@ pub(in crate::app) fn check_command(rows: &dyn Read, command: &Command) -> Resul
         if let Action::Link(LinkCommand::Invite { emails, .. }) = action {
             emails.iter().try_for_each(|email| check(rows, email))?;
         } else if let Action::Link(
-            LinkCommand::AskRegistration { email, .. } | LinkCommand::AskAddress { email, .. },
+            LinkCommand::AskRegistration { email, .. }
+            | LinkCommand::AskAddress { email, .. }
+            | LinkCommand::AskSupport { email, .. },
         ) = action
         {
             check(rows, email)?;

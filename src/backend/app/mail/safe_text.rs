@@ -9,10 +9,18 @@ use lettre::message::header::{HeaderName, HeaderValue};
 
 use super::texts::fill;
 use crate::domain::mail::text::{MailText, address_in};
+use crate::domain::user::User;
+use crate::domain::{Label, is_invisible};
 
 /// The punctuation that may stand before and after a host or an address, without becoming part of a link.
 const OPENING: &str = "([<\"'*“„‘‚«»";
-const CLOSING: &str = ")]>\"'*”“’‘«».,:;!?";
+const CLOSING: &str = ")]>\"'*”“’‘«».,:;!?،؟।";
+/// Punctuation that ends a word in scripts without spaces.
+const SEPARATORS: &str = "、，：；！？（）「」『』";
+/// Browsers read these as the dot of a host name.
+const FULL_STOPS: [char; 3] = ['。', '．', '｡'];
+/// A longer name is more likely a message.
+const MAX_NAME: usize = 60;
 /// The most bytes in an encoded word, so that its line stays below 76 characters (RFC 2047, section 2).
 const WORD_BYTES: usize = 39;
 
@@ -23,7 +31,39 @@ pub(super) fn has_foreign_link(text: &MailText, values: &[(&str, &str)], own: &[
         let bare = bare.strip_suffix("'s").or_else(|| bare.strip_suffix("’s")).unwrap_or(bare);
         address_in(word).is_some() && !own.contains(&word) && !own.contains(&bare)
     };
-    [&text.subject, &text.text].into_iter().any(|part| fill(part, values).split_whitespace().any(is_foreign))
+    let has_foreign = |filled: String| {
+        // A full stop ends a word only if no host name can continue after it.
+        let mut sentences = String::with_capacity(filled.len());
+        for (at, c) in filled.char_indices() {
+            let is_continued = || {
+                filled
+                    .get(at + c.len_utf8()..)
+                    .is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_alphabetic()))
+            };
+            let ends_word = SEPARATORS.contains(c) || (FULL_STOPS.contains(&c) && !is_continued());
+            sentences.push(if ends_word { ' ' } else { c });
+        }
+        sentences.split_whitespace().any(is_foreign)
+    };
+    [&text.subject, &text.text].into_iter().any(|part| has_foreign(fill(part, values)))
+}
+
+/// The first and last name of a user, or else the username. `None` if an email must not repeat it: users choose their names.
+pub(super) fn person_name(user: &User) -> Option<String> {
+    let parts = [&user.first_name, &user.last_name].into_iter().flatten().map(Label::as_str);
+    let full = parts.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ");
+    let name = if full.is_empty() { user.name.as_ref()?.to_string() } else { full };
+    is_plain_name(&name).then_some(name)
+}
+
+fn is_plain_name(name: &str) -> bool {
+    // Persian and the scripts of India need joiners.
+    let is_odd =
+        |c: char| FULL_STOPS.contains(&c) || (is_invisible(c) && !matches!(c, '\u{200c}' | '\u{200d}'));
+    let visible: String = name.chars().filter(|c| !is_invisible(*c)).collect();
+    // Phones turn a longer number into a link.
+    let digits = name.chars().filter(|c| c.is_numeric()).count();
+    name.chars().count() <= MAX_NAME && digits < 5 && !name.contains(is_odd) && address_in(&visible).is_none()
 }
 
 /// The header for a subject. lettre passes ASCII on as it is, and email programs would decode what looks like an encoded word
@@ -47,6 +87,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_name_carries_no_link_and_no_message() {
+        for name in ["Ann Lee", "J. R. O'Neill Jr.", "ليلى الحسن", "ann2", "علی\u{200c}رضا"] {
+            assert!(is_plain_name(name), "{name}");
+        }
+        let long = "very ".repeat(13);
+        for name in [
+            "see evil.example",
+            "evil。example",
+            "evil.\u{200d}example",
+            "a@b",
+            "call 555 0100",
+            "\u{202e}a",
+            &long,
+        ] {
+            assert!(!is_plain_name(name), "{name}");
+        }
+    }
+
+    #[test]
     fn only_unchanged_values_may_look_like_links() {
         for (line, site, is_foreign) in [
             ("Welcome to {{site}}.", "id.example.com", false),
@@ -57,6 +116,10 @@ mod tests {
             ("{{site}}munity", "id.example.com", true),
             ("my-{{site}}", "id.example.com", true),
             ("{{address}}/login", "Acme", true),
+            ("{{site}}へようこそ。連絡先：{{address}}。", "id.example.com", false),
+            ("{{site}}。example", "id.example.com", true),
+            ("Node.js{{site}}", "", false),
+            ("Node.j{{site}}", "obs", true),
         ] {
             let values = [("site", site), ("address", "ann@example.com")];
             for (subject, text) in [(line, "Hi"), ("Hi", line)] {

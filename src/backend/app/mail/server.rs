@@ -1,18 +1,20 @@
-//! The mail server of the cluster: its settings, and the client that the leader uses.
+//! The SMTP server of the cluster: its settings, and the client that the leader uses.
 
 use std::time::Duration;
 
 use conclave_cluster::state::View;
 use lettre::message::Mailbox;
 use lettre::transport::smtp::authentication::Credentials;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
-use super::message::{Sender, host_of};
-use super::smtp::{SmtpAddress, SmtpClient};
+use super::message::Sender;
+use super::oauth::NewOAuthClient;
+use super::render::host_of;
+use super::smtp::{Login, SmtpAddress, SmtpClient};
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::seal::AssociatedData;
 use crate::domain::mail::outbox::MailCommand;
-use crate::domain::mail::server::{self, MailServer};
+use crate::domain::mail::server::{self, MailServer, OAuthClient};
 use crate::domain::{AccountId, Action, Label, Rejection, Sealed, openid};
 use crate::replica::Consistency;
 use crate::secret::Secret;
@@ -24,7 +26,7 @@ pub(in crate::app) const PASSWORD: AssociatedData<'_> =
 /// The settings of a mail server, as an operator enters them.
 #[derive(Clone, Debug)]
 pub struct NewMailServer {
-    /// `smtps://host`, `smtp://host` (with STARTTLS), or `smtp+plain://localhost`.
+    /// `smtps://host`, `smtp://host` (with STARTTLS), `smtp+plain://localhost`, or `smtp+private://relay`.
     pub url: String,
     pub user: Option<String>,
     /// Can be omitted if it was given before for the same address and user.
@@ -40,6 +42,7 @@ pub struct NewMailServer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct MailServerSettings {
     pub(super) server: MailServer,
+    pub(super) oauth: Option<OAuthClient>,
     /// The host name with which nodes greet the server.
     host: String,
 }
@@ -72,9 +75,62 @@ impl App {
     /// # Errors
     /// [`Rejection::Invalid`], or if the cluster cannot be written.
     pub async fn set_mail_server(&self, settings: NewMailServer, request: &Request) -> Result<Done, Failure> {
-        let before = server::find(&self.view(Consistency::Linearizable, request.deadline).await?)?;
-        let server = self.checked(settings, before)?;
-        self.change_mail_server(Some(server), request).await
+        self.set_mail_server_with(settings, NewOAuthClient::default(), request).await
+    }
+
+    /// Like [`App::set_mail_server`], with OAuth if any of its fields is set.
+    pub async fn set_mail_server_with(
+        &self,
+        settings: NewMailServer,
+        oauth: NewOAuthClient,
+        request: &Request,
+    ) -> Result<Done, Failure> {
+        let rows = self.view(Consistency::Linearizable, request.deadline).await?;
+        let mut server = checked(&settings)?;
+        let password = settings.password.filter(|password| !password.expose().is_empty());
+        let (old, old_oauth) = (server::find(&rows)?, server::find_oauth(&rows)?);
+        let had_password = old_oauth.is_none() && old.as_ref().is_some_and(|old| old.password.is_some());
+        // Stored secrets are never sent to another server or for another user.
+        let kept =
+            old.filter(|old| old.url == server.url && old.user == server.user).and_then(|old| old.password);
+        if !oauth.is_empty() {
+            if server.user.is_none() {
+                return Err(Rejection::invalid(
+                    "user",
+                    "OAuth requires the email address of the sending mailbox",
+                )
+                .into());
+            }
+            if password.is_some() {
+                return Err(Rejection::invalid("password", "set either a password or OAuth, not both").into());
+            }
+            let (oauth, secrets) = self.checked_oauth(oauth, old_oauth.zip(kept))?;
+            server.password = Some(secrets);
+            return self
+                .change_mail_server(MailCommand::SetServerWith { server, oauth: Some(oauth) }, request)
+                .await;
+        }
+        server.password = match (&server.user, password) {
+            (None, None) => None,
+            (None, Some(_)) => {
+                return Err(Rejection::invalid("user", "a password requires a username").into());
+            }
+            (Some(_), Some(password)) => Some(self.seal_credentials(&password)?),
+            (Some(_), None) => {
+                let missing = if had_password {
+                    "enter it again: the stored one is not used for another URL or username"
+                } else {
+                    "a username requires a password, or OAuth"
+                };
+                Some(kept.filter(|_| had_password).ok_or_else(|| Rejection::invalid("password", missing))?)
+            }
+        };
+        let command = if SmtpAddress::parse(server.url.as_str())?.is_private_relay() {
+            MailCommand::SetServerWith { server, oauth: None }
+        } else {
+            MailCommand::SetServer(Some(server))
+        };
+        self.change_mail_server(command, request).await
     }
 
     /// Tests the connection from this node to the mail server. Returns the error; `None` if there is none, or no server.
@@ -83,79 +139,55 @@ impl App {
     /// If a row does not decode, or the stored settings cannot be used.
     pub async fn try_mail_server(&self, rows: &View, deadline: Instant) -> Result<Option<String>, Failure> {
         let Some(settings) = MailServerSettings::find(rows)? else { return Ok(None) };
-        let left = deadline.saturating_duration_since(Instant::now()).saturating_sub(FOR_THE_REPLY);
+        let left = || deadline.saturating_duration_since(Instant::now()).saturating_sub(FOR_THE_REPLY);
         let transport = self.transport(settings)?;
-        Ok(transport.client.fault(left.min(TRIAL_TIMEOUT)).await)
+        Ok(match timeout(left(), self.authorize_smtp(&transport)).await {
+            Ok(Ok(())) => transport.client.fault(left().min(TRIAL_TIMEOUT)).await,
+            Ok(Err(why)) => Some(why),
+            Err(_) => Some("the OAuth token endpoint did not respond in time".to_owned()),
+        })
     }
 
     /// Removes the mail server. After that, the cluster writes no mails.
     pub async fn remove_mail_server(&self, request: &Request) -> Result<Done, Failure> {
-        self.change_mail_server(None, request).await
+        self.change_mail_server(MailCommand::SetServer(None), request).await
     }
 
-    async fn change_mail_server(
+    pub(super) async fn change_mail_server(
         &self,
-        server: Option<MailServer>,
+        command: MailCommand,
         request: &Request,
     ) -> Result<Done, Failure> {
-        let action = Action::Mail(MailCommand::SetServer(server));
-        self.execute_as_system_for(AccountId::CLUSTER, action, request).await
+        self.execute_as_system_for(AccountId::CLUSTER, Action::Mail(command), request).await
     }
 
-    fn checked(&self, settings: NewMailServer, before: Option<MailServer>) -> Result<MailServer, Failure> {
-        let NewMailServer { url, user, password, from, reply_to, rate } = settings;
-        SmtpAddress::parse(&url)?;
-        let (url, user) = (text("url", &url)?, given(user).map(|user| text("user", &user)).transpose()?);
-        let had_password = before.as_ref().is_some_and(|before| before.password.is_some());
-        let known = before.filter(|before| before.url == url && before.user == user);
-        let password = password.filter(|password| !password.expose().is_empty());
-        let password = match (&user, password) {
-            (None, None) => None,
-            (None, Some(_)) => return Err(Rejection::invalid("user", "a password belongs to a user").into()),
-            (Some(_), Some(password)) => Some(self.sealed(&password)?),
-            (Some(_), None) => {
-                let known = known.and_then(|known| known.password);
-                let missing = if had_password {
-                    "it is needed again for another address or user, or others would be told it"
-                } else {
-                    "the mail server asks for one together with the user"
-                };
-                Some(known.ok_or_else(|| Rejection::invalid("password", missing))?)
-            }
-        };
-        let rate = rate.unwrap_or(USUAL_RATE);
-        if !(1..=MAX_RATE).contains(&rate) {
-            return Err(Rejection::invalid("rate", "1 to 1000 mails a second are sent").into());
-        }
-        let (from, reply_to) = (with_quoted_name(from), given(reply_to).map(with_quoted_name));
-        mailbox("from", &from)?;
-        if let Some(reply_to) = &reply_to {
-            mailbox("reply_to", reply_to)?;
-        }
-        let reply_to = reply_to.map(|reply_to| text("reply_to", &reply_to)).transpose()?;
-        Ok(MailServer { url, user, password, from: text("from", &from)?, reply_to, rate })
-    }
-
-    fn sealed(&self, password: &Secret<String>) -> Result<Sealed, Failure> {
-        let sealed = self.keyring.sealer().seal(&PASSWORD, password.expose().as_bytes());
+    pub(super) fn seal_credentials(&self, secret: &Secret<String>) -> Result<Sealed, Failure> {
+        let sealed = self.keyring.sealer().seal(&PASSWORD, secret.expose().as_bytes());
         sealed.map(Sealed::new).map_err(|_| Failure::Internal("no randomness"))
     }
 
-    /// Creates the client for a mail server.
+    pub(super) fn open_credentials(&self, sealed: &Sealed) -> Result<Secret<String>, Failure> {
+        let opened = self.keyring.sealer().open(&PASSWORD, sealed.as_bytes());
+        let opened = opened.ok().and_then(|opened| String::from_utf8(opened.expose().clone()).ok());
+        opened
+            .map(Secret::new)
+            .ok_or(Failure::Internal("the credentials of the SMTP server cannot be decrypted"))
+    }
+
+    /// Creates the client for an SMTP server.
     pub(super) fn transport(&self, settings: MailServerSettings) -> Result<Transport, Failure> {
-        let MailServerSettings { server, host } = &settings;
+        let MailServerSettings { server, oauth, host } = &settings;
         let from = mailbox("from", server.from.as_str())?;
         let reply_to = server.reply_to.as_ref().map(|reply_to| mailbox("reply_to", reply_to.as_str()));
-        let credentials = match (&server.user, &server.password) {
-            (Some(user), Some(sealed)) => {
-                let opened = self.keyring.sealer().open(&PASSWORD, sealed.as_bytes());
-                let unopened = Failure::Internal("the password of the mail server does not open");
-                let opened = opened.ok().and_then(|opened| String::from_utf8(opened.expose().clone()).ok());
-                Some(Credentials::new(user.to_string(), opened.ok_or(unopened)?))
-            }
-            _ => None,
+        let login = match (&server.user, &server.password) {
+            (Some(user), _) if oauth.is_some() => Login::Token { user: user.to_string() },
+            (Some(user), Some(sealed)) => Login::Password(Credentials::new(
+                user.to_string(),
+                self.open_credentials(sealed)?.expose().clone(),
+            )),
+            _ => Login::None,
         };
-        let client = SmtpClient::new(SmtpAddress::parse(server.url.as_str())?, host, credentials);
+        let client = SmtpClient::new(SmtpAddress::parse(server.url.as_str())?, host, login);
         Ok(Transport { sender: Sender { from, reply_to: reply_to.transpose()? }, client, settings })
     }
 }
@@ -164,20 +196,40 @@ impl MailServerSettings {
     /// The current settings; `None` if the cluster sends no mails.
     pub(super) fn find(rows: &View) -> Result<Option<Self>, Failure> {
         let (server, base) = (server::find(rows)?, openid::base(rows)?);
+        let oauth = server::find_oauth(rows)?;
         Ok(server.zip(base).map(|(server, base)| {
             let host = host_of(base.address.as_str());
             let host = host.rsplit_once(':').filter(|_| !host.ends_with(']')).map_or(host, |(host, _)| host);
-            Self { server, host: host.to_owned() }
+            Self { server, oauth, host: host.to_owned() }
         }))
     }
 }
 
-/// An empty text counts as missing.
-fn given(text: Option<String>) -> Option<String> {
-    text.filter(|text| !text.is_empty())
+/// The settings without their secrets.
+fn checked(settings: &NewMailServer) -> Result<MailServer, Rejection> {
+    let url = settings.url.trim();
+    SmtpAddress::parse(url)?;
+    let user = given(settings.user.clone()).map(|user| text("user", &user)).transpose()?;
+    let rate = settings.rate.unwrap_or(USUAL_RATE);
+    if !(1..=MAX_RATE).contains(&rate) {
+        return Err(Rejection::invalid("rate", "the rate limit is 1 to 1000 emails a second"));
+    }
+    let sender = |field, typed: String| {
+        let sender = with_quoted_name(typed);
+        mailbox(field, &sender)?;
+        text(field, &sender)
+    };
+    let from = sender("from", settings.from.trim().to_owned())?;
+    let reply_to = given(settings.reply_to.clone()).map(|typed| sender("reply_to", typed)).transpose()?;
+    Ok(MailServer { url: text("url", url)?, user, password: None, from, reply_to, rate })
 }
 
-fn text(field: &str, text: &str) -> Result<Label, Rejection> {
+/// The text without the spaces that a copy adds. An empty text counts as missing.
+pub(super) fn given(text: Option<String>) -> Option<String> {
+    text.map(|text| text.trim().to_owned()).filter(|text| !text.is_empty())
+}
+
+pub(super) fn text(field: &str, text: &str) -> Result<Label, Rejection> {
     let rule = "it has at most 200 characters, none of them control characters";
     Label::parse(text).map_err(|_| Rejection::invalid(field, rule))
 }

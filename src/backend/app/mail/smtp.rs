@@ -8,14 +8,15 @@
 use std::error::Error as StdError;
 use std::future::Future;
 use std::mem;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hyper::Uri;
 use lettre::Message;
 use lettre::transport::smtp::Error;
-use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, TlsParameters};
 use lettre::transport::smtp::commands::{Data, Mail, Rcpt, Rset};
 use lettre::transport::smtp::extension::{ClientId, Extension, MailBodyParameter, MailParameter};
@@ -24,6 +25,7 @@ use tokio::time::{Instant, timeout};
 
 use super::line_by_line::LineByLine;
 use crate::domain::Rejection;
+use crate::secret::Secret;
 
 /// The address of the mail server, and the protection of the connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,10 +43,22 @@ enum Security {
     StartTls,
     /// No TLS, because the connection does not leave this machine.
     Loopback,
+    /// No TLS, because the operator trusts the private network. The host must resolve to private addresses only.
+    Private,
+}
+
+/// How the client authenticates.
+pub(super) enum Login {
+    None,
+    Password(Credentials),
+    /// `XOAUTH2` as this user, with the token of [`SmtpClient::use_token`].
+    Token {
+        user: String,
+    },
 }
 
 impl SmtpAddress {
-    /// Reads `smtps://host:465`, `smtp://host:587` or `smtp+plain://127.0.0.1:25`; the port may be missing.
+    /// Reads `smtps://host:465`, `smtp://host:587`, `smtp+plain://127.0.0.1:25` or `smtp+private://relay:25`; the port may be missing.
     ///
     /// # Errors
     /// [`Rejection::Invalid`]. The error does not repeat the text, which may contain a password.
@@ -55,19 +69,31 @@ impl SmtpAddress {
             Some("smtps") => (Security::Tls, 465),
             Some("smtp") => (Security::StartTls, 587),
             Some("smtp+plain") => (Security::Loopback, 25),
+            Some("smtp+private") => (Security::Private, 25),
             Some(_) | None => return Err(invalid(FORM)),
         };
         let authority = uri.authority().filter(|_| matches!(uri.path(), "" | "/") && uri.query().is_none());
         let authority = authority.filter(|authority| !authority.host().is_empty());
         let authority = authority.ok_or_else(|| invalid(FORM))?;
         if authority.as_str().contains('@') {
-            return Err(invalid("user and password have fields of their own"));
+            return Err(invalid("the username and the password have their own fields"));
         }
         let host = authority.host().trim_matches(['[', ']']).to_owned();
         if security == Security::Loopback && !is_loopback(&host) {
-            return Err(invalid("smtp+plain is only for a server on the same machine; use smtps or smtp"));
+            return Err(invalid(
+                "smtp+plain is only for a server on the same machine; use smtps or smtp, or smtp+private for a relay \
+                 without TLS in a private network",
+            ));
+        }
+        if security == Security::Private && host.parse().is_ok_and(|address| !is_private(address)) {
+            return Err(invalid("smtp+private is only for private IP addresses; use smtps or smtp"));
         }
         Ok(Self { security, host, port: authority.port_u16().unwrap_or(port) })
+    }
+
+    /// Whether it is a relay in a private network.
+    pub(super) fn is_private_relay(&self) -> bool {
+        self.security == Security::Private
     }
 
     /// What to change if there is no connection, for ports that usually need the other kind of TLS.
@@ -81,11 +107,29 @@ impl SmtpAddress {
 }
 
 const FORM: &str =
-    "the address of a mail server looks like smtps://mail.example.com or smtp://mail.example.com:587";
+    "the URL of an SMTP server looks like smtps://mail.example.com or smtp://mail.example.com:587";
 
 fn is_loopback(host: &str) -> bool {
     host.eq_ignore_ascii_case("localhost")
         || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
+}
+
+/// Loopback, RFC 1918, the shared range that overlay networks use (RFC 6598), and unique local addresses (RFC 4193).
+fn is_private(address: IpAddr) -> bool {
+    match address.to_canonical() {
+        IpAddr::V4(v4) => v4.is_loopback() || v4.is_private() || matches!(v4.octets(), [100, 64..=127, ..]),
+        IpAddr::V6(v6) => v6.is_loopback() || v6.is_unique_local(),
+    }
+}
+
+/// The resolved addresses of a relay, if all are private. The connection goes to these: a second lookup could return others.
+fn only_private(addresses: Vec<SocketAddr>) -> Result<Vec<SocketAddr>, String> {
+    match addresses.iter().find(|address| !is_private(address.ip())) {
+        Some(other) => {
+            Err(format!("{} is not a private IP address, so nothing is sent without TLS", other.ip()))
+        }
+        None => Ok(addresses),
+    }
 }
 
 /// The result of an attempt, with the reply of the server or the error.
@@ -127,7 +171,10 @@ struct Fault {
 pub(super) struct SmtpClient {
     server: SmtpAddress,
     hello: ClientId,
-    credentials: Option<Credentials>,
+    login: Login,
+    /// The access token for [`Login::Token`].
+    token: Mutex<Secret<String>>,
+    is_token_rejected: AtomicBool,
     /// Open connections for the next mails, and since when each is unused.
     kept: Mutex<Vec<(Instant, AsyncSmtpConnection)>>,
 }
@@ -145,13 +192,35 @@ const KEPT_FOR: Duration = Duration::from_secs(30);
 
 impl SmtpClient {
     /// Creates the client of a node that greets the server with this host name.
-    pub(super) fn new(server: SmtpAddress, own_host: &str, credentials: Option<Credentials>) -> Self {
+    pub(super) fn new(server: SmtpAddress, own_host: &str, login: Login) -> Self {
         let hello = match own_host.trim_matches(['[', ']']).parse::<IpAddr>() {
             Ok(IpAddr::V4(address)) => ClientId::Ipv4(address),
             Ok(IpAddr::V6(address)) => ClientId::Ipv6(address),
             Err(_) => ClientId::Domain(own_host.to_owned()),
         };
-        Self { server, hello, credentials, kept: Mutex::default() }
+        let token = Mutex::new(Secret::new(String::new()));
+        Self {
+            server,
+            hello,
+            login,
+            token,
+            is_token_rejected: AtomicBool::new(false),
+            kept: Mutex::default(),
+        }
+    }
+
+    /// Sets the access token. Connections with an earlier token are dropped, because servers reject them when it expires.
+    pub(super) fn use_token(&self, new: Secret<String>) {
+        let mut token = self.token.lock().unwrap_or_else(PoisonError::into_inner);
+        if token.expose() != new.expose() {
+            *token = new;
+            self.lock().clear();
+        }
+    }
+
+    /// Whether the server has rejected the access token since the last call.
+    pub(super) fn take_token_rejection(&self) -> bool {
+        self.is_token_rejected.swap(false, Ordering::Relaxed)
     }
 
     /// Sends a mail. An error of the connection or of the credentials is no fault of the mail, which is tried again.
@@ -218,7 +287,7 @@ impl SmtpClient {
     }
 
     async fn open_within(&self, time: Duration) -> Result<AsyncSmtpConnection, String> {
-        let late = || Err(format!("no answer within {} s{}", time.as_secs(), self.server.advice()));
+        let late = || Err(format!("no response within {} s{}", time.as_secs(), self.server.advice()));
         let opened = timeout(time, self.open()).await.unwrap_or_else(|_| late());
         opened.map_err(|why| format!("{}:{}: {why}", self.server.host, self.server.port))
     }
@@ -234,20 +303,50 @@ impl SmtpClient {
                 .await
                 .map_err(|error| error.to_string() + self.server.advice())?;
             AsyncSmtpConnection::connect_with_transport(Box::new(stream), &self.hello).await
+        } else if *security == Security::Private {
+            let found = tokio::net::lookup_host(server).await.map_err(|error| error.to_string())?;
+            let addresses = only_private(found.collect())?;
+            AsyncSmtpConnection::connect_tokio1(addresses.as_slice(), within, &self.hello, None, None).await
         } else {
             AsyncSmtpConnection::connect_tokio1(server, within, &self.hello, at_once, None).await
         };
         let mut connection = opened.map_err(|error| server_reply(&error) + self.server.advice())?;
         if *security == Security::StartTls {
             if !connection.can_starttls() {
-                return Err("it does not offer STARTTLS, and without TLS it is told nothing".to_owned());
+                return Err("the server does not offer STARTTLS, so nothing is sent".to_owned());
             }
             connection.starttls(tls()?, &self.hello).await.map_err(|error| server_reply(&error))?;
         }
-        if let Some(credentials) = &self.credentials {
-            connection.auth(DEFAULT_MECHANISMS, credentials).await.map_err(|error| server_reply(&error))?;
+        match &self.login {
+            Login::None => {}
+            Login::Password(credentials) => {
+                connection
+                    .auth(DEFAULT_MECHANISMS, credentials)
+                    .await
+                    .map_err(|error| server_reply(&error))?;
+            }
+            Login::Token { user } => self.authenticate_with_token(&mut connection, user).await?,
         }
         Ok(connection)
+    }
+
+    async fn authenticate_with_token(
+        &self,
+        connection: &mut AsyncSmtpConnection,
+        user: &str,
+    ) -> Result<(), String> {
+        if !connection.server_info().supports_auth_mechanism(Mechanism::Xoauth2) {
+            return Err("the server does not offer XOAUTH2".to_owned());
+        }
+        let token = self.token.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let credentials = Credentials::new(user.to_owned(), token.expose().clone());
+        let Err(error) = connection.auth(&[Mechanism::Xoauth2], &credentials).await else { return Ok(()) };
+        self.is_token_rejected.store(true, Ordering::Relaxed);
+        // Gmail rejects a token with a challenge, which lettre reports as a fault of the client.
+        if error.is_client() {
+            return Err("the server rejects the OAuth access token".to_owned());
+        }
+        Err(server_reply(&error).replace(token.expose().as_str(), "..."))
     }
 
     fn keep(&self, connection: AsyncSmtpConnection) {
@@ -272,7 +371,7 @@ async fn transmit(connection: &mut AsyncSmtpConnection, message: &Message) -> Re
     } else if connection.server_info().supports_feature(Extension::SmtpUtfEight) {
         vec![MailParameter::SmtpUtfEight, MailParameter::Body(MailBodyParameter::EightBitMime)]
     } else {
-        let attempt = Attempt::Refused("the server takes only addresses in plain letters".to_owned());
+        let attempt = Attempt::Refused("the server accepts only ASCII addresses (no SMTPUTF8)".to_owned());
         return Err(Fault { attempt, is_answered: true });
     };
     let sender = connection.command(Mail::new(envelope.from().cloned(), parameters));
@@ -305,7 +404,7 @@ async fn reply(
         Ok(Ok(response)) => return Ok(response),
         Ok(Err(error)) => error,
         Err(_) => {
-            let attempt = Attempt::Delayed(format!("no reply within {} s", within.as_secs()));
+            let attempt = Attempt::Delayed(format!("no response within {} s", within.as_secs()));
             return Err(Fault { attempt, is_answered: false });
         }
     };
@@ -341,7 +440,7 @@ mod tests {
     use super::*;
 
     fn client(url: &str) -> SmtpClient {
-        SmtpClient::new(SmtpAddress::parse(url).unwrap(), "id.example.com", None)
+        SmtpClient::new(SmtpAddress::parse(url).unwrap(), "id.example.com", Login::None)
     }
 
     fn message() -> Message {
@@ -357,6 +456,8 @@ mod tests {
             ("smtp://mail.example.com", Security::StartTls, "mail.example.com", 587),
             ("smtp+plain://localhost", Security::Loopback, "localhost", 25),
             ("smtp+plain://[::1]:1025", Security::Loopback, "::1", 1025),
+            ("smtp+private://relay", Security::Private, "relay", 25),
+            ("smtp+private://172.18.0.2:587", Security::Private, "172.18.0.2", 587),
         ] {
             let server = SmtpAddress { security, host: host.to_owned(), port };
             assert_eq!(SmtpAddress::parse(url), Ok(server), "{url}");
@@ -372,9 +473,22 @@ mod tests {
             "smtps://ann:hunter2@mail.example.com",
             "smtp+plain://mail.example.com",
             "smtp+plain://10.0.0.1",
+            "smtp+private://192.0.2.1",
+            "smtp+private://[2001:db8::1]",
         ] {
             let error = SmtpAddress::parse(url).unwrap_err().to_string();
             assert!(!error.contains("hunter2"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_relay_must_resolve_to_private_addresses_only() {
+        let resolved = |all: &[&str]| {
+            only_private(all.iter().map(|ip| SocketAddr::new(ip.parse().unwrap(), 25)).collect())
+        };
+        assert!(resolved(&["10.0.0.1", "172.31.0.1", "192.168.0.1", "100.64.0.1", "fd00::1", "::1"]).is_ok());
+        for other in ["192.0.2.1", "::ffff:192.0.2.1", "2001:db8::1", "fe80::1", "0.0.0.0"] {
+            assert!(resolved(&["10.0.0.1", other]).is_err(), "{other}");
         }
     }
 
@@ -414,6 +528,26 @@ mod tests {
         // The connection is reused after a refusal too.
         let by: Vec<usize> = mailbox.mails().into_iter().map(|(connection, _)| connection).collect();
         assert_eq!(by, [1, 1, 1]);
+    }
+
+    #[tokio::test]
+    async fn a_new_token_gets_a_new_connection_and_a_rejected_one_is_not_repeated() {
+        let mailbox = Mailbox::open().await;
+        let server = SmtpAddress::parse(&mailbox.url()).unwrap();
+        let client = SmtpClient::new(server, "id.example.com", Login::Token { user: "a".to_owned() });
+        for token in ["one", "one", "two"] {
+            client.use_token(Secret::new(token.to_owned()));
+            assert!(matches!(client.send(&message()).await, Attempt::Sent(_)));
+        }
+        assert_eq!(mailbox.logins().len(), 2);
+        for (answer, why) in
+            [("AUTH 535 5.7.3 two expired", "535 5.7.3 ... expired"), ("AUTH 334 e30=", "access token")]
+        {
+            assert!(!client.take_token_rejection());
+            mailbox.answer_next(answer);
+            let fault = client.fault(Duration::from_secs(20)).await.unwrap();
+            assert!(fault.ends_with(why) && client.take_token_rejection(), "{fault}");
+        }
     }
 
     #[test]

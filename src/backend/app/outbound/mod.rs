@@ -99,6 +99,7 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 const WITHIN: Duration = Duration::from_secs(5);
 /// The timeout for the connection to one address of a host, if there is another one.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const MAX_FORM_RESPONSE: usize = 64 * 1024;
 
 impl Outbound {
     /// Allows these destinations of the operator in addition to public ones.
@@ -111,7 +112,7 @@ impl Outbound {
 
     /// Reads a URL. The response may have at most `most` bytes.
     pub(super) async fn get(&self, url: &str, by: NamedBy, most: usize) -> Result<Fetched, NotFetched> {
-        self.ask(Method::GET, url, Bytes::new(), by, most).await
+        self.ask(Method::GET, &Target::secure(url)?, Bytes::new(), by, most).await
     }
 
     /// Sends a form.
@@ -121,28 +122,29 @@ impl Outbound {
         form: String,
         by: NamedBy,
     ) -> Result<Fetched, NotFetched> {
-        const MOST: usize = 64 * 1024;
-        self.ask(Method::POST, url, form.into(), by, MOST).await
+        self.ask(Method::POST, &Target::secure(url)?, form.into(), by, MAX_FORM_RESPONSE).await
+    }
+
+    /// Sends a form to a URL of the operator. Like the receiver of a webhook, it may be on this machine, without TLS.
+    pub(super) async fn post_operator_form(&self, url: &str, form: String) -> Result<Fetched, NotFetched> {
+        self.ask(Method::POST, &Target::parse(url)?, form.into(), NamedBy::Administrator, MAX_FORM_RESPONSE)
+            .await
     }
 
     async fn ask(
         &self,
         method: Method,
-        url: &str,
+        target: &Target,
         body: Bytes,
         by: NamedBy,
         most: usize,
     ) -> Result<Fetched, NotFetched> {
-        let target = Target::parse(url)?;
-        if target.is_plain {
-            return Err(NotFetched::BadUrl(url.to_owned()));
-        }
         let mut request = target.request(method, body)?;
         let headers = request.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/x-www-form-urlencoded"));
         headers.insert(CONNECTION, HeaderValue::from_static("close"));
         let asking = async {
-            let stream = self.connect(&target, by).await?;
+            let stream = self.connect(target, by).await?;
             Ok(exchange(stream, request, most).await?)
         };
         timeout(WITHIN, asking).await.map_err(|_| NotFetched::TooSlow(WITHIN))?
@@ -194,7 +196,18 @@ impl Outbound {
     }
 }
 
+/// Whether [`Outbound::post_operator_form`] accepts the form of this URL.
+pub(super) fn is_valid_url(url: &str) -> bool {
+    Target::parse(url).is_ok()
+}
+
 impl Target {
+    /// Like [`Target::parse`], for `https` only.
+    fn secure(url: &str) -> Result<Self, NotFetched> {
+        let target = Self::parse(url)?;
+        if target.is_plain { Err(NotFetched::BadUrl(url.to_owned())) } else { Ok(target) }
+    }
+
     fn parse(url: &str) -> Result<Self, NotFetched> {
         let bad = || NotFetched::BadUrl(url.to_owned());
         let uri: Uri = url.parse().map_err(|_| bad())?;

@@ -4,7 +4,7 @@ use super::samples::{at, email, label, new_user, password, role, sealed, session
 use crate::mail::invitation::Invitation;
 use crate::mail::link::{IssuedLink, LinkCommand, Purpose};
 use crate::mail::outbox::{Content, Mail, MailCommand, MailState, Notice, Outcome};
-use crate::mail::server::MailServer;
+use crate::mail::server::{MailServer, OAuthClient, OAuthGrant};
 use crate::mail::text::{MailText, TextKind};
 use crate::mail::{ConfirmedEmail, ItemId};
 use crate::sign_in::{Demand, Kind, SignInPolicy, SignInSetting};
@@ -38,6 +38,8 @@ pub(super) fn mail_commands() -> Vec<MailCommand> {
         MailCommand::SetText { kind: TextKind::Invitation, language: label(), text: stored_text() },
         MailCommand::ResetText { kind: TextKind::Invitation, language: label() },
         MailCommand::TryText { kind: TextKind::Invitation, language: label(), text: stored_text() },
+        MailCommand::SetServerWith { server: stored_server(), oauth: Some(stored_oauth()) },
+        MailCommand::RotateToken { was: sealed(), now: sealed() },
     ]
 }
 
@@ -68,6 +70,9 @@ pub(super) fn link_commands() -> Vec<LinkCommand> {
         LinkCommand::VerifyAddress { user, email: email() },
         LinkCommand::AskStepUpCode { user, language: Some(label()) },
         LinkCommand::DemandPassword { user },
+        LinkCommand::AskSupport { email: email(), language: Some(label()) },
+        LinkCommand::ConfirmSupport { link },
+        LinkCommand::RemoveSupport,
     ]
 }
 
@@ -86,6 +91,7 @@ pub(super) fn contents() -> Vec<Content> {
         Content::Sample { kind: TextKind::Invitation, text: stored_text() },
         Content::StepUpCode,
         Content::PasswordDemanded,
+        Content::ConfirmSupport,
     ]
 }
 
@@ -129,7 +135,14 @@ pub(super) fn outcomes() -> Vec<Outcome> {
 }
 
 pub(super) fn purposes() -> Vec<Purpose> {
-    vec![Purpose::NewPassword, Purpose::Address, Purpose::Undo, Purpose::Invitation, Purpose::SignIn]
+    vec![
+        Purpose::NewPassword,
+        Purpose::Address,
+        Purpose::Undo,
+        Purpose::Invitation,
+        Purpose::SignIn,
+        Purpose::Support,
+    ]
 }
 
 pub(super) fn stored_policy() -> SignInPolicy {
@@ -194,6 +207,19 @@ pub(super) fn stored_server() -> MailServer {
         reply_to: None,
         rate: 300,
     }
+}
+
+pub(super) fn stored_oauth() -> OAuthClient {
+    OAuthClient {
+        token_url: label(),
+        client_id: label(),
+        scope: Some(label()),
+        grant: OAuthGrant::RefreshToken,
+    }
+}
+
+pub(super) fn oauth_grants() -> Vec<OAuthGrant> {
+    vec![OAuthGrant::ClientCredentials, OAuthGrant::RefreshToken]
 }
 
 pub(super) fn way_back() -> crate::hosted::WayBack {

@@ -130,6 +130,9 @@ fn of_strangers() -> BoxedStrategy<LinkCommand> {
         8 => (any_email(), any_role()).prop_map(|(email, role)| {
             LinkCommand::Invite { emails: vec![email], roles: vec![role], language: None }
         }),
+        1 => any_email().prop_map(|email| LinkCommand::AskSupport { email, language: None }),
+        1 => any_mail().prop_map(|link| LinkCommand::ConfirmSupport { link }),
+        1 => Just(LinkCommand::RemoveSupport),
         1 => any_mail().prop_map(|invitation| LinkCommand::Uninvite { invitation }),
         2 => any_email().prop_map(|email| LinkCommand::AskRegistration { email, language: None }),
         4 => (any_mail(), new_user())
@@ -157,6 +160,8 @@ pub(super) fn fill_in(rows: &MemoryRows, account: AccountId, action: &mut Action
     ) = action
     {
         pick(&mails, invitation, Some(Purpose::Invitation));
+    } else if let Action::Link(LinkCommand::ConfirmSupport { link }) = action {
+        pick(&mails, link, Some(Purpose::Support));
     } else if let Action::OpenSession(NewSession { proof: Proof::MailCode { user, link, .. }, .. }) = action
         && let Some(owner) = pick(&mails, link, Some(Purpose::SignIn)).and_then(|mail| mail.user)
     {
@@ -241,6 +246,7 @@ fn uses_link(action: &Action) -> bool {
                 | LinkCommand::ConfirmAddress { .. }
                 | LinkCommand::UndoAddress { .. }
                 | LinkCommand::AcceptInvitation { .. }
+                | LinkCommand::ConfirmSupport { .. }
         )
     )
 }

@@ -306,7 +306,7 @@ impl Takeover {
                 Some(Purpose::SignIn) => {
                     ("email code", browser(NEW_SESSION, Proof::MailCode { user, link, wants_more: false }))
                 }
-                Some(Purpose::Invitation) | None => continue,
+                Some(Purpose::Invitation | Purpose::Support) | None => continue,
             };
             found.push((kind, Actor::Anonymous, action));
         }

@@ -6,7 +6,7 @@ use super::words::{Labels, Words, sealed};
 use crate::lockout::{RefusedSignIn, Why};
 use crate::mail::link::{LinkCommand, Purpose};
 use crate::mail::outbox::{self, Content, Mail, MailCommand, Outcome};
-use crate::mail::server::MailServer;
+use crate::mail::server::{MailServer, OAuthClient, OAuthGrant};
 use crate::mail::text::{MailText, TextKind};
 use crate::mail::{self, ItemId, invitation};
 use crate::openid::{Base, OpenIdCommand};
@@ -25,6 +25,12 @@ pub(super) fn action(
     let first = words.at(1);
     let command = match words.verb() {
         "mail-server" => MailCommand::SetServer(Some(server(words))),
+        "oauth-mail-server" => {
+            let (token_url, client_id) = (label("https://login/token"), label("conclave"));
+            let oauth = OAuthClient { token_url, client_id, scope: None, grant: OAuthGrant::RefreshToken };
+            MailCommand::SetServerWith { server: server(words), oauth: Some(oauth) }
+        }
+        "rotate-mail-token" => MailCommand::RotateToken { was: sealed(first), now: sealed(words.at(2)) },
         "no-mail-server" => MailCommand::SetServer(None),
         "settle" => {
             let due = outbox::due(rows, at, 1_000).unwrap().into_iter().filter(|due| due.account == account);
@@ -100,6 +106,12 @@ fn link_command(
             let emails = words.option("many").map_or_else(|| first.split(',').map(email).collect(), numbered);
             LinkCommand::Invite { emails, roles: words.roles(), language }
         }
+        "ask-support" => LinkCommand::AskSupport { email: email(first), language },
+        "confirm-support" => {
+            let link = nth(words, rows, account, |mail| mail.content == Content::ConfirmSupport);
+            LinkCommand::ConfirmSupport { link }
+        }
+        "no-support" => LinkCommand::RemoveSupport,
         "uninvite" => LinkCommand::Uninvite { invitation: invitation(first) },
         "ask-registration" => LinkCommand::AskRegistration { email: email(first), language },
         "accept" => {
@@ -176,6 +188,10 @@ pub(super) fn answer(
             let mails = outbox::list(rows, account, None, words.number(1)).unwrap();
             joined(mails.iter().map(|mail| first_word(&format!("{:?}", mail.state))))
         }
+        "support" => {
+            mail::support::find(rows, account).unwrap().map_or_else(|| "none".to_owned(), String::from)
+        }
+        "mail-oauth" => yes_no(mail::server::find_oauth(rows).unwrap().is_some()),
         "due-mails" => outbox::due(rows, at, 1_000).unwrap().len().to_string(),
         "invitations" => {
             let found = invitation::list(rows, account, None, 100, at).unwrap();
