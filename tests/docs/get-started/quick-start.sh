@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 own_nodes
-varies '\b\d{4,}\b(?= {2,})' '\S*conclave-dev/'
+varies '\b\d{4,}\b(?= +[\d/])' '\S*conclave-dev/' 'password +\S+'
 
 start_dev() {
   local first=127.0.0.1:8080
   conclave dev --sample --port "${first#*:}" > dev.log 2>&1 &
-  until grep -q Ctrl-C dev.log; do kill -0 $! && sleep 0.2; done
+  until grep -qs Ctrl-C dev.log; do kill -0 $! && sleep 0.2; done
   cat dev.log
   PASSWORD=$(awk '$1 == "password" { print $2 }' dev.log)
 }

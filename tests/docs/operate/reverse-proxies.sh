@@ -43,8 +43,8 @@ after /etc/caddy/ run_caddy
 
 run_nginx() {
   mkdir tmp
-  printf '%s\n' 'pid nginx.pid;' 'events {}' 'http {' 'access_log off;' {client_body,proxy,fastcgi,uwsgi,scgi}'_temp_path tmp;' \
-    'include conclave.conf;' '}' > nginx.conf
+  printf '%s\n' "user $(id -un) $(id -gn);" 'pid nginx.pid;' 'events {}' 'http {' 'access_log off;' \
+    {client_body,proxy,fastcgi,uwsgi,scgi}'_temp_path tmp;' 'include conclave.conf;' '}' > nginx.conf
   nginx -p . -e nginx.log -c nginx.conf -g 'daemon off;' &
   check_proxy 1
 }
