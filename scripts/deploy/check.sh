@@ -32,6 +32,8 @@ find_promtool() {
 
 say "scripts"
 (cd "$here" && "$tools/bin/shellcheck" .ci/run scripts/*.sh scripts/*/*.sh)
+# Sidecars set variables for the functions of tests/docs/lib.sh and for their pages.
+(cd "$here" && "$tools/bin/shellcheck" --exclude=SC2034,SC2154 tests/docs/*.sh tests/docs/*/*.sh)
 
 say "systemd unit"
 if command -v systemd-analyze > /dev/null; then

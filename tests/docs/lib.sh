@@ -80,9 +80,8 @@ hosted_sign_in() {
 }
 
 # The parameters of the authorization code flow, with the PKCE example of RFC 7636.
-# shellcheck disable=SC2034
-CODE_REQUEST=(-d response_type=code -d code_challenge_method=S256 -d code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM) \
-  CODE_EXCHANGE=(-d grant_type=authorization_code -d code_verifier=dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk)
+CODE_REQUEST=(-d response_type=code -d code_challenge_method=S256 -d code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM)
+CODE_EXCHANGE=(-d grant_type=authorization_code -d code_verifier=dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk)
 
 # code_of_redirect: prints the authorization code in the response headers on standard input.
 code_of_redirect() { sed -n 's/^location: .*?code=\([^&]*\)&.*/\1/p'; }

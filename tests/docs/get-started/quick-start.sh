@@ -5,7 +5,10 @@ varies '\b\d{4,}\b(?= +[\d/])' '\S*conclave-dev/' 'password +\S+'
 start_dev() {
   local first=127.0.0.1:8080
   conclave dev --sample --port "${first#*:}" > dev.log 2>&1 &
-  until grep -qs Ctrl-C dev.log; do kill -0 $! && sleep 0.2; done
+  until grep -qs Ctrl-C dev.log; do
+    kill -0 $! || { cat dev.log; return 1; }
+    sleep 0.2
+  done
   cat dev.log
   PASSWORD=$(awk '$1 == "password" { print $2 }' dev.log)
 }
