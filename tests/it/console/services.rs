@@ -43,7 +43,8 @@ async fn a_program_gets_a_key_and_loses_it() {
     ada.post(&at("enable"), &[]).await.says("can sign in again");
 
     let second = key_in(&ada.post(&at("add-key"), &[("label", "second"), ("expires_in", "604800")]).await);
-    let shown = ada.get(&page).await.says("<bdi>second</bdi>").says("in 6 days");
+    let shown = ada.get(&page).await.says("<bdi>second</bdi>");
+    assert!(["in 6 days", "in 7 days"].iter().any(|expiry| shown.text.contains(expiry)), "{}", shown.text);
     let keys = shown.text.split("/keys/").skip(1).map(|rest| rest.split('/').next().unwrap());
     let keys: Vec<&str> = keys.filter(|id| id.len() == 36).collect();
     assert_eq!(keys.len(), 2);

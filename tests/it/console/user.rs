@@ -1,9 +1,16 @@
 //! The page of one user, and what administrators do there.
 
+use conclave::dev::ParsedMail;
+use conclave::http::query::encode;
+use conclave::node::Node;
+use serde_json::json;
+
 use super::{Page, Visitor};
+use crate::client::Client;
 use crate::factors::Phone;
-use crate::harness::{PASSWORD, World};
-use crate::openid::hidden;
+use crate::harness::sending::SENDING;
+use crate::harness::{Account, OPENID_BASE, PASSWORD, World, eventually, unique};
+use crate::openid::{hidden, posted};
 
 /// Presses "Undo".
 pub(super) async fn undo(visitor: &mut Visitor, page: &Page) -> Page {
@@ -176,7 +183,7 @@ async fn an_administrator_sets_a_password_and_renames_a_factor() {
     let form = format!("/users/{}/password", ann.id);
     admin.get(&format!("/users/{}?tab=security", ann.id)).await.says(&form).says("No MFA");
     admin.post(&form, &[]).await.answers(422, "Enter a password");
-    admin.post(&form, &[("new_password", "short")]).await.answers(422, "A password has at least");
+    admin.post(&form, &[("new_password", "short")]).await.answers(422, "at least 15 characters");
     let new = "another horse without any battery";
     admin.post(&form, &[("new_password", new)]).await.says("The password was set");
     world.get(1, account.at("/users/me")).by(&ann.token).await.is(401);
@@ -193,4 +200,66 @@ async fn an_administrator_sets_a_password_and_renames_a_factor() {
     admin.get(&format!("{form}?factor={factor}")).await.says("Rename factor");
     admin.post(&form, &[("factor", factor)]).await.answers(422, "1 to 200 characters");
     admin.post(&form, &[("factor", factor), ("label", "Work phone")]).await.says("<bdi>Work phone</bdi>");
+}
+
+#[tokio::test]
+async fn an_administrator_sends_the_link_that_verifies_an_email_address() {
+    let client = Client::new(SENDING.nodes.iter().map(Node::http_address).collect());
+    let account = Account::open(&client).await;
+    let email = format!("ann-{}@stories.test", unique());
+    let body = json!({"name": "ann", "email": email, "password": PASSWORD});
+    let ann = account.send(&client, 0, "POST", "/users", body).await.is(201).text("id");
+    let mut admin = Visitor::enter(&client, &account, &account.email).await;
+    let tab = format!("/users/{ann}?tab=security");
+    admin.get(&tab).await.says("Send verification email");
+    admin.post(&format!("/users/{ann}/mail-confirmation"), &[]).await.says("is on its way");
+    let letter = eventually("the link", async || {
+        let mails = SENDING.mailbox.mails();
+        mails.iter().map(|(_, mail)| ParsedMail::read(mail.as_bytes())).find(|letter| letter.to == email)
+    })
+    .await;
+    let link = letter.text.lines().find(|line| line.starts_with(OPENID_BASE)).unwrap();
+    let token = link.split("t=").nth(1).unwrap().split('&').next().unwrap();
+    client.post(1, account.at("/email/confirm")).json(&json!({"token": token})).await.is(204);
+    assert!(!admin.get(&tab).await.says("Verified").text.contains("Send verification email"));
+}
+
+#[tokio::test]
+async fn the_access_of_an_application_is_revoked_on_the_page_of_its_user() {
+    const CALLBACK: &str = "https://orders.stories.test/callback";
+    let world = World::new();
+    let account = world.account().await;
+    let ann = account.user(&world, "ann", &[]).await;
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+    let body = json!({"name": "Orders", "redirect_uris": [CALLBACK], "type": "public"});
+    let id = account.send(&world, 0, "POST", "/clients", body).await.is(201).text("id");
+    let client = [("client_id", id.as_str()), ("redirect_uri", CALLBACK)];
+    // The PKCE values are those of RFC 7636, appendix B.
+    let request = [
+        ("response_type", "code"),
+        ("scope", "openid"),
+        ("code_challenge", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"),
+        ("code_challenge_method", "S256"),
+    ];
+    let path = format!("/oidc/{}/authorize?{}", account.id, encode(&[&client[..], &request].concat()));
+    let back = Visitor::enter(&world, &account, "ann").await.browser.send("GET", &path, &[]).await;
+    let code = back.header("location").and_then(|to| to.split("code=").nth(1)).unwrap();
+    let exchange = [
+        ("grant_type", "authorization_code"),
+        ("code", code.split('&').next().unwrap()),
+        ("code_verifier", "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"),
+    ];
+    let tokens =
+        posted(world.post(2, format!("/oidc/{}/token", account.id)), &[&client[..], &exchange].concat());
+    let token = tokens.await.is(200).text("access_token");
+    let userinfo = format!("/oidc/{}/userinfo", account.id);
+    world.get(0, userinfo.clone()).by(&token).await.is(200);
+
+    let page = format!("/users/{}", ann.id);
+    admin.get(&page).await.says("Revoke access for Orders");
+    admin
+        .post(&format!("{page}/revoke-access"), &[("client", &id)])
+        .await
+        .says("not connected to any application");
+    world.get(1, userinfo).by(&token).await.is(401);
 }
