@@ -320,10 +320,10 @@ def export(visitor: Visitor) -> None:
 def register_application(visitor: Visitor) -> None:
     """Register an application."""
     visitor.press("Applications", "link", "nav.side")
-    visitor.press("Register an application", "link", "main")
+    visitor.press("New application", "link", "main")
     visitor.fill(name="Orders", redirect_uris="https://orders.example.com/callback")
-    visitor.press("Register")
-    visitor.is_told("Give these to the OpenID Connect library")
+    visitor.press("Create application")
+    visitor.is_told("Copy the client secret now")
 
 
 def change_mail_text(visitor: Visitor) -> None:
@@ -339,7 +339,7 @@ def demand_factor(visitor: Visitor) -> None:
     """Demand a second factor of all."""
     visitor.press("Settings", "link", "nav.side")
     visitor.choose("Everybody")
-    visitor.press("Save", within="form:has([name=who])")
+    visitor.press("Save changes", within="form:has([name=who])")
     visitor.is_told("Undo")
 
 

@@ -398,9 +398,9 @@ fn resealed(secret: &SealedSecret) -> (&'static str, String) {
         SealedSecret::SigningKey(id) => ("signing-key.reseal", format!("signing-key/{id}")),
         SealedSecret::OpenIdKey(id) => ("openid-key.reseal", format!("openid-key/{id}")),
         SealedSecret::MailPassword => ("mail-password.reseal", String::new()),
-        SealedSecret::WebhookSecret(id) | SealedSecret::OldWebhookSecret(id) => {
-            ("webhook-secret.reseal", format!("webhook/{id}"))
-        }
+        SealedSecret::WebhookSecret(id)
+        | SealedSecret::OldWebhookSecret(id)
+        | SealedSecret::WebhookHeader(id) => ("webhook-secret.reseal", format!("webhook/{id}")),
     }
 }
 

@@ -62,6 +62,8 @@ pub const ADDRESSES: u32 = 6;
 pub const INVITATIONS: u32 = 6;
 /// Back-channel logout for long sessions, single-use client assertions, and groups in claims.
 pub const CLIENT_SESSIONS: u32 = 6;
+/// A custom header for each webhook.
+pub const WEBHOOK_HEADERS: u32 = 6;
 /// A stored language for each user, and email links that remember their application.
 pub const HOSTED_FLOWS: u32 = 6;
 /// A `user.*` audit record for every change of a user.
@@ -130,6 +132,7 @@ impl SealedSecret {
             Self::OpenIdKey(_) => OPENID,
             Self::MailPassword => MAILS,
             Self::WebhookSecret(_) | Self::OldWebhookSecret(_) => CONSOLE,
+            Self::WebhookHeader(_) => WEBHOOK_HEADERS,
         }
     }
 }

@@ -31,6 +31,8 @@ pub enum SealedSecret {
     WebhookSecret(WebhookId),
     /// An earlier key of this webhook, which stays valid for a while.
     OldWebhookSecret(WebhookId),
+    /// The value of the custom header of this webhook.
+    WebhookHeader(WebhookId),
 }
 
 /// A secret, as it was read and as it shall be stored.
@@ -61,6 +63,8 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Se
         found.push((SealedSecret::WebhookSecret(webhook.id), webhook.secret));
         let old = webhook.old_secrets.into_iter().map(|old| old.secret);
         found.extend(old.map(|sealed| (SealedSecret::OldWebhookSecret(webhook.id), sealed)));
+        let header = webhook::header(rows, account, webhook.id)?;
+        found.extend(header.map(|header| (SealedSecret::WebhookHeader(webhook.id), header.value)));
     }
     Ok(found)
 }
@@ -135,6 +139,15 @@ pub(super) fn reseal(context: &mut Context<'_>, new: &Resealed) -> Result<Reply,
                 return Ok(Reply::Changed(false));
             }
             tables::WEBHOOK.put(context.rows, context.account, id.uuid().as_bytes(), &webhook)?;
+        }
+        SealedSecret::WebhookHeader(id) => {
+            let Some(mut header) = webhook::header(context.rows, context.account, *id)? else {
+                return Ok(Reply::Changed(false));
+            };
+            if !replace(&mut header.value, new) {
+                return Ok(Reply::Changed(false));
+            }
+            tables::WEBHOOK_HEADER.put(context.rows, context.account, id.uuid().as_bytes(), &header)?;
         }
     }
     Ok(Reply::Changed(true))

@@ -7,6 +7,7 @@
 //! # Why the position has a row of its own
 //! Sending changes the position all the time. In the same row, each change would conflict with a user who edits the webhook.
 
+mod header;
 mod sent;
 mod url;
 
@@ -20,6 +21,7 @@ use crate::{
     AccountId, Actor, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, Resource, Sealed,
     Stored, Timestamp, WebhookId, audit, level,
 };
+pub use header::{Header, HeaderName, header};
 pub(crate) use sent::renew;
 pub use sent::{
     DeadLetter, MAX_DEAD_LETTERS, Progress, Replay, SendingError, WebhookState, WebhookStatus, dead_letters,
@@ -103,6 +105,11 @@ pub enum WebhookCommand {
     },
     /// Stores the progress of the leader.
     Settle(Vec<Progress>),
+    /// Sets or removes the custom header.
+    SetHeader {
+        webhook: WebhookId,
+        header: Option<Header>,
+    },
 }
 
 /// The maximum number of webhooks in an account.
@@ -144,15 +151,17 @@ impl Rule for WebhookCommand {
             | Self::ReplaceSecret { .. }
             | Self::Replay { .. }
             | Self::Test { .. } => Spec::new(level::CONSOLE, Callers::SignedIn),
+            Self::SetHeader { .. } => Spec::new(level::WEBHOOK_HEADERS, Callers::SignedIn),
             // An audit record of delivered events would be the next event.
             Self::Settle(_) => Spec::new(level::CONSOLE, Callers::System).standalone(UNAUDITED).unaudited(),
         }
     }
 
-    /// A caller who makes the cluster send more records must also be allowed to read them.
+    /// A caller who makes the cluster send more records must also be allowed to read them. A header counts: at a shared
+    /// service, the credential decides whose data the events become.
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
-            Self::Create(_) | Self::Update { .. } | Self::Replay { .. } => {
+            Self::Create(_) | Self::Update { .. } | Self::Replay { .. } | Self::SetHeader { .. } => {
                 me.need(permission::WRITE_WEBHOOKS)?;
                 me.need(permission::READ_AUDIT)
             }
@@ -170,6 +179,7 @@ impl Rule for WebhookCommand {
         Ok(match self {
             Self::Create(_) | Self::ReplaceSecret { .. } => true,
             Self::Update { changes, .. } => changes.url.is_some(),
+            Self::SetHeader { header, .. } => header.is_some(),
             Self::Delete { .. }
             | Self::Pause { .. }
             | Self::Resume { .. }
@@ -190,6 +200,7 @@ impl Rule for WebhookCommand {
             Self::Replay { webhook, from, to } => sent::replay(context, *webhook, *from, *to),
             Self::Test { webhook } => existing(context, *webhook).map(|_| Reply::Done),
             Self::Settle(progress) => sent::settle(context, progress),
+            Self::SetHeader { webhook, header } => header::set(context, *webhook, header.as_ref()),
         }
     }
 
@@ -202,6 +213,12 @@ impl Rule for WebhookCommand {
                 ("webhook.update", format!("{} at {}", of(webhook), url.host()))
             }
             Self::Update { webhook, .. } => ("webhook.update", of(webhook)),
+            Self::SetHeader { webhook, header: Some(header) } => {
+                ("webhook.update", format!("{} with header {}", of(webhook), header.name))
+            }
+            Self::SetHeader { webhook, header: None } => {
+                ("webhook.update", format!("{} without header", of(webhook)))
+            }
             Self::Delete { webhook } => ("webhook.delete", of(webhook)),
             Self::Pause { webhook } => ("webhook.pause", of(webhook)),
             Self::Resume { webhook } => ("webhook.resume", of(webhook)),
@@ -286,6 +303,7 @@ fn update(context: &mut Context<'_>, id: WebhookId, changes: &WebhookChanges) ->
         return Ok(Reply::Changed(false));
     }
     if webhook.url != before.url {
+        header::forget(context, id);
         sent::try_at_once(context, id)?;
     }
     webhook.updated_at = context.at;
@@ -296,6 +314,7 @@ fn update(context: &mut Context<'_>, id: WebhookId, changes: &WebhookChanges) ->
 fn delete(context: &mut Context<'_>, id: WebhookId) -> Result<Reply, Rejection> {
     existing(context, id)?;
     sent::forget(context, id)?;
+    header::forget(context, id);
     tables::WEBHOOK.delete(context.rows, context.account, id.uuid().as_bytes());
     let is_there = tables::WEBHOOK.count(context.rows, context.account, &[], 1) > 0;
     leader_work::set(context.rows, context.account, Work::Webhooks, is_there)?;

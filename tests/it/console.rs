@@ -2,10 +2,12 @@
 
 mod applications;
 mod audit;
+mod branding;
 mod bulk;
 mod check;
 mod cluster;
 mod deletion;
+mod form;
 mod groups;
 mod idle;
 mod input;

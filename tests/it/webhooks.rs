@@ -142,6 +142,42 @@ async fn events_come_once_in_order_and_signed() {
 }
 
 #[tokio::test]
+async fn a_custom_header_reaches_only_the_url_that_it_was_entered_for() {
+    let cluster = Own::start(1, ALLOWED).await;
+    let account = Account::open(&cluster).await;
+    let (first, second) = (Receiver::open(&[]).await, Receiver::open(&[]).await);
+    let header = |name: &str| json!({"name": name, "value": "Bearer s3cret"});
+    let new = |name: &str| json!({"url": first.url(), "header": header(name)});
+    let spoofed = account.send(&cluster, 0, "POST", "/webhooks", new("Webhook-Signature")).await.is(400);
+    assert_eq!(spoofed.text("field"), "header.name");
+    let made = account.send(&cluster, 0, "POST", "/webhooks", new("Authorization")).await.is(201);
+    assert_eq!(made.text("header_name"), "Authorization");
+    let event = eventually("the first event", async || first.got().first().cloned()).await;
+    assert_eq!(event.authorization.as_deref(), Some("Bearer s3cret"));
+    event.is_signed_by(&made.text("secret"));
+
+    // The body of a response could echo the value.
+    let path = format!("/webhooks/{}", made.text("id"));
+    let test =
+        async || account.ask(&cluster, 0, "POST", &format!("{path}/test")).await.is(200).text("answer");
+    assert_eq!(test().await, "200");
+    for shown in [path.as_str(), "/webhooks", "/audit"] {
+        let body = account.ask(&cluster, 0, "GET", shown).await.is(200).json.to_string();
+        assert!(body.contains("Authorization") && !body.contains("s3cret"), "{body}");
+    }
+
+    let moved = account.send(&cluster, 0, "PATCH", &path, json!({"url": second.url()})).await.is(400);
+    assert_eq!(moved.text("field"), "header");
+    account.send(&cluster, 0, "PATCH", &path, json!({"url": second.url(), "header": null})).await.is(200);
+    assert_eq!(test().await, "200 seen");
+    assert!(second.got().iter().all(|got| got.authorization.is_none()));
+    let back = json!({"url": first.url(), "header": {"name": "authorization", "value": "Bearer new"}});
+    account.send(&cluster, 0, "PATCH", &path, back).await.is(200);
+    test().await;
+    assert_eq!(first.got().last().unwrap().authorization.as_deref(), Some("Bearer new"));
+}
+
+#[tokio::test]
 async fn what_a_receiver_does_not_take_comes_again_until_it_is_gone() {
     let cluster = Own::start(1, ALLOWED).await;
     let account = Account::open(&cluster).await;
@@ -203,8 +239,8 @@ async fn a_refused_event_is_shown_and_can_be_sent_again() {
 
     let mut ada = visitor(&cluster, &account).await;
     let page = ada.get(&path).await.says("1 event behind").says("500 &#60;b&#62;broken");
-    page.says("Send event 1 again");
-    ada.post(&format!("{path}/replay"), &[("from", "1"), ("to", "1")]).await.says("Event 1 is sent again");
+    page.says("Resend event 1");
+    ada.post(&format!("{path}/replay"), &[("from", "1"), ("to", "1")]).await.says("Event 1 will be resent");
     account.send(&cluster, 0, "PATCH", &path, json!({"state": "active"})).await.is(200);
     has_taken(&receiver, 1).await;
     let types: Vec<Value> = receiver.got().into_iter().map(|got| got.body["type"].clone()).collect();

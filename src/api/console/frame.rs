@@ -163,7 +163,11 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     let retry = fields.map(|fields| (asked.path, fields.iter().filter_map(pair).collect()));
     let is_unknown = problem.extra().get(OUTCOME_UNKNOWN) == Some(&Value::Bool(true));
     let is_stale = problem.status() == StatusCode::PRECONDITION_FAILED;
+    // The server rejects a large file before the handler of the form sees it.
+    let is_large_logo =
+        problem.status() == StatusCode::PAYLOAD_TOO_LARGE && asked.path.ends_with("/branding/logo");
     let title = match problem.status() {
+        _ if is_large_logo => "This file is too large",
         _ if problem.code() == SIGN_IN_FIRST => "Sign in to continue",
         _ if problem.code() == NO_ADDRESS => "This cluster has no URL yet",
         _ if is_unknown => "The request timed out",
@@ -179,10 +183,13 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
         "Your change may or may not have been saved. Check the current state before you try again."
     } else if is_stale && problem.extra().contains_key("revision") {
         "It changed after you opened the page, so nothing was saved. Review the current state and try again."
+    } else if is_large_logo {
+        super::branding::LOGO_RULE
     } else {
         problem.detail()
     };
-    let (style, about) = (assets::STYLE.path(), (is_unknown || is_stale).then(|| page_about(asked.path)));
+    let (style, about) =
+        (assets::STYLE.path(), (is_unknown || is_stale || is_large_logo).then(|| page_about(asked.path)));
     let page = Message { style, title, text, request: asked.request_id, sign_in, retry, about };
     let mut response = html(problem.status(), &page).unwrap_or_default();
     if let Some(seconds) = problem.seconds_to_wait() {
@@ -198,9 +205,16 @@ fn page_about(path: &str) -> String {
         ["", "console", "cluster", ..] => CLUSTER.to_owned(),
         ["", "console", account, "bulk", ..] => format!("/console/{account}/users"),
         ["", "console", account, "signing-keys", ..] => format!("/console/{account}/settings"),
-        ["", "console", account, list @ ("consents" | "invitations" | "mail" | "settings"), ..] => {
+        [
+            "",
+            "console",
+            account,
+            list @ ("branding" | "consents" | "invitations" | "mail" | "settings"),
+            ..,
+        ] => {
             format!("/console/{account}/{list}")
         }
+        ["", "console", account, "new-application", _] => format!("/console/{account}/applications"),
         ["", "console", account, page] => match page.strip_prefix("new-") {
             Some(kind) => format!("/console/{account}/{kind}s"),
             None => path.to_owned(),

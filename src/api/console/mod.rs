@@ -8,10 +8,12 @@
 mod applications;
 mod assets;
 pub(super) mod audit;
+mod branding;
 mod bulk;
 mod calendar;
 mod check;
 mod cluster;
+mod controls;
 mod csv;
 mod enter;
 mod export;
@@ -46,6 +48,7 @@ use warp::reply::Response;
 
 use super::{LimitClass, Route, in_class};
 use crate::http::problem::{Asked, Problem};
+pub(super) use branding::as_form;
 pub(super) use frame::say_password_changed;
 
 /// All routes of the console.
@@ -69,6 +72,7 @@ pub fn routes() -> Vec<Route> {
         audit::routes(),
         webhooks::routes(),
         mail::routes(),
+        branding::routes(),
         settings::routes(),
         cluster::routes(),
         user::own::routes(),

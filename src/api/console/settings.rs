@@ -1,40 +1,45 @@
-//! `/console/{account}/settings`: the settings of an account, each with its default and its effect.
+//! `/console/{account}/settings`: the settings of an account and of its OpenID Provider, in tabs.
 
-mod fields;
+mod commands;
 mod keys;
 mod list;
-
-use std::collections::BTreeMap;
+mod parts;
 
 use askama::Template;
 use conclave_cluster::state::View;
-use warp::http::StatusCode;
+use serde::Deserialize;
 
-use super::forms::{Change, rule, undo_of};
+use super::branding;
+use super::controls::{Controls, Rejected, field_error};
+use super::forms::{Change, undo_of};
 use super::frame::{Frame, Section, Undo};
 use super::members::{quoted, some_roles};
 use super::numbers::grouped;
 use super::page::{Page, Saved, page};
-use super::undo::offered;
+use super::time::Moment;
+use super::undo::{offered, seen};
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadSettings;
 use crate::app::{Done, Failure};
 use crate::domain::audit::{self, AuditHead, Trail};
 use crate::domain::authority::permission;
-use crate::domain::{AccountId, Rejection, Reply, Resource};
+use crate::domain::{AccountId, Principal, Rejection, Reply, factor, sign_in, user};
 use crate::http::problem::Problem;
-use fields::{Fields, InputError};
+use commands::{Form, InputError, restoring};
 use keys::KeyRow;
-use list::{Input, Known, ON, Part, Setting};
+use parts::{KEYS, MFA, OPENID, TABS};
+pub(super) use parts::{Known, Part};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        page!(GET "/console/{account}/settings", permission::READ_SETTINGS => settings_page),
+        page!(GET "/console/{account}/settings", permission::READ_SETTINGS => open),
         page!(POST "/console/{account}/settings/{part}", permission::WRITE_SETTINGS => save, part),
         page!(POST "/console/{account}/settings/{part}/restore", permission::WRITE_SETTINGS => restore, part),
-        page!(POST "/console/{account}/signing-keys/replace", by_apply => keys::replace),
+        page!(POST "/console/{account}/signing-keys/replace", by_apply => keys::rotate),
         page!(GET "/console/{account}/signing-keys/revoke", permission::WRITE_KEYS => keys::ask_to_revoke),
         page!(POST "/console/{account}/signing-keys/revoke", by_apply => keys::revoke),
+        page!(GET "/console/{account}/signing-keys/registrations", permission::WRITE_KEYS => keys::ask_to_revoke_registrations),
+        page!(POST "/console/{account}/signing-keys/registrations", permission::WRITE_KEYS => keys::revoke_registrations),
     ]
 }
 
@@ -42,127 +47,38 @@ pub(super) fn routes() -> Vec<Route> {
 #[template(path = "settings.html", config = "src/api/console/pages/askama.toml")]
 struct SettingsPage {
     frame: Frame,
-    parts: Vec<PartView>,
-    /// The revision of the shown settings.
-    revision: u64,
+    /// The name and the label of each tab, and whether it is open.
+    tabs: Vec<(&'static str, &'static str, bool)>,
+    tab: &'static str,
+    panels: Vec<Panel>,
     may_write: bool,
-    /// The names of roles to choose from.
-    roles: Vec<String>,
     keys: Vec<KeyRow>,
-    may_replace: bool,
+    may_rotate: bool,
+    own_mfa: Option<OwnMfa>,
 }
 
-/// A group of settings that one form saves together.
-struct PartView {
+/// The form of a [`Part`].
+struct Panel {
     name: &'static str,
     title: &'static str,
-    /// Further information about the group.
+    /// Further information in its footer.
     about: String,
-    fields: Vec<FieldView>,
-    /// An error that belongs to no single field.
-    error: Option<String>,
-    /// Values that another user has saved in the meantime: the label of the setting, the saved value, and the typed one.
-    theirs: Vec<(&'static str, String, String)>,
+    revision: u64,
+    controls: Controls,
 }
 
-struct FieldView {
-    id: String,
-    setting: &'static Setting,
-    value: String,
-    default: String,
-    error: Option<String>,
-    /// The minimum and the maximum of a number.
-    range: Option<(u64, u64)>,
-    /// Whether a switch is on.
-    switch: Option<bool>,
-    /// The options, and whether each is selected.
-    choices: Vec<(&'static str, &'static str, bool)>,
-    takes_roles: bool,
+/// What the MFA settings mean for the administrator who looks at them.
+enum OwnMfa {
+    Enrolled,
+    Missing,
+    /// Required from this future time, or already if there is none.
+    Required(Option<Moment>),
 }
 
-/// A form that was rejected.
-struct Rejected {
-    input: Fields,
-    reason: Reason,
-}
-
-enum Reason {
-    /// Another user has changed these settings in the meantime.
-    Stale,
-    /// An error in this field, or in the whole form if the name is empty.
-    Invalid(&'static str, String),
-}
-
-impl Rejected {
-    const fn status(&self) -> StatusCode {
-        match self.reason {
-            Reason::Stale => StatusCode::PRECONDITION_FAILED,
-            Reason::Invalid(..) => StatusCode::UNPROCESSABLE_ENTITY,
-        }
-    }
-
-    fn error_at(&self, name: &str) -> Option<String> {
-        match &self.reason {
-            Reason::Invalid(field, text) if *field == name => Some(text.clone()),
-            Reason::Invalid(..) | Reason::Stale => None,
-        }
-    }
-}
-
-impl PartView {
-    fn new(stored: &Fields, about: String, rejected: Option<&Rejected>) -> Self {
-        let part = stored.part;
-        let rejected = rejected.filter(|rejected| rejected.input.part == part);
-        let shown = rejected.map_or(stored, |rejected| &rejected.input);
-        let is_stale = rejected.is_some_and(|rejected| matches!(rejected.reason, Reason::Stale));
-        let differing = part.settings().iter().filter(|setting| {
-            let name = setting.name;
-            is_stale && stored.text(name) != shown.text(name)
-        });
-        let both = |setting: &Setting| {
-            let [theirs, mine] = [stored, shown].map(|fields| setting.display(fields.text(setting.name)));
-            (setting.label, theirs, mine)
-        };
-        let field = |setting: &'static Setting| {
-            let error = rejected.and_then(|rejected| rejected.error_at(setting.name));
-            FieldView::new(part, setting, shown.text(setting.name), error)
-        };
-        Self {
-            name: part.name(),
-            title: part.title(),
-            about,
-            theirs: differing.map(both).collect(),
-            fields: part.settings().iter().map(field).collect(),
-            error: rejected.and_then(|rejected| rejected.error_at("")),
-        }
-    }
-}
-
-impl FieldView {
-    fn new(part: Part, setting: &'static Setting, value: &str, error: Option<String>) -> Self {
-        let mut view = Self {
-            id: format!("{}-{}", part.name(), setting.name),
-            setting,
-            value: value.to_owned(),
-            default: setting.display(&(setting.text)(&Known::default())),
-            error,
-            range: None,
-            switch: None,
-            choices: Vec::new(),
-            takes_roles: false,
-        };
-        match setting.input {
-            Input::Number(least, most, _) => view.range = Some((least, most)),
-            Input::Switch => view.switch = Some(value == ON),
-            Input::Choice(all) => {
-                let choices = all.iter().map(|(choice, label)| (*choice, *label, *choice == value));
-                view.choices = choices.collect();
-            }
-            Input::Roles => view.takes_roles = true,
-            Input::Domains => {}
-        }
-        view
-    }
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Selected {
+    tab: String,
 }
 
 /// The rule that rejected a typed value, as a sentence.
@@ -172,37 +88,72 @@ pub(super) fn rule_of(failure: &Failure) -> Option<String> {
     if let Rejection::Forbidden(lacking) = rejection
         && !lacking.contains(' ')
     {
-        return Some(format!("This gives {} away, which you may not do yourself.", quoted(lacking)));
+        return Some(format!("This requires the permission {}, which you do not have.", quoted(lacking)));
     }
     let is_rule = matches!(rejection, Rejection::Invalid { .. } | Rejection::LimitReached { .. });
     let is_rule = is_rule || matches!(rejection, Rejection::Misplaced(_) | Rejection::NoMail);
-    is_rule.then(|| rule(rejection.clone()))
+    is_rule.then(|| field_error(&rejection.clone().into()))
 }
 
-async fn settings_page(page: &Page<'_>) -> Answer {
-    show_settings(page, page.view, None)
+async fn open(page: &Page<'_>) -> Answer {
+    let selected: Selected = page.call.query()?;
+    show(page, page.view, &selected.tab, None)
 }
 
-fn show_settings(page: &Page<'_>, rows: &View, rejected: Option<&Rejected>) -> Answer {
+fn show(page: &Page<'_>, rows: &View, tab: &str, rejected: Option<(Part, &Rejected)>) -> Answer {
     let permit = page.permit_at::<ReadSettings>(rows)?;
     let (rows, account) = (permit.rows(), permit.account());
-    let known = Known::of(rows, account)?;
-    let kept = kept(rows, account)?;
-    let part = |part: Part| {
-        let about = if part == Part::Retention { kept.clone() } else { String::new() };
-        PartView::new(&Fields::of(part, &known), about, rejected)
+    let (known, may_write) = (Known::of(rows, account)?, page.holds(permission::WRITE_SETTINGS)?);
+    // The API shows the OpenID settings to these callers.
+    let has_openid = may_write || page.holds(permission::READ_CLIENTS)?;
+    let tabs = || TABS.into_iter().filter(|(name, _)| *name != OPENID || has_openid);
+    let tab = tabs().find(|(name, _)| *name == tab).map_or(MFA, |(name, _)| name);
+    let roles = some_roles(page, rows)?;
+    let panel = |part: Part| -> Result<Panel, Rejection> {
+        let rejected = rejected.filter(|(of, _)| *of == part).map(|(_, rejected)| rejected);
+        let controls = Controls::new(&part.fields(), &part.values(&known), rejected, &roles);
+        Ok(Panel {
+            name: part.name(),
+            title: part.title(),
+            about: if part == Part::Retention { kept(rows, account)? } else { String::new() },
+            revision: part.resource().revision(rows, account)?,
+            controls: controls.with_defaults(&part.values(&Known::default())).disabled_unless(may_write),
+        })
     };
-    let may_write = page.holds(permission::WRITE_SETTINGS)?;
     let template = SettingsPage {
         frame: Frame::new(page, Section::Settings, "Settings")?,
-        parts: Part::ALL.into_iter().map(part).collect(),
-        revision: Resource::Settings.revision(rows, account)?,
+        tabs: tabs().map(|(name, label)| (name, label, name == tab)).collect(),
+        tab,
+        panels: Part::ALL
+            .into_iter()
+            .filter(|part| part.tab() == tab)
+            .map(panel)
+            .collect::<Result<_, _>>()?,
         may_write,
-        roles: if may_write { some_roles(page, rows)? } else { Vec::new() },
-        keys: keys::list(rows, account, page.now())?,
-        may_replace: page.holds(permission::WRITE_KEYS)?,
+        keys: if tab == KEYS { keys::list(rows, account, page.now())? } else { Vec::new() },
+        may_rotate: page.holds(permission::WRITE_KEYS)?,
+        own_mfa: if tab == MFA { own_mfa(page, rows)? } else { None },
     };
-    page.render(rejected.map_or(StatusCode::OK, Rejected::status), &template)
+    page.render(Rejected::status(rejected.map(|(_, rejected)| rejected)), &template)
+}
+
+fn show_rejected(page: &Page<'_>, rows: &View, part: Part, rejected: &Rejected) -> Answer {
+    if part == Part::Branding {
+        return branding::show(page, rows, Some(rejected), None);
+    }
+    show(page, rows, part.tab(), Some((part, rejected)))
+}
+
+fn own_mfa(page: &Page<'_>, rows: &View) -> Result<Option<OwnMfa>, Rejection> {
+    let Principal::User(id) = page.caller.principal() else { return Ok(None) };
+    let Some(me) = user::find(rows, page.account, id)? else { return Ok(None) };
+    if factor::has_any(rows, page.account, id)? {
+        return Ok(Some(OwnMfa::Enrolled));
+    }
+    let (from, now) = (sign_in::demanded_from(rows, page.account, &me.value)?, page.now());
+    Ok(Some(
+        from.map_or(OwnMfa::Missing, |from| OwnMfa::Required((now < from).then(|| Moment::new(from, now)))),
+    ))
 }
 
 /// The number of audit records.
@@ -211,88 +162,74 @@ fn kept(rows: &View, account: AccountId) -> Result<String, Rejection> {
         let AuditHead { sequence, first, .. } = audit::head(rows, account, trail)?;
         Ok::<_, Rejection>(grouped(if first == 0 { 0 } else { (sequence + 1).saturating_sub(first) }))
     };
-    let (acts, checks) = (count(Trail::Acts)?, count(Trail::Checks)?);
-    Ok(format!("Records kept now: {acts} of changes and sign-ins, {checks} of permission checks."))
+    Ok(format!("Stored now: {} events, {} checks", count(Trail::Acts)?, count(Trail::Checks)?))
 }
 
 fn named(part: &str) -> Result<Part, Problem> {
     Part::named(part).ok_or_else(|| Problem::not_found("There are no such settings."))
 }
 
-async fn save(page: &Page<'_>, part: &str) -> Answer {
-    let (part, account) = (named(part)?, page.account);
-    let input: BTreeMap<String, String> = page.form()?;
-    let seen = input.get("revision").and_then(|revision| revision.parse().ok());
-    let input = Fields::from_form(part, input);
-    let rows = page.rows()?;
-    let (known, revision) = (Known::of(&rows, account)?, Resource::Settings.revision(&rows, account)?);
-    let stored = Fields::of(part, &known);
-    if input != stored && is_stale(&rows, account, &stored, seen.unwrap_or(revision), revision)? {
-        return show_settings(page, &rows, Some(&Rejected { input, reason: Reason::Stale }));
+pub(super) async fn save(page: &Page<'_>, part: &str) -> Answer {
+    let (part, account, rows) = (named(part)?, page.account, page.rows()?);
+    let (before, revision) = (Known::of(&rows, account)?, part.resource().revision(&rows, account)?);
+    let stored = part.values(&before);
+    let typed = part.typed(page.call.form_text()?, &stored);
+    // Other settings share the revision, so the fields are compared.
+    if let Some(seen) = seen(page.call)?.filter(|seen| *seen != revision) {
+        let shown = known_at(&rows, account, seen)?.map(|known| part.values(&known));
+        if typed.overwrites(&part.fields(), &stored, shown.as_ref()) {
+            return show_rejected(page, &rows, part, &typed.stale());
+        }
     }
-    let action = match input.action(&known, page) {
+    let action = match (Form { part, values: &typed, before: &before }).action(page) {
         Ok(action) => action,
         Err(InputError::Problem(problem)) => return Err(problem),
-        Err(InputError::Field(name, text)) => {
-            let rejected = Rejected { input, reason: Reason::Invalid(name, text) };
-            return show_settings(page, &rows, Some(&rejected));
-        }
+        Err(InputError::Rejected(rejected)) => return show_rejected(page, &rows, part, &rejected),
     };
-    let saved = match page.save(Resource::Settings, revision, action).await? {
+    if part == Part::DynamicClients {
+        // Registrations need these keys, and an unauthenticated request must not create them.
+        page.app
+            .make_openid_keys(account, &page.request()?)
+            .await
+            .map_err(|failure| page.problem(failure))?;
+    }
+    let saved = match page.save(part.resource(), revision, action).await? {
         Saved::Done(saved) => saved,
-        Saved::Conflict(newest) => {
-            return show_settings(page, &newest, Some(&Rejected { input, reason: Reason::Stale }));
-        }
+        Saved::Conflict(newest) => return show_rejected(page, &newest, part, &typed.stale()),
         Saved::Failed(failure) => {
-            let Some(text) = rule_of(&failure) else { return Err(page.problem(failure)) };
-            let rejected = Rejected { input, reason: Reason::Invalid("", text) };
-            return show_settings(page, &rows, Some(&rejected));
+            let Some(rejected) = typed.failed(&failure) else { return Err(page.problem(failure)) };
+            return show_rejected(page, &rows, part, &rejected);
         }
     };
-    let path = format!("/console/{account}/settings");
-    if saved.reply == Reply::Changed(false) {
-        return page.done(&path, "Nothing was changed: it was so already.", None);
+    // A transaction does not say whether it has changed anything.
+    if saved.reply == Reply::Changed(false) || part.resource().revision(&saved.view, account)? == revision {
+        return page.done(&part.page(account), "There were no changes to save.", None);
     }
-    let message = format!("The settings under {} are saved.", quoted(part.title()));
-    // The settings are saved, even if the undo cannot be created.
-    page.done(&path, &message, undo(page, &saved, part, &known).unwrap_or_default())
+    page.done(
+        &part.page(account),
+        &format!("{}: your changes were saved.", part.title()),
+        undo(page, &saved, part, &before),
+    )
 }
 
-/// Whether another user has changed these settings since the revision `seen`. Other settings share the revision.
-fn is_stale(
-    rows: &View,
-    account: AccountId,
-    stored: &Fields,
-    seen: u64,
-    revision: u64,
-) -> Result<bool, Rejection> {
-    if seen == revision {
-        return Ok(false);
+/// The settings at an earlier revision, if that is still kept.
+fn known_at(rows: &View, account: AccountId, revision: u64) -> Result<Option<Known>, Rejection> {
+    if revision == 0 {
+        return Ok(Some(Known::default()));
     }
-    let then = match rows.as_of(seen) {
-        // At revision 0, no settings were stored.
-        _ if seen == 0 => Known::default(),
-        Ok(then) => Known::of(&then, account)?,
-        // The revision is no longer kept.
-        Err(_) => return Ok(true),
-    };
-    Ok(Fields::of(stored.part, &then) != *stored)
+    rows.as_of(revision).ok().map(|then| Known::of(&then, account)).transpose()
 }
 
-/// The form behind "Undo", if the user may run it.
-fn undo(page: &Page<'_>, saved: &Done, part: Part, before: &Known) -> Result<Option<Undo>, Problem> {
-    let opposite = Fields::of(part, before).action(before, page).map_err(InputError::problem)?;
+/// The form behind "Undo", if the user may run it. The settings are saved even if it cannot be offered.
+pub(super) fn undo(page: &Page<'_>, saved: &Done, part: Part, before: &Known) -> Option<Undo> {
     let action = format!("/console/{}/settings/{}/restore", page.account, part.name());
-    Ok(offered(page, &saved.view, &opposite, undo_of(saved, action), None))
+    offered(page, &saved.view, &restoring(part, before, page).ok()?, undo_of(saved, action), None)
 }
 
 /// Undoes the change of this revision.
 async fn restore(page: &Page<'_>, part: &str) -> Answer {
-    let part = named(part)?;
-    let change: Change = page.form()?;
+    let (part, change) = (named(part)?, page.form::<Change>()?);
     let before = Known::of(&change.before(page)?, page.account)?;
-    let action = Fields::of(part, &before).action(&before, page).map_err(InputError::problem)?;
-    page.execute_if(Resource::Settings, change.revision, action).await?;
-    let message = format!("The settings under {} are as they were before.", quoted(part.title()));
-    page.done(&format!("/console/{}/settings", page.account), &message, None)
+    page.execute_if(part.resource(), change.revision, restoring(part, &before, page)?).await?;
+    page.done(&part.page(page.account), &format!("{}: the change was undone.", part.title()), None)
 }

@@ -23,7 +23,7 @@ use crate::domain::webhook::{
 };
 use crate::domain::{AccountId, Action, Reply, Stored, Timestamp, WebhookId};
 use crate::http::problem::Problem;
-use form::types_label;
+use form::type_labels;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -54,7 +54,9 @@ struct Webhooks {
 struct WebhookRow {
     id: WebhookId,
     host: String,
-    events: String,
+    /// The path of the URL. Its query may contain a secret.
+    path: String,
+    events: Vec<String>,
     health: Health,
     last: Option<Moment>,
 }
@@ -63,11 +65,13 @@ struct WebhookRow {
 #[template(path = "webhook.html", config = "src/api/console/pages/askama.toml")]
 struct WebhookPage {
     frame: Frame,
-    /// The address of this page.
+    /// The path of this page.
     here: String,
     id: WebhookId,
     url: String,
-    events: String,
+    events: Vec<String>,
+    /// The name of the custom header.
+    header: Option<String>,
     health: Health,
     /// The problem and the next step, in one sentence.
     explanation: String,
@@ -84,7 +88,7 @@ struct WebhookPage {
     /// The oldest and the newest event that was given up, or else the position of the webhook.
     range: (u64, u64),
     may_write: bool,
-    /// Whether the user may send records to the receiver: by changing the address, or by a replay.
+    /// Whether the user may send records to the receiver: by changing the URL, or by a replay.
     may_send: bool,
 }
 
@@ -92,7 +96,7 @@ struct LetterRow {
     sequence: u64,
     action: String,
     at: Moment,
-    answer: String,
+    response: String,
 }
 
 /// The status of a webhook: the CSS class and a word.
@@ -128,7 +132,7 @@ impl LetterRow {
             sequence,
             action: letter.action.to_string(),
             at: Moment::new(letter.at, now),
-            answer: letter.answer.to_string(),
+            response: letter.answer.to_string(),
         });
         (newest.collect(), more)
     }
@@ -137,7 +141,7 @@ impl LetterRow {
 impl Health {
     fn new(state: &WebhookState) -> Self {
         let (class, word) = match state.status {
-            WebhookStatus::Active if state.failing_since.is_some() => ("bad", "No answer"),
+            WebhookStatus::Active if state.failing_since.is_some() => ("bad", "Failing"),
             WebhookStatus::Active => ("", "Active"),
             WebhookStatus::Paused => ("off", "Paused"),
             WebhookStatus::Disabled => ("bad", "Disabled"),
@@ -153,7 +157,7 @@ fn page_of(account: AccountId, webhook: WebhookId) -> String {
 /// The webhook in the path.
 fn existing(permit: &Permit<ReadWebhooks>, call: &Call) -> Result<Stored<Webhook>, Problem> {
     let id = call.parameter("webhook").parse().map_err(|_| bad_id())?;
-    let missing = || Problem::not_found("There is no such webhook any more, or there never was.");
+    let missing = || Problem::not_found("This webhook does not exist. It may have been deleted.");
     webhook::find(permit.rows(), permit.account(), id)?.ok_or_else(missing)
 }
 
@@ -164,16 +168,20 @@ fn state_of(permit: &Permit<ReadWebhooks>, webhook: WebhookId) -> Result<Webhook
 async fn list(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadWebhooks>()?;
     let now = page.now();
-    let row = |Stored { value: webhook, .. }: Stored<Webhook>| -> Result<WebhookRow, Problem> {
-        let state = state_of(&permit, webhook.id)?;
-        Ok(WebhookRow {
-            id: webhook.id,
-            host: webhook.url.host().to_owned(),
-            events: types_label(&webhook.types),
-            health: Health::new(&state),
-            last: state.last_success.map(|at| Moment::new(at, now)),
-        })
-    };
+    let row =
+        |Stored { value: webhook, .. }: Stored<Webhook>| -> Result<WebhookRow, Problem> {
+            let state = state_of(&permit, webhook.id)?;
+            Ok(WebhookRow {
+                id: webhook.id,
+                host: webhook.url.host().to_owned(),
+                path: webhook.url.as_str().splitn(4, '/').nth(3).map_or_else(String::new, |rest| {
+                    format!("/{}", rest.split('?').next().unwrap_or_default())
+                }),
+                events: type_labels(&webhook.types),
+                health: Health::new(&state),
+                last: state.last_success.map(|at| Moment::new(at, now)),
+            })
+        };
     let found = webhook::list(permit.rows(), permit.account())?.into_iter().map(row);
     let template = Webhooks {
         frame: Frame::new(page, Section::Webhooks, "Webhooks")?,
@@ -198,7 +206,8 @@ async fn webhook_page(page: &Page<'_>) -> Answer {
         here: page_of(account, webhook.id),
         id: webhook.id,
         url: webhook.url.to_string(),
-        events: types_label(&webhook.types),
+        events: type_labels(&webhook.types),
+        header: webhook::header(rows, account, webhook.id)?.map(|header| header.name.to_string()),
         health: Health::new(&state),
         explanation: explanation(&state, now),
         behind: lag_label(behind),
@@ -221,12 +230,11 @@ fn explanation(state: &WebhookState, now: Timestamp) -> String {
     match (state.status, since) {
         (WebhookStatus::Active, None) => String::new(),
         (WebhookStatus::Active, Some(since)) => format!(
-            "The receiver takes nothing; that began {since}. Nothing is lost: it is tried again at least every \
-             hour, for 30 days."
+            "Deliveries started to fail {since}. No event is lost: they are retried at least hourly, for 30 days."
         ),
         (WebhookStatus::Paused, _) => "Events wait in the audit log until you resume.".to_owned(),
-        (WebhookStatus::Disabled, None) => "The receiver has answered that it is gone for good.".to_owned(),
-        (WebhookStatus::Disabled, Some(_)) => "The receiver has taken nothing for 30 days.".to_owned(),
+        (WebhookStatus::Disabled, None) => "The endpoint responded with 410 Gone.".to_owned(),
+        (WebhookStatus::Disabled, Some(_)) => "The endpoint accepted no event for 30 days.".to_owned(),
     }
 }
 
@@ -235,7 +243,7 @@ fn lag_label(behind: Behind) -> String {
     let plural = if events == 1 { "" } else { "s" };
     match (events, may_be_more) {
         (0, false) => "Up to date".to_owned(),
-        (0, true) => "No events behind, as far as was counted".to_owned(),
+        (0, true) => "Nothing pending among the events counted".to_owned(),
         (_, false) => format!("{events} event{plural} behind"),
         (_, true) => format!("At least {events} event{plural} behind"),
     }
@@ -246,11 +254,11 @@ async fn test(page: &Page<'_>) -> Answer {
     let request = page.request()?;
     let tried = page.app.try_webhook(page.caller, id, &request).await;
     let (tried, _) = tried.map_err(|failure| page.problem(failure))?;
-    let answer = quoted(tried.answer.as_str());
+    let response = quoted(tried.answer.as_str());
     let message = if tried.is_taken {
-        format!("The receiver took the test event. It answered {answer}.")
+        format!("The test event was delivered. Response: {response}.")
     } else {
-        format!("The receiver did not take the test event: {answer}.")
+        format!("The test event was not delivered: {response}.")
     };
     page.done(&page_of(page.account, id), &message, None)
 }
@@ -259,22 +267,26 @@ async fn set_active(page: &Page<'_>, is_active: bool) -> Answer {
     let webhook = id_in(page.call)?;
     let path = page_of(page.account, webhook);
     let (command, message, verb) = if is_active {
-        let message = "Events are sent from now on, those that have waited first.";
+        let message = "The webhook was resumed. Pending events are sent first.";
         (WebhookCommand::Resume { webhook }, message, "pause")
     } else {
-        (WebhookCommand::Pause { webhook }, "The webhook is paused. Its events wait.", "resume")
+        (
+            WebhookCommand::Pause { webhook },
+            "The webhook was paused. Its events wait in the audit log.",
+            "resume",
+        )
     };
     let revision = seen(page.call)?;
     let rows = page.rows()?;
     // Pausing or resuming does not change the row of the webhook itself, so the revision of that row does not show it.
     let state = webhook::state(&rows, page.account, webhook)?;
     if state.zip(revision).is_some_and(|(state, seen)| state.ordered > seen) {
-        let why = "Somebody else has resumed or changed this webhook since. Nothing was undone.";
+        let why = "Someone else has resumed or changed this webhook since. Nothing was undone.";
         return Err(Problem::precondition_failed(why));
     }
     let changed = page.execute(action(command)).await?;
     if changed.reply == Reply::Changed(false) {
-        return page.done(&path, "Nothing was changed: it was so already.", None);
+        return page.done(&path, "Nothing was changed.", None);
     }
     // The opposite requires the same permission.
     page.done(&path, message, Some(undo_of(&changed, format!("{path}/{verb}"))))
@@ -289,7 +301,7 @@ async fn new_secret(page: &Page<'_>) -> Answer {
 
 /// The response to the form contains the secret. It can be seen again only by sending the same form again.
 fn show_secret(page: &Page<'_>, webhook: WebhookId, secret: &str, is_new: bool) -> Answer {
-    let title = if is_new { "The webhook is there" } else { "New secret" };
+    let title = if is_new { "Webhook created" } else { "Signing secret rotated" };
     let frame = Frame::new(page, Section::Webhooks, title)?;
     let template = SecretPage { frame, secret, back: page_of(page.account, webhook), is_new };
     page.show(&template)
@@ -300,9 +312,9 @@ async fn replay(page: &Page<'_>) -> Answer {
     let Range { from, to } = page.form()?;
     page.execute(action(WebhookCommand::Replay { webhook, from, to })).await?;
     let message = if from == to {
-        format!("Event {from} is sent again.")
+        format!("Event {from} will be resent.")
     } else {
-        format!("The events {from} to {to} are sent again, when nothing new is to be sent.")
+        format!("Events {from} to {to} will be resent after any new ones.")
     };
     page.done(&page_of(page.account, webhook), &message, None)
 }
@@ -311,7 +323,7 @@ async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let webhook = existing(&page.permit()?, page.call)?.value;
     let question = format!("Delete the webhook to {}?", quoted(webhook.url.host()));
     let frame = Frame::new(page, Section::Webhooks, question)?;
-    let text = "The receiver gets no more events, and its secret is gone. You can pause it instead.";
+    let text = "The endpoint gets no more events, and its signing secret is deleted. You can pause the webhook instead.";
     let same = by_api(&frame, "DELETE", &format!("webhooks/{}", webhook.id));
     ask_first(page, frame, text, "Delete webhook", page_of(page.account, webhook.id), same)
 }
@@ -337,7 +349,7 @@ mod tests {
     use crate::domain::Label;
 
     #[test]
-    fn the_newest_refused_events_are_listed() {
+    fn the_newest_failed_events_are_listed() {
         let letter = |sequence| {
             let label = || Label::parse("role.create").unwrap();
             let (hash, at) = ([0; 32], Timestamp(sequence));
@@ -351,7 +363,7 @@ mod tests {
     fn no_more_is_said_than_was_counted() {
         for (events, may_be_more, message) in [
             (0, false, "Up to date"),
-            (0, true, "No events behind, as far as was counted"),
+            (0, true, "Nothing pending among the events counted"),
             (1, false, "1 event behind"),
             (2, true, "At least 2 events behind"),
         ] {

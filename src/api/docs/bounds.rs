@@ -150,6 +150,8 @@ fn of(schema: &str, member: &str) -> Option<Value> {
             Some(json!({"pattern": "^https?://[!-~]+$", "maxLength": 2_000}))
         }
         ("NewWebhook" | "WebhookPatch", "types") => text(r"^([a-z.-]{1,100}\*?|\*)$"),
+        ("WebhookHeader", "name") => text("^[A-Za-z0-9_-]{1,64}$"),
+        ("WebhookHeader", "value") => Some(json!({"pattern": "^[!-~][ -~]*$", "maxLength": 4_096})),
         ("PasswordPolicy", "min_chars") => between(1, 64),
         ("PasswordPolicy", "max_chars") => between(64, 128),
         ("PasswordPolicy", "history") => between(0, 24),

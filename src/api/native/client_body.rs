@@ -367,6 +367,15 @@ impl From<ClientRequest> for ClientPatch {
     }
 }
 
+/// The settings in the body of a `PATCH`. The console validates its forms with it.
+pub(in crate::api) fn client_settings(
+    patch: &Value,
+    rows: &View,
+    caller: &Caller,
+) -> Result<Vec<ClientSetting>, Problem> {
+    settings_of(crate::http::json::parse(patch.to_string().as_bytes())?, rows, caller)
+}
+
 /// The patch for an optional member of a new client.
 fn set<T>(value: Option<T>) -> Patch<T> {
     value.map_or(Patch::Keep, Patch::Set)

@@ -147,3 +147,8 @@ impl ClientView {
         }
     }
 }
+
+/// The client as `GET` returns it. The console fills its forms from it.
+pub(in crate::api) fn client_json(client: &Client) -> Value {
+    serde_json::json!(ClientView::new(client))
+}

@@ -52,8 +52,10 @@ pub(super) mod whole_user;
 mod workflows;
 
 pub(super) use backups::takes_upload;
+pub(super) use client_body::client_settings;
+pub(super) use client_view::client_json;
 use conclave_cluster::state::View;
-pub(super) use openid::passkey_domain;
+pub(super) use openid::{openid_changes, openid_json, passkey_domain};
 
 use super::call::{Call, bad_id};
 use super::docs::{Operation, Section, routes_of};

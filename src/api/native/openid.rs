@@ -296,6 +296,16 @@ impl SettingsPatch {
     }
 }
 
+/// The settings as `GET` returns them. The console fills its forms from it.
+pub(in crate::api) fn openid_json(settings: OpenIdSettings) -> serde_json::Value {
+    json!(SettingsView::from(settings))
+}
+
+/// The changes in the body of a `PATCH`. The console validates its forms with it.
+pub(in crate::api) fn openid_changes(patch: &serde_json::Value) -> Result<Vec<OpenIdSetting>, Problem> {
+    crate::http::json::parse::<SettingsPatch>(patch.to_string().as_bytes())?.changes()
+}
+
 fn labels(texts: &[String]) -> Result<Vec<Label>, Rejection> {
     texts.iter().map(|text| Label::parse(text)).collect()
 }

@@ -11,14 +11,16 @@ use crate::api::event_types;
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteWebhooks, Writer, signed_command};
 use crate::app::permit::ReadWebhooks;
+use crate::app::webhooks::{NewHeader, as_action};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::webhook::{
     self, DeadLetter, Webhook, WebhookChanges, WebhookCommand, WebhookStatus, WebhookUrl, dead_letters,
 };
-use crate::domain::{AccountId, Action, Label, Read, Rejection, Resource, WebhookId};
+use crate::domain::{AccountId, Action, Label, Read, Rejection, Resource, WebhookId, level};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"url": "https://shop.example/hooks", "types": ["user.*", "role.assign"]});
@@ -111,6 +113,10 @@ struct WebhookView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = DateTime)]
     failing_since: Option<String>,
+    /// The name of the custom header that deliveries carry. Its value is never shown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    header_name: Option<String>,
 }
 
 impl WebhookView {
@@ -128,6 +134,7 @@ impl WebhookView {
             last_error_at: last_error.map(|error| time(error.at)),
             last_error: last_error.map(|error| error.what.to_string()),
             failing_since: sent.and_then(|state| state.failing_since).map(time),
+            header_name: webhook::header(rows, account, webhook.id)?.map(|header| header.name.to_string()),
         })
     }
 }
@@ -141,6 +148,26 @@ struct WebhookRequest {
     /// The event types that it receives, such as `user.create` or `user.*`: at most 50. Empty: all.
     #[serde(default, deserialize_with = "or_default")]
     types: Vec<String>,
+    /// A custom header for every delivery, for receivers that cannot verify signatures.
+    header: Option<HeaderRequest>,
+}
+
+/// A custom header that authenticates deliveries. While a webhook has one, the bodies of its receiver's responses are discarded.
+#[derive(Deserialize, ToSchema)]
+#[schema(as = WebhookHeader)]
+#[serde(deny_unknown_fields)]
+struct HeaderRequest {
+    /// For example `Authorization` or `X-Api-Key`. Names that HTTP, proxies or the signature use are rejected.
+    name: String,
+    /// Printable ASCII characters. It is stored encrypted and never shown.
+    #[schema(value_type = String, format = Password)]
+    value: Secret<String>,
+}
+
+impl HeaderRequest {
+    fn parse(self) -> Result<NewHeader, Problem> {
+        Ok(NewHeader::parse(&self.name, &self.value)?)
+    }
 }
 
 #[derive(Serialize, ToSchema)]
@@ -166,6 +193,10 @@ struct WebhookPatch {
     types: Patch<Vec<String>>,
     /// `paused` holds events back; `active` resumes delivery.
     state: Option<WantedState>,
+    /// Replaces the custom header; `null` removes it. If the webhook has one, a new `url` requires this field.
+    #[serde(default)]
+    #[schema(value_type = Option<HeaderRequest>)]
+    header: Patch<HeaderRequest>,
 }
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
@@ -244,7 +275,8 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteWebhooks>) -> Answer {
     let body: WebhookRequest = call.json()?;
     let (url, types) = (WebhookUrl::parse(&body.url)?, labels(&body.types)?);
     event_types::must_exist(&types, &[])?;
-    let (id, secret, done) = api.app.create_webhook(caller, url, types, request).await?;
+    let header = body.header.map(HeaderRequest::parse).transpose()?;
+    let (id, secret, done) = api.app.create_webhook(caller, url, types, header, request).await?;
     let stored = webhook::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
     let webhook = WebhookView::new(&done.view, caller.account(), &stored.value)?;
     let location = location(caller.account(), "webhooks", &id);
@@ -267,27 +299,57 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
         url: body.url.kept("url")?.as_deref().map(WebhookUrl::parse).transpose()?,
         types: body.types.or(Vec::new()).as_deref().map(labels).transpose()?,
     };
-    if let Some(types) = &changes.types
-        && let Some(stored) = webhook::find(&api.app.rows_for(request).await?, caller.account(), webhook)?
-    {
-        event_types::must_exist(types, &stored.value.types)?;
+    let header = match body.header {
+        Patch::Keep => None,
+        // During a rolling upgrade, no webhook has a header that could be removed.
+        Patch::Remove if api.app.level()? < level::WEBHOOK_HEADERS => None,
+        Patch::Remove => Some(None),
+        Patch::Set(header) => Some(Some(header.parse()?)),
+    };
+    if changes != WebhookChanges::default() {
+        check_changes(
+            &api.app.rows_for(request).await?,
+            caller.account(),
+            webhook,
+            &changes,
+            header.is_some(),
+        )?;
     }
     let mut commands = Vec::new();
     if changes != WebhookChanges::default() || body.state.is_none() {
         commands.push(WebhookCommand::Update { webhook, changes });
     }
+    if let Some(header) = header {
+        commands.push(api.app.set_webhook_header(caller.account(), webhook, header)?);
+    }
     commands.extend(body.state.map(|state| match state {
         WantedState::Active => WebhookCommand::Resume { webhook },
         WantedState::Paused => WebhookCommand::Pause { webhook },
     }));
-    let mut actions: Vec<Action> = commands.into_iter().map(action).collect();
-    let action = if actions.len() == 1 { actions.pop() } else { None };
-    let action = action.unwrap_or(Action::Transaction(actions));
+    let action = as_action(commands);
     let command = signed_command(call, caller, request, Some(Resource::Webhook(webhook)), action)?;
     let done = api.app.execute(&command, request).await?;
     let stored = webhook::find(&done.view, caller.account(), webhook)?.ok_or_else(bad_id)?;
     let body = WebhookView::new(&done.view, caller.account(), &stored.value)?;
     Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
+}
+
+/// Rejects new types that match no event, and a new URL that would delete the custom header unnoticed.
+fn check_changes(
+    rows: &dyn Read,
+    account: AccountId,
+    id: WebhookId,
+    changes: &WebhookChanges,
+    sets_header: bool,
+) -> Result<(), Problem> {
+    let Some(stored) = webhook::find(rows, account, id)?.map(|row| row.value) else { return Ok(()) };
+    let is_moved = changes.url.as_ref().is_some_and(|url| *url != stored.url);
+    if is_moved && !sets_header && webhook::header(rows, account, id)?.is_some() {
+        let rule =
+            "the stored header is never sent to a new URL: send `header` again, or `null` to remove it";
+        return Err(Rejection::invalid("header", rule).into());
+    }
+    event_types::must_exist(changes.types.as_deref().unwrap_or_default(), &stored.types)
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &str) -> Answer {

@@ -35,7 +35,7 @@ pub(super) async fn logo(api: &Api, call: &Call, account: &str) -> Answer {
 }
 
 /// The colours for `ui.css`, derived from the colour of a brand.
-pub(super) fn style_of(color: Color) -> String {
+pub(in crate::api) fn style_of(color: Color) -> String {
     let rule = |accent: Color, more: Color, ground: Color, on: Color| {
         let [accent, strong, subtle, on] =
             [accent, mixed(accent, more, 5), mixed(ground, accent, 2), on].map(text);

@@ -5,7 +5,7 @@
 
 mod address;
 mod authorize;
-mod brand;
+pub(in crate::api) mod brand;
 mod devices;
 mod enrolment;
 mod factor;

@@ -152,6 +152,10 @@ impl App {
                 webhook = id.to_string();
                 crate::app::webhooks::associated_data(&account, &webhook)
             }
+            SealedSecret::WebhookHeader(id) => {
+                webhook = id.to_string();
+                crate::app::webhooks::header::associated_data(&account, &webhook)
+            }
         };
         let Ok(opened) = sealer.open(&associated_data, sealed.as_bytes()) else {
             tracing::error!(%account, ?secret, "a stored secret is damaged");
@@ -215,6 +219,9 @@ impl std::fmt::Display for InRow {
             }
             SealedSecret::WebhookSecret(id) | SealedSecret::OldWebhookSecret(id) => {
                 write!(f, "the secret of webhook {id} of account {}", self.account)
+            }
+            SealedSecret::WebhookHeader(id) => {
+                write!(f, "the header of webhook {id} of account {}", self.account)
             }
         }
     }

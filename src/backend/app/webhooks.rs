@@ -2,6 +2,7 @@
 
 mod endpoint;
 mod event;
+pub(in crate::app) mod header;
 mod lead;
 mod sending;
 
@@ -20,6 +21,7 @@ use crate::domain::{AccountId, Action, Label, Noun, Rejection, Sealed, WebhookId
 use crate::secret::Secret;
 use endpoint::Answer;
 use event::Event;
+pub use header::NewHeader;
 pub(in crate::app) use lead::Sending;
 
 /// The result of a webhook test.
@@ -52,13 +54,18 @@ impl App {
         caller: &Caller,
         url: WebhookUrl,
         types: Vec<Label>,
+        header: Option<NewHeader>,
         request: &Request,
     ) -> Result<(WebhookId, Secret<String>, Done), Failure> {
         let mut mint = self.mint(request)?;
         let id = WebhookId::new(mint.uuid()?);
         let (shown, secret) = self.new_webhook_secret(&mut mint, caller.account(), id)?;
-        let command = WebhookCommand::Create(NewWebhook { id, url, types, secret });
-        Ok((id, shown, self.order_webhook(caller, command, request).await?))
+        let mut commands = vec![WebhookCommand::Create(NewWebhook { id, url, types, secret })];
+        if header.is_some() {
+            commands.push(self.set_webhook_header(caller.account(), id, header)?);
+        }
+        let done = self.execute(&caller.command(request, Vec::new(), as_action(commands)), request).await?;
+        Ok((id, shown, done))
     }
 
     /// Replaces the secret of a webhook. The old secret stays valid for a day.
@@ -153,6 +160,15 @@ impl App {
         let sealed = self.keyring.sealer().seal(&associated_data(&account, &name), secret.expose());
         let sealed = sealed.map_err(|_| Failure::Internal("the random number generator failed"))?;
         Ok((event::shown(&secret), Sealed::new(sealed)))
+    }
+}
+
+/// One action that runs all of these commands, or none.
+pub fn as_action(commands: Vec<WebhookCommand>) -> Action {
+    let actions: Vec<_> = commands.into_iter().map(ConsoleCommand::Webhooks).map(Action::Console).collect();
+    match <[Action; 1]>::try_from(actions) {
+        Ok([only]) => only,
+        Err(several) => Action::Transaction(several),
     }
 }
 

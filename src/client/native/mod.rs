@@ -82,8 +82,8 @@ pub use tokens::{Introspection, TokenCalls, Validity};
 pub use transactions::{Committed, Precondition, Step, StepResult, Transaction};
 pub use users::{NewUser, User, UserChanges, UserLanguage, UserStatus, Users};
 pub use webhooks::{
-    CreatedWebhook, DeadLetter, NewWebhook, TestedWebhook, Webhook, WebhookChanges, WebhookSecret,
-    WebhookState, Webhooks,
+    CreatedWebhook, DeadLetter, NewWebhook, TestedWebhook, Webhook, WebhookChanges, WebhookHeader,
+    WebhookHeaderName, WebhookSecret, WebhookState, Webhooks,
 };
 
 use std::sync::Arc;

@@ -101,6 +101,33 @@ pub struct WebhookChanges {
     pub state: Option<WebhookState>,
 }
 
+/// A custom header for every delivery, such as `Authorization`.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct WebhookHeader {
+    /// Its name.
+    pub name: String,
+    /// Its value, which no response contains.
+    #[serde(serialize_with = "wire::exposed")]
+    pub value: Secret<String>,
+}
+
+/// What can be read of a webhook's custom header.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct WebhookHeaderName {
+    /// `None` if the webhook has no custom header.
+    #[serde(default, rename = "header_name")]
+    pub name: Option<String>,
+}
+
+#[derive(Serialize)]
+struct WithHeader<'b, T> {
+    #[serde(flatten)]
+    body: &'b T,
+    header: Option<&'b WebhookHeader>,
+}
+
 /// The result of a test.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct TestedWebhook {
@@ -134,10 +161,33 @@ impl NewWebhook {
     }
 }
 
+impl WebhookHeader {
+    /// A header with this name and value.
+    pub fn new(name: impl Into<String>, value: impl Into<String>) -> Self {
+        Self { name: name.into(), value: Secret::new(value.into()) }
+    }
+}
+
 impl Webhooks {
     /// Makes a webhook.
     pub fn create(&self, new: &NewWebhook) -> Call<Answer<CreatedWebhook>, Write> {
         self.0.write(Method::POST, self.0.below("webhooks")).json(new)
+    }
+
+    /// Creates a webhook whose deliveries carry a custom header.
+    pub fn create_with_header(
+        &self,
+        new: &NewWebhook,
+        header: &WebhookHeader,
+    ) -> Call<Answer<CreatedWebhook>, Write> {
+        self.0
+            .write(Method::POST, self.0.below("webhooks"))
+            .json(&WithHeader { body: new, header: Some(header) })
+    }
+
+    /// Reads the name of a webhook's custom header.
+    pub fn header(&self, webhook: impl Display) -> Call<Answer<WebhookHeaderName>, Read> {
+        self.0.get(self.one(webhook))
     }
 
     /// Shows a webhook.
@@ -153,6 +203,16 @@ impl Webhooks {
     /// Changes, pauses or resumes a webhook.
     pub fn update(&self, webhook: impl Display, changes: &WebhookChanges) -> Call<Answer<Webhook>, Write> {
         self.0.write(Method::PATCH, self.one(webhook)).json(changes)
+    }
+
+    /// Changes a webhook and replaces its custom header; `None` removes it. A webhook with a header gets a new URL only this way.
+    pub fn update_with_header(
+        &self,
+        webhook: impl Display,
+        changes: &WebhookChanges,
+        header: Option<&WebhookHeader>,
+    ) -> Call<Answer<Webhook>, Write> {
+        self.0.write(Method::PATCH, self.one(webhook)).json(&WithHeader { body: changes, header })
     }
 
     /// Deletes a webhook.

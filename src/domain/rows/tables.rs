@@ -11,7 +11,7 @@ use crate::hosted::WayBack;
 use crate::key::SigningKey;
 use crate::level::{
     ADDRESSES, CLIENT_SESSIONS, CONSOLE, EMAIL_OPTIONS, FACTORS, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, MAILS,
-    OPENID, STEP_UP,
+    OPENID, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -48,7 +48,7 @@ use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
 use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
-use crate::webhook::{DeadLetter, Webhook, WebhookState};
+use crate::webhook::{DeadLetter, Header, Webhook, WebhookState};
 use crate::{
     AccountId, ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SubjectId,
     Timestamp, UserId,
@@ -225,6 +225,8 @@ tables! {
     LINK_WAY_BACK: WayBack = 0xa9, since HOSTED_FLOWS, restore Never, times dropped;
     /// By user id: only for users who had to wait for approval.
     USER_WAY_BACK: WayBack = 0xaa, since HOSTED_FLOWS, restore FromBackup, times none;
+    /// By webhook id.
+    WEBHOOK_HEADER: Header = 0xb8, since WEBHOOK_HEADERS, restore KeepCurrent, times none;
 }
 
 /// By folded email address of a root user.

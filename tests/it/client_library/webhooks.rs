@@ -3,14 +3,14 @@
 use std::net::TcpListener;
 
 use conclave_client::Session;
-use conclave_client::native::{NewWebhook, WebhookChanges, WebhookState};
+use conclave_client::native::{NewWebhook, WebhookChanges, WebhookHeader, WebhookState};
 
 pub(super) async fn all(root: &Session) {
     let receiver = TcpListener::bind("127.0.0.1:0").unwrap();
     receiver.set_nonblocking(true).unwrap();
     let address = format!("https://{}/", receiver.local_addr().unwrap());
     let webhooks = root.account().webhooks();
-    let made = webhooks.create(&NewWebhook::at(address)).await.unwrap().value;
+    let made = webhooks.create(&NewWebhook::at(&address)).await.unwrap().value;
     let id = made.webhook.id;
     assert!(made.secret.expose().starts_with("whsec_") && made.webhook.state == WebhookState::Active);
     let changes = WebhookChanges {
@@ -27,6 +27,13 @@ pub(super) async fn all(root: &Session) {
     assert!(webhooks.dead_letters(id).all().await.unwrap().is_empty());
     webhooks.replay(id, 1, None).await.unwrap();
     assert_eq!(webhooks.list().await.unwrap().value.items, [webhooks.get(id).await.unwrap().value]);
+    webhooks.delete(id).await.unwrap();
+
+    let header = WebhookHeader::new("Authorization", "Bearer s3cret");
+    let id = webhooks.create_with_header(&NewWebhook::at(&address), &header).await.unwrap().value.webhook.id;
+    assert_eq!(webhooks.header(id).await.unwrap().value.name.as_deref(), Some("Authorization"));
+    webhooks.update_with_header(id, &WebhookChanges::default(), None).await.unwrap();
+    assert_eq!(webhooks.header(id).await.unwrap().value.name, None);
     webhooks.delete(id).await.unwrap();
     assert!(receiver.accept().is_err(), "a node has connected to it");
 }

@@ -92,5 +92,5 @@ async fn deleting_a_role_names_its_uses_and_leaves_the_settings_usable() {
         ("roles", "member"),
         ("grace_days", "3"),
     ];
-    ada.post("/settings/second-factor", &form).await.says("are saved");
+    ada.post("/settings/second-factor", &form).await.says("were saved");
 }

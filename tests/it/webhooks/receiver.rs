@@ -17,6 +17,7 @@ pub(super) struct Got {
     pub(super) id: String,
     pub(super) body: Value,
     pub(super) status: u16,
+    pub(super) authorization: Option<String>,
     /// What was signed, and the signatures.
     signed: String,
     signatures: Vec<String>,
@@ -109,6 +110,7 @@ impl Receiver {
             id: id.clone(),
             body: serde_json::from_str(body).unwrap(),
             status,
+            authorization: headers.get("authorization").cloned(),
             signed: format!("{id}.{timestamp}.{body}"),
             signatures: headers["webhook-signature"].split(' ').map(str::to_owned).collect(),
         });

@@ -1,260 +1,142 @@
-//! The forms that register and change an application.
+//! Saves a tab of an application. The form names its fields, and only those that were changed are sent.
 
-use askama::Template;
+use conclave_cluster::state::View;
 use serde::Deserialize;
+use serde_json::{Map, Value};
 
-use super::{existing, page_of, secrets};
+use super::detail::show;
+use super::fields::{self, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, Tab, values_of};
+use super::{existing, page_of};
 use crate::api::Answer;
-use crate::api::call::bad_id;
-use crate::api::console::forms::{Change, Errors, rule, undo_of};
-use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::quoted;
+use crate::api::console::controls::{Field, Rejected, Values};
+use crate::api::console::forms::{Change, undo_of};
 use crate::api::console::page::{Page, Saved};
-use crate::api::console::settings::rule_of;
 use crate::api::console::undo::offered;
+use crate::api::native::{client_json, client_settings};
 use crate::app::Failure;
 use crate::app::permit::ReadClients;
-use crate::domain::openid::client::{
-    self, Client, ClientId, ClientSetting, ClientType, GroupsClaim, NewClient, parse_name,
-};
-use crate::domain::openid::redirect::RedirectUri;
+use crate::domain::openid::client::{self, Client, ClientSetting};
 use crate::domain::openid::{OpenIdCommand, pattern};
-use crate::domain::{Action, Rejection, Reply, Resource, Stored, level};
+use crate::domain::{Action, Noun, Rejection, Reply, Resource};
 use crate::http::problem::Problem;
-
-#[derive(Template)]
-#[template(path = "application_form.html", config = "src/api/console/pages/askama.toml")]
-struct ApplicationForm {
-    frame: Frame,
-    /// The address of the form.
-    here: String,
-    back: String,
-    is_new: bool,
-    /// False until all nodes are upgraded.
-    has_groups_claim: bool,
-    /// The id of the edited application.
-    id: String,
-    input: ApplicationInput,
-    errors: Errors,
-    /// Values that another user has saved in the meantime: the label of the field, the saved value, and the typed one.
-    theirs: Vec<(&'static str, String, String)>,
-}
+use crate::http::{form, query};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct ApplicationInput {
-    name: String,
-    /// Whether it is a public client, which cannot keep a secret.
-    public: bool,
-    /// One address in each line.
-    redirect_uris: String,
-    logout_uris: String,
-    asks_consent: bool,
-    /// Missing in a form from before the upgrade.
-    groups_claim: Option<GroupsClaim>,
+struct Hidden {
+    tab: String,
+    /// The names of the form's fields, separated by spaces.
+    fields: String,
     revision: u64,
+    /// The name of `consent` in the form of earlier releases.
+    asks_consent: bool,
 }
 
-impl ApplicationInput {
-    fn of(stored: &Stored<Client>) -> Self {
-        let client = &stored.value;
-        Self {
-            name: client.name.to_string(),
-            public: client.client_type == ClientType::Public,
-            redirect_uris: lines(&client.redirect_uris),
-            logout_uris: lines(&client.logout_uris),
-            asks_consent: client.asks_consent,
-            groups_claim: Some(client.groups_claim),
-            revision: stored.revision,
-        }
+impl Hidden {
+    fn of(page: &Page<'_>) -> Result<Self, Problem> {
+        form::parse(query::split_off(page.call.form_text()?, "grant_types").1.as_bytes())
     }
-
-    /// Whether the claim `groups` has role names. New applications get group names.
-    fn sends_roles(&self) -> bool {
-        self.groups_claim == Some(GroupsClaim::Roles)
-    }
-
-    /// The label and the value of each field, to compare two versions.
-    fn summary(&self) -> [(&'static str, String); 5] {
-        let asks = if self.asks_consent { "yes" } else { "no" };
-        let listed = |uris: &str| uris.split_whitespace().collect::<Vec<_>>().join(" ");
-        [
-            ("Name", self.name.trim().to_owned()),
-            ("Redirect URIs", listed(&self.redirect_uris)),
-            ("Addresses after signing out", listed(&self.logout_uris)),
-            ("Asks its users", asks.to_owned()),
-            ("Groups claim", if self.sends_roles() { "Role names" } else { "Group names" }.to_owned()),
-        ]
-    }
-}
-
-fn lines(uris: &[RedirectUri]) -> String {
-    uris.iter().map(RedirectUri::as_str).collect::<Vec<_>>().join("\n")
-}
-
-/// The addresses in a text, separated by whitespace. Only `stored` ones may look like patterns.
-fn uris(text: &str, stored: &[RedirectUri]) -> Result<Vec<RedirectUri>, String> {
-    let read = |word: &str| {
-        if !stored.iter().any(|uri| uri.as_str() == word) {
-            pattern::check("", word).map_err(rule)?;
-        }
-        let named = |rejection| format!("{} Look at {}.", rule(rejection), quoted(word));
-        RedirectUri::of_administrator(word).map_err(named)
-    };
-    text.split_whitespace().map(read).collect()
-}
-
-impl ApplicationForm {
-    fn new(page: &Page<'_>, client: Option<&ClientId>, input: ApplicationInput) -> Result<Self, Problem> {
-        let account = page.account;
-        let title = if client.is_some() { "Change an application" } else { "Register an application" };
-        Ok(Self {
-            frame: Frame::new(page, Section::Applications, title)?,
-            here: page.call.path(),
-            back: match client {
-                Some(id) => page_of(account, id),
-                None => format!("/console/{account}/applications"),
-            },
-            is_new: client.is_none(),
-            has_groups_claim: level::of(page.view)? >= level::CLIENT_SESSIONS,
-            id: client.map(ToString::to_string).unwrap_or_default(),
-            input,
-            errors: Errors::default(),
-            theirs: Vec::new(),
-        })
-    }
-
-    /// The values of the fields, if all are valid.
-    fn validate(&mut self, stored: Option<&Client>) -> Option<Vec<ClientSetting>> {
-        let Self { input, errors, has_groups_claim, .. } = self;
-        let unchanged = stored.map_or(GroupsClaim::Groups, |client| client.groups_claim);
-        let groups_claim = *input.groups_claim.get_or_insert(unchanged);
-        let name = errors.check("name", parse_name(&input.name).map_err(rule));
-        let redirects = errors.check(
-            "redirect_uris",
-            uris(&input.redirect_uris, stored.map_or(&[], |client| &client.redirect_uris)),
-        );
-        let logouts = errors
-            .check("logout_uris", uris(&input.logout_uris, stored.map_or(&[], |client| &client.logout_uris)));
-        let mut settings = vec![
-            ClientSetting::Name(name?),
-            ClientSetting::RedirectUris(redirects?),
-            ClientSetting::LogoutUris(logouts?),
-            ClientSetting::AsksConsent(input.asks_consent),
-        ];
-        settings.extend(has_groups_claim.then_some(ClientSetting::GroupsClaim(groups_claim)));
-        Some(settings)
-    }
-
-    /// Shows the form next to the version of another user. Saving the form now replaces that version.
-    fn show_conflict(mut self, page: &Page<'_>, stored: &Stored<Client>) -> Answer {
-        let (theirs, mine) = (ApplicationInput::of(stored).summary(), self.input.summary());
-        let both = theirs.into_iter().zip(mine).filter(|(theirs, mine)| theirs != mine);
-        self.theirs = both.map(|((label, theirs), (_, mine))| (label, theirs, mine)).collect();
-        self.input.revision = stored.revision;
-        page.conflict(&self)
-    }
-
-    /// The response to a failed command.
-    fn show_failure(self, page: &Page<'_>, failure: Failure) -> Answer {
-        match rule_of(&failure) {
-            Some(rule) => page.invalid(&Self { errors: Errors::one("", rule), ..self }),
-            None => Err(page.problem(failure)),
-        }
-    }
-}
-
-pub(super) async fn new_form(page: &Page<'_>) -> Answer {
-    let form = ApplicationForm::new(page, None, ApplicationInput::default())?;
-    page.show(&form)
-}
-
-pub(super) async fn create(page: &Page<'_>) -> Answer {
-    let request = page.request()?;
-    let mut form = ApplicationForm::new(page, None, page.form()?)?;
-    let Some(settings) = form.validate(None) else { return page.invalid(&form) };
-    if form.input.redirect_uris.trim().is_empty() {
-        let needed = "Enter the address to which the application wants its users back.";
-        let errors = Errors::one("redirect_uris", needed);
-        return page.invalid(&ApplicationForm { errors, ..form });
-    }
-    let id = ClientId::parse(&page.app.draw_id(&request)?.simple().to_string())?;
-    let client_type = if form.input.public { ClientType::Public } else { ClientType::Confidential };
-    let new = NewClient { id: id.clone(), client_type, settings, secret: None };
-    let (minted, made) = match page.app.create_openid_client(page.caller, new, &request).await {
-        Ok(made) => made,
-        Err(failure) => return form.show_failure(page, failure),
-    };
-    let client = client::find(&made.view, page.account, &id)?.ok_or_else(bad_id)?.value;
-    let title = format!("{} is registered", quoted(client.name.as_str()));
-    secrets::show_credentials(page, &client, minted.as_ref(), title)
-}
-
-pub(super) async fn edit_form(page: &Page<'_>) -> Answer {
-    let stored = existing(&page.permit()?, page.call)?;
-    let form = ApplicationForm::new(page, Some(&stored.value.id), ApplicationInput::of(&stored))?;
-    page.show(&form)
 }
 
 pub(super) async fn save(page: &Page<'_>) -> Answer {
-    let stored = existing(&page.permit()?, page.call)?;
-    let id = stored.value.id.clone();
-    let mut form = ApplicationForm::new(page, Some(&id), page.form()?)?;
-    let Some(settings) = form.validate(Some(&stored.value)) else { return page.invalid(&form) };
-    if form.input.revision != stored.revision
-        && form.input.summary() != ApplicationInput::of(&stored).summary()
-    {
-        return form.show_conflict(page, &stored);
-    }
-    let action = Action::OpenId(OpenIdCommand::UpdateClient { client: id.clone(), settings });
-    let saved = match page.save(Resource::Client(id.clone()), stored.revision, action).await? {
-        Saved::Done(saved) => saved,
-        Saved::Conflict(rows) => {
-            return form.show_conflict(page, &existing(&page.permit_at(&rows)?, page.call)?);
-        }
-        Saved::Failed(failure) => return form.show_failure(page, failure),
-    };
-    let back = page_of(page.account, &id);
-    if saved.reply == Reply::Changed(false) {
-        return page.done(&back, "Nothing was changed: it was so already.", None);
-    }
-    let undo = undo_of(&saved, format!("{back}/restore"));
-    let undo = offered(page, &saved.view, &as_before(page, &stored.value)?, undo, None);
-    page.done(&back, "The application is saved.", undo)
+    let hidden = Hidden::of(page)?;
+    let fields = fields::named(&hidden.fields);
+    save_fields(page, &hidden, &fields, &Values::typed(&fields, page.call.form_text()?)).await
 }
 
-/// The command that restores the values of all fields.
-fn as_before(page: &Page<'_>, before: &Client) -> Result<Action, Rejection> {
-    let mut settings = vec![
-        ClientSetting::Name(before.name.clone()),
-        ClientSetting::RedirectUris(before.redirect_uris.clone()),
-        ClientSetting::LogoutUris(before.logout_uris.clone()),
-        ClientSetting::AsksConsent(before.asks_consent),
-    ];
-    if level::of(page.view)? >= level::CLIENT_SESSIONS {
-        settings.push(ClientSetting::GroupsClaim(before.groups_claim));
+/// The form of earlier releases. It has another URL, because their nodes would clear the fields that a tab lacks.
+pub(super) async fn save_released(page: &Page<'_>) -> Answer {
+    let (hidden, fields) = (Hidden::of(page)?, fields::named("name redirect_uris logout_uris consent"));
+    let mut typed = Values::typed(&fields, page.call.form_text()?);
+    if hidden.asks_consent {
+        typed.set(CONSENT.name, "ask");
     }
-    Ok(Action::OpenId(OpenIdCommand::UpdateClient { client: before.id.clone(), settings }))
+    save_fields(page, &hidden, &fields, &typed).await
+}
+
+async fn save_fields(page: &Page<'_>, hidden: &Hidden, fields: &[Field], typed: &Values) -> Answer {
+    let (rows, tab) = (page.rows()?, Tab::named(&hidden.tab));
+    let row = existing(&page.permit_at(&rows)?, page.call)?;
+    let (before, stored) = (&row.value, values_of(page, &rows, &row.value)?);
+    if hidden.revision != row.revision {
+        let then = rows.as_of(hidden.revision).ok();
+        let shown = then.map(|then| client::find(&then, page.account, &before.id)).transpose()?.flatten();
+        let shown = shown.map(|shown| values_of(page, &rows, &shown.value)).transpose()?;
+        if typed.overwrites(fields, &stored, shown.as_ref()) {
+            return show(page, &rows, tab, Some(&typed.stale())).await;
+        }
+    }
+    let settings = match validate(page, &rows, before, fields, (typed, &stored)) {
+        Ok(settings) => settings,
+        Err(rejected) => return show(page, &rows, tab, Some(&rejected)).await,
+    };
+    let action = Action::OpenId(OpenIdCommand::UpdateClient { client: before.id.clone(), settings });
+    let saved = match page.save(Resource::Client(before.id.clone()), row.revision, action).await? {
+        Saved::Done(saved) => saved,
+        Saved::Conflict(newest) => return show(page, &newest, tab, Some(&typed.stale())).await,
+        Saved::Failed(Failure::Rejected(Rejection::NotFound(Noun::ServiceAccount))) => {
+            let why = "The service account of this application was deleted. Clear or replace it first.";
+            return show(page, &rows, tab, Some(&typed.invalid(SERVICE_ACCOUNT.name, why))).await;
+        }
+        Saved::Failed(failure) => {
+            let Some(rejected) = typed.failed(&failure) else { return Err(page.problem(failure)) };
+            return show(page, &rows, tab, Some(&rejected)).await;
+        }
+    };
+    let here = page_of(page.account, &before.id);
+    let back = format!("{here}?tab={}", tab.name());
+    if saved.reply == Reply::Changed(false) {
+        return page.done(&back, "There were no changes to save.", None);
+    }
+    let mut undo = undo_of(&saved, format!("{here}/restore"));
+    undo.fields.push(("tab".to_owned(), tab.name().to_owned()));
+    // The change is saved, even if it cannot be undone.
+    let opposite = opposite(page, &saved.view, before).ok();
+    page.done(
+        &back,
+        "The application was saved.",
+        opposite.and_then(|action| offered(page, &saved.view, &action, undo, None)),
+    )
+}
+
+fn validate(
+    page: &Page<'_>,
+    rows: &View,
+    before: &Client,
+    fields: &[Field],
+    (typed, stored): (&Values, &Values),
+) -> Result<Vec<ClientSetting>, Rejected> {
+    if !typed.text(JWKS.name).is_empty() && !typed.text(JWKS_URI.name).is_empty() {
+        return Err(typed.invalid(JWKS.name, "Enter either the URL or the keys, not both."));
+    }
+    typed.parse_changes(fields, stored, |patch| {
+        let settings = client_settings(&Value::Object(patch), rows, page.caller).map_err(|problem| {
+            let unknown =
+                Rejection::invalid(SERVICE_ACCOUNT.name, "there is no service account with this name");
+            if problem.code() == "not_found" { unknown.into() } else { problem }
+        })?;
+        pattern::check_settings(&settings, Some(before))?;
+        Ok(settings)
+    })
+}
+
+/// The command that turns the client in `rows` back into `before`.
+fn opposite(page: &Page<'_>, rows: &View, before: &Client) -> Result<Action, Problem> {
+    let now = existing(&page.permit_at(rows)?, page.call)?.value;
+    let [old, new] = [before, &now].map(client_json);
+    let names = [&old, &new].into_iter().filter_map(Value::as_object).flat_map(Map::keys);
+    let changed = names.filter(|name| *name != "updated_at" && old.get(name) != new.get(name));
+    let patch = changed.map(|name| (name.clone(), old.get(name).cloned().unwrap_or_default())).collect();
+    let settings = client_settings(&Value::Object(patch), rows, page.caller)?;
+    Ok(Action::OpenId(OpenIdCommand::UpdateClient { client: now.id, settings }))
 }
 
 /// Undoes the change of this revision.
 pub(super) async fn restore(page: &Page<'_>) -> Answer {
-    let change: Change = page.form()?;
-    let permit = page.permit_at::<ReadClients>(&change.before(page)?)?;
-    let before = existing(&permit, page.call)?.value;
-    let resource = Resource::Client(before.id.clone());
-    page.execute_if(resource, change.revision, as_before(page, &before)?).await?;
-    page.done(&page_of(page.account, &before.id), "The application is as it was before.", None)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_wrong_address_is_named() {
-        assert_eq!(uris(" https://a.example/cb\r\n\r\nhttp://localhost/cb ", &[]).unwrap().len(), 2);
-        let wrong = uris("https://a.example/cb javascript:alert(1)", &[]).unwrap_err();
-        assert!(wrong.contains("javascript:alert(1)") && wrong.ends_with('.'), "{wrong}");
-    }
+    let (change, tab): (Change, _) = (page.form()?, Tab::named(&Hidden::of(page)?.tab));
+    let before = existing(&page.permit_at::<ReadClients>(&change.before(page)?)?, page.call)?.value;
+    let action = opposite(page, &page.rows()?, &before)?;
+    page.execute_if(Resource::Client(before.id.clone()), change.revision, action).await?;
+    let back = format!("{}?tab={}", page_of(page.account, &before.id), tab.name());
+    page.done(&back, "The change was undone.", None)
 }

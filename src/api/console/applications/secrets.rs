@@ -1,8 +1,12 @@
-//! Secrets of applications. Each is shown only once, with the other values that a developer must copy.
+//! Client secrets. Each is shown only once, with the other values that a developer must copy.
+
+use std::cmp::Reverse;
 
 use askama::Template;
+use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::kind::{Endpoint, Kind};
 use super::{existing, page_of};
 use crate::api::Answer;
 use crate::api::call::bad_id;
@@ -15,9 +19,9 @@ use crate::api::console::time::Moment;
 use crate::api::names::given;
 use crate::app::openid::clients::MintedSecret;
 use crate::domain::openid::OpenIdCommand;
-use crate::domain::openid::client::Client;
+use crate::domain::openid::client::{Client, ClientId};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
-use crate::domain::{Action, Label, Lifetime, Timestamp};
+use crate::domain::{AccountId, Action, Label, Lifetime, Rejection, Timestamp};
 use crate::http::problem::Problem;
 
 /// A secret in the list.
@@ -25,18 +29,31 @@ pub(super) struct SecretRow {
     pub(super) id: ClientSecretId,
     pub(super) label: String,
     pub(super) created: Moment,
-    pub(super) ends: Option<Moment>,
-    pub(super) is_good: bool,
+    pub(super) expires: Option<Moment>,
+    pub(super) is_valid: bool,
+    pub(super) expires_soon: bool,
 }
 
-/// The values that the OpenID Connect library of an application needs.
+/// The values that an application is configured with.
 #[derive(Template)]
-#[template(path = "application_keys.html", config = "src/api/console/pages/askama.toml")]
-struct Credentials<'k> {
+#[template(path = "application_credentials.html", config = "src/api/console/pages/askama.toml")]
+struct Credentials<'c> {
     frame: Frame,
-    /// The label, the HTML id, and the value to copy.
-    values: Vec<(&'static str, String, &'k str)>,
-    has_secret: bool,
+    client: &'c Client,
+    kind: Kind,
+    secret: Option<&'c str>,
+    endpoints: Vec<Endpoint>,
+    token_url: String,
+    /// Whether the application is new, and not only the secret.
+    is_new: bool,
+    back: String,
+}
+
+#[derive(Template)]
+#[template(path = "application_secret.html", config = "src/api/console/pages/askama.toml")]
+struct SecretForm {
+    frame: Frame,
+    id: ClientId,
     back: String,
 }
 
@@ -48,16 +65,28 @@ struct Terms {
 
 /// Ten years.
 const MAX_DAYS: u64 = 3_650;
+/// How long before its expiry a secret is marked.
+const SOON: Lifetime = Lifetime::from_secs(14 * 86_400);
 
 impl SecretRow {
-    pub(super) fn new(secret: ClientSecret, now: Timestamp) -> Self {
-        Self {
+    /// The valid secrets of a client, newest first, and then the expired ones.
+    pub(super) fn list(
+        rows: &View,
+        account: AccountId,
+        client: &ClientId,
+        now: Timestamp,
+    ) -> Result<Vec<Self>, Rejection> {
+        let mut secrets = secret::list(rows, account, client)?;
+        secrets.sort_by_key(|secret| (!secret.is_good(now), Reverse(secret.created_at)));
+        let row = |secret: ClientSecret| Self {
             id: secret.id,
-            is_good: secret.is_good(now),
+            is_valid: secret.is_good(now),
+            expires_soon: !secret.is_good(now.plus(SOON)),
             created: Moment::new(secret.created_at, now),
-            ends: secret.expires_at.map(|at| Moment::new(at, now)),
-            label: secret.label.map(String::from).unwrap_or_default(),
-        }
+            expires: secret.expires_at.map(|at| Moment::new(at, now)),
+            label: secret.label.map_or_else(|| "Client secret".to_owned(), String::from),
+        };
+        Ok(secrets.into_iter().map(row).collect())
     }
 }
 
@@ -66,19 +95,30 @@ pub(super) fn show_credentials(
     page: &Page<'_>,
     client: &Client,
     secret: Option<&MintedSecret>,
-    title: String,
+    is_new: bool,
 ) -> Answer {
-    let first = [("Issuer", page.issuer.issuer.as_str()), ("Client ID", client.id.as_str())];
-    let secret = secret.map(|minted| ("Client secret", minted.secret.expose().as_str()));
-    let uris = client.redirect_uris.iter().map(|uri| ("Redirect URI", uri.as_str()));
-    let all = first.into_iter().chain(secret).chain(uris).enumerate();
+    let kind = Kind::of(client);
     let template = Credentials {
-        frame: Frame::new(page, Section::Applications, title)?,
-        values: all.map(|(at, (name, value))| (name, format!("value-{at}"), value)).collect(),
-        has_secret: secret.is_some(),
+        frame: Frame::new(
+            page,
+            Section::Applications,
+            if is_new { "Application created" } else { "Secret created" },
+        )?,
+        client,
+        kind,
+        secret: secret.map(|minted| minted.secret.expose().as_str()),
+        endpoints: kind.endpoints(page.issuer),
+        token_url: format!("{}/token", page.issuer.endpoints),
+        is_new,
         back: page_of(page.account, &client.id),
     };
     page.show(&template)
+}
+
+pub(super) async fn form(page: &Page<'_>) -> Answer {
+    let id = existing(&page.permit()?, page.call)?.value.id;
+    let frame = Frame::new(page, Section::Applications, "New client secret")?;
+    page.show(&SecretForm { frame, back: page_of(page.account, &id), id })
 }
 
 pub(super) async fn add(page: &Page<'_>) -> Answer {
@@ -87,20 +127,19 @@ pub(super) async fn add(page: &Page<'_>) -> Answer {
     let lifetime = days.map(|days| Lifetime::from_secs(days.clamp(1, MAX_DAYS) * 86_400));
     let terms = SecretTerms { label: given(label.as_deref(), Label::parse)?, lifetime };
     let request = page.request()?;
-    let made = page.app.add_client_secret(page.caller, client.id.clone(), terms, &request).await;
-    let (minted, _) = made.map_err(|failure| match rule_of(&failure) {
+    let added = page.app.add_client_secret(page.caller, client.id.clone(), terms, &request).await;
+    let (minted, _) = added.map_err(|failure| match rule_of(&failure) {
         Some(rule) => Problem::conflict("secret_refused", rule),
         None => page.problem(failure),
     })?;
-    let title = format!("New secret of {}", quoted(client.name.as_str()));
-    show_credentials(page, &client, Some(&minted), title)
+    show_credentials(page, &client, Some(&minted), false)
 }
 
 /// The secret in the path, if it belongs to the application.
 fn secret_in(page: &Page<'_>, client: &Client) -> Result<ClientSecret, Problem> {
     let id = ClientSecretId(page.call.parameter("secret").parse().map_err(|_| bad_id())?);
     let found = secret::list(page.view, page.account, &client.id)?.into_iter().find(|one| one.id == id);
-    found.ok_or_else(|| Problem::not_found("There is no such secret any more."))
+    found.ok_or_else(|| Problem::not_found("This secret does not exist. It may have been revoked."))
 }
 
 pub(super) async fn ask(page: &Page<'_>) -> Answer {
@@ -109,7 +148,9 @@ pub(super) async fn ask(page: &Page<'_>) -> Answer {
     let label = label.map_or(String::new(), |label| format!(" {}", quoted(label.as_str())));
     let name = quoted(client.name.as_str());
     let frame = Frame::new(page, Section::Applications, format!("Revoke the secret{label}?"))?;
-    let text = format!("Nobody can sign in wherever {name} still uses it. Its other secrets stay good.");
+    let text = format!(
+        "{name} gets no more tokens wherever it still uses this secret. Its other secrets stay valid."
+    );
     let same = by_api(&frame, "DELETE", &format!("clients/{}/secrets/{id}", client.id));
     ask_first(page, frame, text, "Revoke secret", page_of(page.account, &client.id), same)
 }
@@ -120,5 +161,5 @@ pub(super) async fn revoke(page: &Page<'_>) -> Answer {
     let path = page_of(page.account, &client.id);
     let action = Action::OpenId(OpenIdCommand::RevokeSecret { client: client.id, secret });
     page.execute(action).await?;
-    page.done(&path, "The secret is revoked, on all nodes.", None)
+    page.done(&path, "The secret was revoked.", None)
 }

@@ -2,6 +2,7 @@
 //! none.
 
 use askama::Template;
+use askama::filters::HtmlSafe;
 use serde::Deserialize;
 
 use super::page_of;
@@ -19,28 +20,33 @@ use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::consent::{self, Consent};
 use crate::domain::{Action, Principal, Rejection, Timestamp, UserId, user};
 use crate::http::problem::Problem;
-use crate::http::query::encode;
 
 /// A page of users, with the scopes that they have allowed.
+#[derive(Template)]
+#[template(path = "application_users.html", config = "src/api/console/pages/askama.toml")]
 pub(super) struct Users {
-    pub(super) rows: Vec<Row>,
-    /// The address of the next page.
-    pub(super) next: Option<String>,
+    rows: Vec<Row>,
+    /// The URL of the next page.
+    next: Option<String>,
     /// Whether this is not the first page.
-    pub(super) is_rest: bool,
-    pub(super) may_withdraw: bool,
+    is_rest: bool,
+    /// Whether the rows are about different applications.
+    is_of_all: bool,
+    may_revoke: bool,
 }
 
-pub(super) struct Row {
+impl HtmlSafe for Users {}
+
+struct Row {
     /// The user and the application, as the value of a form field.
-    pub(super) key: String,
-    pub(super) user: Somebody,
+    key: String,
+    user: Somebody,
     /// The name of the application that its user knows.
-    pub(super) name: String,
+    name: String,
     /// The page of the application, if an administrator has created it.
-    pub(super) page: Option<String>,
-    pub(super) scopes: String,
-    pub(super) given: Moment,
+    page: Option<String>,
+    scopes: Vec<String>,
+    given: Moment,
 }
 
 #[derive(Template)]
@@ -76,11 +82,10 @@ impl Users {
         permit: &Permit<ReadClients>,
         page: &Page<'_>,
         client: Option<ClientId>,
-        now: Timestamp,
     ) -> Result<Self, Problem> {
         let Cursor { after } = page.call.query()?;
         let after = after.and_then(|after| after.parse().ok());
-        let permit = permit.clone();
+        let (permit, now, is_of_all) = (permit.clone(), page.now(), client.is_none());
         let looking = tokio::task::spawn_blocking(move || find(&permit, client.as_ref(), after, now));
         let found = looking.await.map_err(|error| {
             tracing::error!(%error, "looking for the users of an application failed");
@@ -96,16 +101,16 @@ impl Users {
                 user: names.of(&Principal::User(*user))?,
                 name: consent.client_name.to_string(),
                 page: is_known.then(|| page_of(page.account, client)),
-                scopes: scopes.join(", "),
+                scopes,
                 given: Moment::new(consent.given_at, now),
             })
         };
         Ok(Self {
             rows: found.iter().map(row).collect::<Result<_, _>>()?,
-            next: last
-                .map(|last| format!("{}?{}", page.call.path(), encode(&[("after", &last.to_string())]))),
+            next: last.map(|last| format!("{}?tab=consents&after={last}", page.call.path())),
             is_rest: after.is_some(),
-            may_withdraw: page.holds(permission::WRITE_CLIENTS)?,
+            is_of_all,
+            may_revoke: page.holds(permission::WRITE_CLIENTS)?,
         })
     }
 }
@@ -133,13 +138,13 @@ fn find(
 
 pub(super) async fn consents(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadClients>()?;
-    let users = Users::of(&permit, page, None, page.now()).await?;
-    let frame = Frame::new(page, Section::Applications, "Allowed applications")?;
+    let users = Users::of(&permit, page, None).await?;
+    let frame = Frame::new(page, Section::Applications, "Consents")?;
     let first = users.rows.first().and_then(|row| row.key.split(' ').next()).unwrap_or("me").to_owned();
     page.show(&Consents { frame, here: page.call.path(), first, users })
 }
 
-/// Withdraws the consent of a user to an application, and redirects to the page with the button.
+/// Revokes the consent of a user to an application, and redirects to the page with the button.
 pub(super) async fn withdraw(page: &Page<'_>) -> Answer {
     let ConsentInput { consent } = page.form()?;
     let (user, client) = consent.split_once(' ').ok_or_else(bad_id)?;
@@ -147,7 +152,7 @@ pub(super) async fn withdraw(page: &Page<'_>) -> Answer {
     let client = ClientId::parse(client).map_err(|_| bad_id())?;
     let action = Action::OpenId(OpenIdCommand::Withdraw { user, client });
     page.execute(action).await?;
-    let message = "The user is signed out of the application. It has to ask again for what it may have.";
+    let message = "The consent was revoked, and the user was signed out of the application.";
     let path = page.call.path();
-    page.done(path.strip_suffix("/withdraw").unwrap_or(&path), message, None)
+    page.done(&format!("{}?tab=consents", path.strip_suffix("/withdraw").unwrap_or(&path)), message, None)
 }

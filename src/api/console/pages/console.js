@@ -288,6 +288,17 @@ document.addEventListener("click", async (event) => {
   }
 });
 
+// data-max-bytes: a file field. The server may close the connection during a very large upload, without an explanation.
+document.addEventListener("change", ({ target }) => {
+  if (target.matches("[data-max-bytes]")) {
+    const limit = Number(target.dataset.maxBytes);
+    const size = target.files[0]?.size ?? 0;
+    const kib = (bytes) => `${Math.ceil(bytes / 1024)} KiB`;
+    target.setCustomValidity(size > limit ? `This file has ${kib(size)}. The limit is ${kib(limit)}.` : "");
+    target.reportValidity();
+  }
+});
+
 // data-keep: a form whose unsaved changes need a confirmation before the page closes.
 const changed = new Set();
 document.addEventListener("input", (event) => {

@@ -1,137 +1,346 @@
-//! The list of all settings of an account, with the effect of each.
+//! All settings of an account as form fields, each with the function that reads its stored value.
 
-use conclave_cluster::state::View;
-
-use crate::api::console::numbers::grouped;
-use crate::domain::policy::PasswordPolicy;
-use crate::domain::self_service::{self, SelfService};
-use crate::domain::settings::{self, PasswordRule, Registration, Settings};
-use crate::domain::sign_in::{self, Kind, SignInPolicy};
-use crate::domain::{AccountId, Rejection, RoleName};
-
-/// The stored settings of an account.
-#[derive(Default)]
-pub(super) struct Known {
-    pub(super) settings: Settings,
-    pub(super) policy: SignInPolicy,
-    own: SelfService,
-}
-
-/// Settings that are saved together.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Part {
-    SecondFactor,
-    SignIn,
-    Profile,
-    Passwords,
-    Lockout,
-    Registration,
-    Retention,
-}
+use super::parts::Known;
+use crate::api::console::controls::Input::{
+    self, Choice, Code, Language, Lines, Number, Roles, Switch, Text,
+};
+use crate::api::console::controls::{FLAG, Field, ON};
+use crate::domain::settings::{PasswordRule, Registration};
+use crate::domain::sign_in::Kind;
 
 pub(super) struct Setting {
-    /// The name of the form field.
-    pub(super) name: &'static str,
-    pub(super) label: &'static str,
-    /// The effect, in one sentence.
-    pub(super) effect: &'static str,
-    /// The option that must be selected for this setting to have an effect.
-    pub(super) only: &'static str,
-    pub(super) input: Input,
+    pub(super) field: Field,
     /// The value as the text of the field.
     pub(super) text: fn(&Known) -> String,
 }
 
-/// The kind of values that a field accepts.
-#[derive(Clone, Copy)]
-pub(super) enum Input {
-    /// The minimum, the maximum, and the unit.
-    Number(u64, u64, &'static str),
-    Switch,
-    /// One of these values, each with its label.
-    Choice(&'static [(&'static str, &'static str)]),
-    /// Names of roles, separated by commas or spaces.
-    Roles,
-    /// Domains, separated by commas or spaces.
-    Domains,
-}
-
 pub(super) const DAY_S: u64 = 86_400;
 pub(super) const MINUTE_S: u64 = 60;
-/// The value of a switch that is on.
-pub(super) const ON: &str = "true";
-/// For a setting that always has an effect.
-const ALWAYS: &str = "";
 
-impl Known {
-    pub(super) fn of(rows: &View, account: AccountId) -> Result<Self, Rejection> {
-        let own = self_service::of(rows, account)?;
-        Ok(Self { settings: settings::of(rows, account)?, policy: sign_in::of(rows, account)?, own })
-    }
+pub(super) static MFA: [Setting; 5] = [
+    setting(
+        "who",
+        "Require MFA for",
+        Choice(&[("nobody", "Nobody"), ("everybody", "Everybody"), ("roles", "Users with certain roles")]),
+        "Users without a factor set one up at their next sign-in. Current sessions continue.",
+        |known| {
+            let is_all = known.policy.demand.as_ref().map(|demand| demand.roles.is_empty());
+            is_all.map_or("nobody", |is_all| if is_all { "everybody" } else { "roles" }).to_owned()
+        },
+    ),
+    setting("roles", "Roles", Roles, "Users with any of these roles need MFA.", |known| {
+        known.policy.demand.as_ref().map_or(String::new(), |demand| names(&demand.roles))
+    })
+    .only("roles"),
+    setting(
+        "grace_days",
+        "Grace period",
+        Number(0, 365, "days"),
+        "For this long, users without a factor can still sign in with their password alone.",
+        |known| known.policy.demand.as_ref().map_or(0, |demand| demand.grace.seconds() / DAY_S).to_string(),
+    ),
+    setting(
+        "totp",
+        "Allow authenticator apps",
+        FLAG,
+        "Time-based codes (TOTP). Existing ones keep working.",
+        |known| switch(known.policy.kinds.contains(&Kind::Totp)),
+    ),
+    setting(
+        "passkey",
+        "Allow passkeys and security keys",
+        FLAG,
+        "WebAuthn. Existing ones keep working.",
+        |known| switch(known.policy.kinds.contains(&Kind::Passkey)),
+    ),
+];
 
-    /// The shown password rules: the account's own, or the defaults with which its own would start.
-    pub(super) const fn passwords(&self) -> PasswordPolicy {
-        self.settings.passwords.policy(PasswordPolicy::MODERN)
-    }
-}
+pub(super) static SIGN_IN: [Setting; 3] = [
+    setting(
+        "remember_days",
+        "Remember devices for",
+        Number(0, 90, "days"),
+        "A remembered browser skips MFA. With 0, all are forgotten.",
+        |known| known.policy.remember_days.to_string(),
+    ),
+    setting(
+        "by_mail",
+        "Sign in with an email code",
+        FLAG,
+        "Users can sign in without a password.",
+        |known| switch(known.policy.by_mail),
+    ),
+    setting(
+        "users_leave",
+        "Users can delete their account",
+        FLAG,
+        "Signing in within 7 days cancels the deletion.",
+        |known| switch(known.policy.users_leave),
+    ),
+];
 
-impl Part {
-    pub(super) const ALL: [Self; 7] = [
-        Self::SecondFactor,
-        Self::SignIn,
-        Self::Profile,
-        Self::Passwords,
-        Self::Lockout,
-        Self::Registration,
-        Self::Retention,
-    ];
+pub(super) static LOCKOUT: [Setting; 2] = [
+    setting(
+        "failures",
+        "Lock a user after",
+        Number(0, 100, "wrong passwords"),
+        "Counted in a row. With 0, nobody is locked and guessing is not stopped.",
+        |known| known.settings.lockout.failures.to_string(),
+    ),
+    setting(
+        "lock_minutes",
+        "Lock for",
+        Number(1, 1_440, "minutes"),
+        "An administrator can unlock a user earlier.",
+        |known| (known.settings.lockout.lock_for.seconds() / MINUTE_S).to_string(),
+    ),
+];
 
-    /// The name in the path, the title, and the settings.
-    fn described(self) -> (&'static str, &'static str, &'static [Setting]) {
-        match self {
-            Self::SecondFactor => ("second-factor", "Second factor", &SECOND_FACTOR),
-            Self::SignIn => ("sign-in", "Sign-in", &SIGN_IN),
-            Self::Profile => ("profile", "Profile", &PROFILE),
-            Self::Passwords => ("passwords", "Passwords", &PASSWORDS),
-            Self::Lockout => ("lockout", "Lockout", &LOCKOUT),
-            Self::Registration => ("registration", "Registration", &REGISTRATION),
-            Self::Retention => ("retention", "Retention", &RETENTION),
-        }
-    }
+pub(super) static PASSWORDS: [Setting; 13] = [
+    setting(
+        "rule",
+        "Use a custom policy",
+        Switch("own", "usual"),
+        "The default requires 15 characters, or 8 if everybody needs MFA, and rejects passwords that are easy to guess.",
+        |known| {
+            (if known.settings.passwords == PasswordRule::OfSurface { "usual" } else { "own" }).to_owned()
+        },
+    ),
+    setting(
+        "min_chars",
+        "Minimum length",
+        Number(1, 64, "characters"),
+        "Use 15 unless everybody needs MFA.",
+        |known| known.passwords().min_chars.to_string(),
+    )
+    .only("own"),
+    setting("max_chars", "Maximum length", Number(64, 128, "characters"), "64 to 128.", |known| {
+        known.passwords().max_chars.to_string()
+    })
+    .only("own"),
+    setting(
+        "history",
+        "Prevent reuse of",
+        Number(0, 24, "passwords"),
+        "The most recent ones, including the current password.",
+        |known| known.passwords().history.to_string(),
+    )
+    .only("own"),
+    setting(
+        "max_age_days",
+        "Passwords expire after",
+        Number(0, 3_650, "days"),
+        "With 0 they never expire, which is recommended.",
+        |known| known.passwords().max_age.map_or(0, |age| age.seconds() / DAY_S).to_string(),
+    )
+    .only("own"),
+    setting(
+        "no_common",
+        "Reject common passwords",
+        FLAG,
+        "Also common words and their variations.",
+        |known| switch(known.passwords().no_common),
+    )
+    .only("own"),
+    setting("no_names", "Reject names", FLAG, "The user’s names, and that of your organization.", |known| {
+        switch(known.passwords().no_names)
+    })
+    .only("own"),
+    setting(
+        "no_beginnings",
+        "Reject common prefixes",
+        FLAG,
+        "Such as “password” or “qwerty”.",
+        |known| switch(known.passwords().no_beginnings),
+    )
+    .only("own"),
+    setting(
+        "no_keyboard_rows",
+        "Reject keyboard rows",
+        FLAG,
+        "A whole row of keys, in either direction.",
+        |known| switch(known.passwords().no_keyboard_rows),
+    )
+    .only("own"),
+    setting("upper", "Require an uppercase letter", FLAG, "", |known| {
+        switch(known.passwords().required.upper)
+    })
+    .only("own"),
+    setting("lower", "Require a lowercase letter", FLAG, "", |known| {
+        switch(known.passwords().required.lower)
+    })
+    .only("own"),
+    setting("digit", "Require a digit", FLAG, "", |known| switch(known.passwords().required.digit))
+        .only("own"),
+    setting("special", "Require a special character", FLAG, "Such as ! or ?", |known| {
+        switch(known.passwords().required.special)
+    })
+    .only("own"),
+];
 
-    pub(super) fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|part| part.name() == name)
-    }
+pub(super) static REGISTRATION: [Setting; 4] = [
+    setting(
+        "registration",
+        "Allow self-registration",
+        Switch("open", "closed"),
+        "Anyone who reaches the sign-in page can create a user, and then sign in to your applications.",
+        |known| {
+            (if known.settings.registration == Registration::Closed { "closed" } else { "open" }).to_owned()
+        },
+    ),
+    setting(
+        "needs_approval",
+        "Require approval",
+        FLAG,
+        "New users can sign in once an administrator has approved them.",
+        |known| switch(known.policy.needs_approval),
+    )
+    .only("open"),
+    setting(
+        "domains",
+        "Allowed email domains",
+        Lines("example.com"),
+        "One per line. Without any, every domain is allowed.",
+        |known| names(&known.policy.domains),
+    )
+    .only("open"),
+    setting("new_roles", "Roles of new users", Roles, "Everyone who registers gets these roles.", |known| {
+        names(known.settings.registration.roles())
+    })
+    .only("open"),
+];
 
-    pub(super) fn name(self) -> &'static str {
-        self.described().0
-    }
+pub(super) static PROFILE: [Setting; 2] = [
+    setting(
+        "users_change_names",
+        "Users can change their username",
+        FLAG,
+        "Turn off if an application identifies users by username: one user could pose as another there.",
+        |known| switch(known.own.changes_names),
+    ),
+    setting(
+        "users_change_email",
+        "Users can change their email address",
+        FLAG,
+        "Turn off if an application identifies users by email address, even an unverified one.",
+        |known| switch(known.own.changes_email),
+    ),
+];
 
-    pub(super) fn title(self) -> &'static str {
-        self.described().1
-    }
+pub(super) static RETENTION: [Setting; 2] = [
+    setting(
+        "acts_days",
+        "Keep changes and sign-ins for",
+        Number(1, 36_500, "days"),
+        "Older records are deleted for good.",
+        |known| (known.settings.retention.acts.seconds() / DAY_S).to_string(),
+    ),
+    setting(
+        "checks",
+        "Keep permission checks",
+        Number(0, 1_000_000, "records"),
+        "The newest ones are kept.",
+        |known| known.settings.retention.checks.to_string(),
+    ),
+];
 
-    pub(super) fn settings(self) -> &'static [Setting] {
-        self.described().2
-    }
-}
+pub(super) static COMPATIBILITY: [Setting; 1] = [setting(
+    "strict_users",
+    "Strict users",
+    FLAG,
+    "Only for the RODMENA auth API: a user needs a key of their own to get a role.",
+    |known| switch(known.settings.strict_users),
+)];
+
+// The following fields have the names and values of `PATCH …/openid`, which validates them.
+
+pub(super) static DYNAMIC_CLIENTS: [Field; 4] = [
+    Field::new(
+        "registration",
+        "Allow dynamic client registration",
+        Switch("open", "off"),
+        "Any program can register itself (RFC 7591). Users must consent before it gets a token.",
+    ),
+    Field::new(
+        "resources",
+        "Issue tokens for any API",
+        Switch("any", "registered"),
+        "Also for URLs that no application has as its API identifier. Their scopes are not checked against permissions.",
+    ),
+    Field::new(
+        "client_documents",
+        "Hosts of client metadata documents",
+        Lines(""),
+        "Clients at these hosts can use the URL of their metadata as client ID. One per line; * allows all public hosts.",
+    ),
+    Field::new(
+        "redirect_schemes",
+        "Additional redirect schemes",
+        Lines("myeditor"),
+        "One per line. Schemes with a dot and those of well-known editors are always allowed.",
+    ),
+];
+
+pub(super) static TOKENS: [Field; 2] = [
+    Field::new(
+        "emails_are_verified",
+        "Treat addresses that administrators enter as verified",
+        FLAG,
+        "Their claim email_verified is true without a confirmation by email.",
+    ),
+    Field::new(
+        "dpop_nonce",
+        "Require a DPoP nonce",
+        Switch("required", "off"),
+        "Prevents proofs that are created in advance. The libraries of all DPoP clients must support it.",
+    ),
+];
+
+/// The members of `brand` except the logo, and the language.
+pub(super) static BRANDING: [Field; 6] = [
+    Field::new(
+        "name",
+        "Organization name",
+        Text("Fernway"),
+        "Shown on hosted pages, in emails and in authenticator apps.",
+    )
+    .required(),
+    Field::new(
+        "color",
+        "Brand color",
+        Code("#1f5f4a"),
+        "A hex color. It is darkened or lightened where text would be hard to read.",
+    ),
+    Field::new(
+        "language",
+        "Default language",
+        Language,
+        "Used when neither the user nor the browser has a supported one.",
+    ),
+    Field::new("help", "Help URL", Code("https://example.com/help"), ""),
+    Field::new("privacy", "Privacy policy URL", Code("https://example.com/privacy"), ""),
+    Field::new(
+        "terms",
+        "Terms of service URL",
+        Code("https://example.com/terms"),
+        "These links appear below every hosted page.",
+    ),
+];
 
 impl Setting {
-    /// A value in words.
-    pub(super) fn display(&self, text: &str) -> String {
-        match self.input {
-            Input::Number(_, _, unit) => {
-                let number = text.parse::<u64>().map_or_else(|_| text.to_owned(), grouped);
-                format!("{number} {unit}")
-            }
-            Input::Switch => (if text == ON { "on" } else { "off" }).to_owned(),
-            Input::Choice(all) => {
-                let chosen = all.iter().find(|(value, _)| *value == text);
-                chosen.map_or(text, |(_, label)| *label).to_owned()
-            }
-            Input::Roles | Input::Domains => (if text.is_empty() { "none" } else { text }).to_owned(),
-        }
+    const fn only(self, only: &'static str) -> Self {
+        Self { field: self.field.only(only), text: self.text }
     }
+}
+
+const fn setting(
+    name: &'static str,
+    label: &'static str,
+    input: Input,
+    hint: &'static str,
+    text: fn(&Known) -> String,
+) -> Setting {
+    Setting { field: Field::new(name, label, input, hint), text }
 }
 
 fn switch(is_on: bool) -> String {
@@ -139,320 +348,5 @@ fn switch(is_on: bool) -> String {
 }
 
 fn names<T: ToString>(all: &[T]) -> String {
-    all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-}
-
-fn who(known: &Known) -> String {
-    let roles = known.policy.demand.as_ref().map(|demand| demand.roles.is_empty());
-    roles.map_or("nobody", |is_all| if is_all { "everybody" } else { "roles" }).to_owned()
-}
-
-fn roles_of_new(known: &Known) -> &[RoleName] {
-    match &known.settings.registration {
-        Registration::Open { roles } => roles,
-        Registration::Closed => &[],
-    }
-}
-
-static SECOND_FACTOR: [Setting; 5] = [
-    Setting {
-        name: "who",
-        label: "Who needs a second factor",
-        effect: "Whoever needs one can no longer sign in by older APIs, which cannot ask for it.",
-        only: ALWAYS,
-        input: Input::Choice(&[
-            ("nobody", "Nobody"),
-            ("everybody", "Everybody"),
-            ("roles", "Those with certain roles"),
-        ]),
-        text: who,
-    },
-    Setting {
-        name: "roles",
-        label: "Roles",
-        effect: "Whoever has one of these roles needs a second factor.",
-        only: "roles",
-        input: Input::Roles,
-        text: |known| known.policy.demand.as_ref().map_or(String::new(), |demand| names(&demand.roles)),
-    },
-    Setting {
-        name: "grace_days",
-        label: "Time to add one",
-        effect: "For this many days, users who have none can still sign in without it.",
-        only: ALWAYS,
-        input: Input::Number(0, 365, "days"),
-        text: |known| {
-            let grace = known.policy.demand.as_ref().map(|demand| demand.grace.seconds() / DAY_S);
-            grace.unwrap_or_default().to_string()
-        },
-    },
-    Setting {
-        name: "totp",
-        label: "Authenticator apps",
-        effect: "Users may add one as second factor; those that they have stay.",
-        only: ALWAYS,
-        input: Input::Switch,
-        text: |known| switch(known.policy.kinds.contains(&Kind::Totp)),
-    },
-    Setting {
-        name: "passkey",
-        label: "Passkeys",
-        effect: "Users may add one, or a security key, as second factor; those that they have stay.",
-        only: ALWAYS,
-        input: Input::Switch,
-        text: |known| switch(known.policy.kinds.contains(&Kind::Passkey)),
-    },
-];
-
-static SIGN_IN: [Setting; 3] = [
-    Setting {
-        name: "by_mail",
-        label: "Codes by mail",
-        effect: "Users may sign in with a code that is mailed to them, without a password.",
-        only: ALWAYS,
-        input: Input::Switch,
-        text: |known| switch(known.policy.by_mail),
-    },
-    Setting {
-        name: "remember_days",
-        label: "Remembered browsers",
-        effect: "For this many days, a remembered browser is not asked for the second factor; 0 forgets all.",
-        only: ALWAYS,
-        input: Input::Number(0, 90, "days"),
-        text: |known| known.policy.remember_days.to_string(),
-    },
-    Setting {
-        name: "users_leave",
-        label: "Users delete themselves",
-        effect: "Users may delete their own account, and can keep it by signing in within 7 days.",
-        only: ALWAYS,
-        input: Input::Switch,
-        text: |known| switch(known.policy.users_leave),
-    },
-];
-
-static PROFILE: [Setting; 2] = [
-    Setting {
-        name: "users_change_names",
-        label: "Users change their username",
-        effect: "Turn this off if an application identifies users by their username, or a user can pose as another there.",
-        only: ALWAYS,
-        input: Input::Switch,
-        text: |known| switch(known.own.changes_names),
-    },
-    Setting {
-        name: "users_change_email",
-        label: "Users change their email address",
-        effect: "Turn this off if an application identifies users by their email address, even an unverified one.",
-        only: ALWAYS,
-        input: Input::Switch,
-        text: |known| switch(known.own.changes_email),
-    },
-];
-
-static PASSWORDS: [Setting; 12] = [
-    Setting {
-        name: "rule",
-        label: "Rules for new passwords",
-        effect: "The usual rules ask for 15 characters, or 8 where everybody always needs a second factor.",
-        only: ALWAYS,
-        input: Input::Choice(&[("usual", "The usual rules"), ("own", "Rules of your own")]),
-        text: |known| {
-            let is_usual = matches!(known.settings.passwords, PasswordRule::OfSurface);
-            (if is_usual { "usual" } else { "own" }).to_owned()
-        },
-    },
-    Setting {
-        name: "min_chars",
-        label: "Length",
-        effect: "A password has so many characters at least.",
-        only: "own",
-        input: Input::Number(1, 64, "characters"),
-        text: |known| known.passwords().min_chars.to_string(),
-    },
-    Setting {
-        name: "no_common",
-        label: "Not easy to guess",
-        effect: "It is no common password or word, and nothing close to one.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().no_common),
-    },
-    Setting {
-        name: "no_names",
-        label: "No names",
-        effect: "It contains neither the names of its user nor that of your organisation.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().no_names),
-    },
-    Setting {
-        name: "upper",
-        label: "A capital letter",
-        effect: "It has at least one.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().required.upper),
-    },
-    Setting {
-        name: "lower",
-        label: "A small letter",
-        effect: "It has at least one.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().required.lower),
-    },
-    Setting {
-        name: "digit",
-        label: "A digit",
-        effect: "It has at least one.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().required.digit),
-    },
-    Setting {
-        name: "special",
-        label: "A special character",
-        effect: "It has at least one, such as ! or ?.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().required.special),
-    },
-    Setting {
-        name: "no_beginnings",
-        label: "No usual beginning",
-        effect: "It does not begin with “password”, “qwerty” or the like.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().no_beginnings),
-    },
-    Setting {
-        name: "no_keyboard_rows",
-        label: "No row of the keyboard",
-        effect: "It contains no whole row of keys, in either direction.",
-        only: "own",
-        input: Input::Switch,
-        text: |known| switch(known.passwords().no_keyboard_rows),
-    },
-    Setting {
-        name: "history",
-        label: "Earlier passwords",
-        effect: "It differs from so many of them, the present one included.",
-        only: "own",
-        input: Input::Number(0, 24, "passwords"),
-        text: |known| known.passwords().history.to_string(),
-    },
-    Setting {
-        name: "max_age_days",
-        label: "Expiry",
-        effect: "After so long a password must be changed; 0, which is safer, lets none expire.",
-        only: "own",
-        input: Input::Number(0, 3_650, "days"),
-        text: |known| known.passwords().max_age.map_or(0, |age| age.seconds() / DAY_S).to_string(),
-    },
-];
-
-static LOCKOUT: [Setting; 2] = [
-    Setting {
-        name: "failures",
-        label: "Wrong passwords",
-        effect: "After so many in a row a user is locked; 0 locks nobody, and lets strangers guess on.",
-        only: ALWAYS,
-        input: Input::Number(0, 100, "in a row"),
-        text: |known| known.settings.lockout.failures.to_string(),
-    },
-    Setting {
-        name: "lock_minutes",
-        label: "Length of a lock",
-        effect: "For so long nobody can sign in as that user, unless you unlock it.",
-        only: ALWAYS,
-        input: Input::Number(1, 1_440, "minutes"),
-        text: |known| (known.settings.lockout.lock_for.seconds() / MINUTE_S).to_string(),
-    },
-];
-
-static REGISTRATION: [Setting; 4] = [
-    Setting {
-        name: "registration",
-        label: "Who becomes a user",
-        effect: "Where registration is open, the sign-in page offers it to everybody.",
-        only: ALWAYS,
-        input: Input::Choice(&[("closed", "Only who is invited"), ("open", "Whoever registers")]),
-        text: |known| {
-            let is_closed = known.settings.registration == Registration::Closed;
-            (if is_closed { "closed" } else { "open" }).to_owned()
-        },
-    },
-    Setting {
-        name: "new_roles",
-        label: "Roles of new users",
-        effect: "Whoever registers gets these roles.",
-        only: "open",
-        input: Input::Roles,
-        text: |known| names(roles_of_new(known)),
-    },
-    Setting {
-        name: "domains",
-        label: "Domains",
-        effect: "Only people with e-mail addresses of these domains can register; without any, all can.",
-        only: "open",
-        input: Input::Domains,
-        text: |known| names(&known.policy.domains),
-    },
-    Setting {
-        name: "needs_approval",
-        label: "Approval",
-        effect: "Whoever registers can sign in only when you have enabled them.",
-        only: "open",
-        input: Input::Switch,
-        text: |known| switch(known.policy.needs_approval),
-    },
-];
-
-static RETENTION: [Setting; 2] = [
-    Setting {
-        name: "acts_days",
-        label: "Changes and sign-ins",
-        effect: "The audit log keeps them for so long, then they are deleted for good.",
-        only: ALWAYS,
-        input: Input::Number(1, 36_500, "days"),
-        text: |known| (known.settings.retention.acts.seconds() / DAY_S).to_string(),
-    },
-    Setting {
-        name: "checks",
-        label: "Permission checks",
-        effect: "The audit log keeps so many, the newest.",
-        only: ALWAYS,
-        input: Input::Number(0, 1_000_000, "records"),
-        text: |known| known.settings.retention.checks.to_string(),
-    },
-];
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_setting_says_its_default() {
-        let new = Known::default();
-        for (part, expected) in [
-            (Part::SecondFactor, "Nobody; none; 0 days; on; on"),
-            (Part::SignIn, "off; 30 days; off"),
-            (Part::Profile, "on; on"),
-            (Part::Lockout, "5 in a row; 15 minutes"),
-            (Part::Registration, "Only who is invited; none; none; off"),
-            (Part::Retention, "400 days; 10,000 records"),
-        ] {
-            let message = part.settings().iter().map(|setting| setting.display(&(setting.text)(&new)));
-            assert_eq!(message.collect::<Vec<_>>().join("; "), expected);
-        }
-    }
-
-    #[test]
-    fn each_effect_is_one_sentence() {
-        for setting in Part::ALL.into_iter().flat_map(Part::settings) {
-            let stops = setting.effect.matches(". ").count();
-            assert!(setting.effect.ends_with('.') && stops == 0, "{}", setting.effect);
-        }
-    }
+    all.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }

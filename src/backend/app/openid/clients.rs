@@ -5,12 +5,14 @@ use conclave_cluster::state::View;
 
 use super::request::Fault;
 use crate::app::{App, Caller, Done, Failure, Request};
+use crate::auth::mint::ApiKeyForm;
 use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
-use crate::domain::openid::client::{self, Client, ClientId, ClientType, NewClient};
+use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, NewClient};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret, SecretTerms};
-use crate::domain::{AccountId, Action, Rejection};
+use crate::domain::service::{NewApiKey, NewServiceAccount};
+use crate::domain::{AccountId, Action, ApiKeyId, Lifetime, Rejection, RoleName, ServiceId, UserName};
 use crate::secret::Secret;
 
 /// A secret that is shown once.
@@ -85,6 +87,41 @@ impl App {
         let action = Action::OpenId(OpenIdCommand::CreateClient(new));
         let done = self.execute(&caller.command(request, Vec::new(), action), request).await?;
         Ok((minted, done))
+    }
+
+    /// Creates a confidential client together with the service account that it acts as: both, or neither.
+    ///
+    /// # Errors
+    /// [`Failure::Rejected`] if a rule rejects one of them.
+    pub async fn create_machine_client(
+        &self,
+        caller: &Caller,
+        mut new: NewClient,
+        (name, roles): (UserName, Vec<RoleName>),
+        request: &Request,
+    ) -> Result<(Option<MintedSecret>, Done), Failure> {
+        let minted = self.mint_client_secret(request)?;
+        let mut mint = self.mint(&request.step(1))?;
+        let (service, key) = (ServiceId::new(mint.uuid()?), ApiKeyId::new(mint.uuid()?));
+        // Every service account starts with an API key. Nobody sees this one, so it is revoked at once.
+        let hash = token::hash(mint.api_key(ApiKeyForm::Prefixed)?.expose());
+        let unused = NewApiKey { id: key, hash, label: None, lifetime: Lifetime::from_secs(1) };
+        new.secret = Some(NewClientSecret::from(&minted));
+        new.settings.push(ClientSetting::ActsAs(Some(service)));
+        self.make_openid_keys(caller.account(), request).await?;
+        let action = Action::Transaction(vec![
+            Action::CreateServiceAccount(NewServiceAccount {
+                id: service,
+                name,
+                roles,
+                key: unused,
+                client: None,
+            }),
+            Action::RevokeApiKey { service, key },
+            Action::OpenId(OpenIdCommand::CreateClient(new)),
+        ]);
+        let done = self.execute(&caller.command(request, Vec::new(), action), request).await?;
+        Ok((Some(minted), done))
     }
 
     /// Creates another secret for a client. The earlier ones stay valid.

@@ -25,6 +25,8 @@ pub(in crate::app) struct Message {
     pub(in crate::app) url: String,
     /// The names are in lower case.
     pub(in crate::app) headers: Vec<(&'static str, String)>,
+    /// A header with a secret. A receiver may echo it, so the body of its response is discarded.
+    pub(in crate::app) credential: Option<(HeaderName, HeaderValue)>,
     pub(in crate::app) json: Bytes,
 }
 
@@ -51,6 +53,8 @@ impl Outbound {
             let value = HeaderValue::from_str(&value).map_err(io::Error::other)?;
             headers.insert(HeaderName::from_static(name), value);
         }
+        let has_credential = message.credential.is_some();
+        headers.extend(message.credential);
         let sending = async {
             let mut sender = self.sender(line, &target).await?;
             let answer = sender.send_request(request).await.map_err(io::Error::other)?;
@@ -59,7 +63,7 @@ impl Outbound {
             if is_whole {
                 line.0 = Some((target.authority.clone(), sender));
             }
-            Ok(Fetched::new(&parts, body))
+            Ok(Fetched::new(&parts, if has_credential { Bytes::new() } else { body }))
         };
         timeout(within, sending).await.map_err(|_| NotFetched::TooSlow(within))?
     }
@@ -104,7 +108,12 @@ mod tests {
 
     fn message(port: u16) -> Message {
         let headers = vec![("webhook-id", "evt_1".to_owned())];
-        Message { url: format!("http://127.0.0.1:{port}/hooks?a=b"), headers, json: "{}".into() }
+        Message {
+            url: format!("http://127.0.0.1:{port}/hooks?a=b"),
+            headers,
+            credential: None,
+            json: "{}".into(),
+        }
     }
 
     #[tokio::test]

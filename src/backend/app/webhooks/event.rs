@@ -70,7 +70,8 @@ impl App {
             ("webhook-timestamp", seconds.to_string()),
             ("webhook-signature", signed),
         ];
-        Ok(Message { url: webhook.url.to_string(), headers, json: event.body.clone().into() })
+        let credential = self.open_webhook_header(rows, account, webhook.id)?;
+        Ok(Message { url: webhook.url.to_string(), headers, credential, json: event.body.clone().into() })
     }
 }
 

@@ -368,6 +368,7 @@ pub(super) fn sealed_secrets() -> Vec<SealedSecret> {
         SealedSecret::MailPassword,
         SealedSecret::WebhookSecret(super::webhooks::webhook()),
         SealedSecret::OldWebhookSecret(super::webhooks::webhook()),
+        SealedSecret::WebhookHeader(super::webhooks::webhook()),
     ]
 }
 

@@ -2,8 +2,8 @@
 
 use super::samples::{at, label, sealed, user, uuid};
 use crate::webhook::{
-    DeadLetter, NewWebhook, OldSecret, Progress, Replay, SendingError, Webhook, WebhookChanges,
-    WebhookCommand, WebhookState, WebhookStatus, WebhookUrl,
+    DeadLetter, Header, HeaderName, NewWebhook, OldSecret, Progress, Replay, SendingError, Webhook,
+    WebhookChanges, WebhookCommand, WebhookState, WebhookStatus, WebhookUrl,
 };
 use crate::{Principal, WebhookId};
 
@@ -29,7 +29,12 @@ pub(super) fn commands() -> Vec<WebhookCommand> {
         WebhookCommand::Replay { webhook, from: 300, to: 301 },
         WebhookCommand::Test { webhook },
         WebhookCommand::Settle(vec![progress()]),
+        WebhookCommand::SetHeader { webhook, header: Some(stored_header()) },
     ]
+}
+
+pub(super) fn stored_header() -> Header {
+    Header { name: HeaderName::parse("Authorization").unwrap(), value: sealed() }
 }
 
 fn progress() -> Progress {

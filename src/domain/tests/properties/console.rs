@@ -8,7 +8,7 @@ use crate::account::DefaultAccount;
 use crate::console::ConsoleCommand;
 use crate::operator::{OperatorCommand, Rights};
 use crate::user::deletion::DeletionCommand;
-use crate::webhook::{NewWebhook, Progress, WebhookChanges, WebhookCommand, WebhookUrl};
+use crate::webhook::{Header, HeaderName, NewWebhook, Progress, WebhookChanges, WebhookCommand, WebhookUrl};
 use crate::{AccountId, Action, Actor, Label, Sealed, WebhookId};
 
 /// The account `default`, with a first administrator and a user.
@@ -35,7 +35,7 @@ fn new_webhook(n: u8) -> NewWebhook {
 }
 
 fn of_webhooks() -> impl Strategy<Value = WebhookCommand> {
-    (0..9_u8, 0..2_u8, 0..20_u64).prop_map(|(kind, n, number)| {
+    (0..10_u8, 0..2_u8, 0..20_u64).prop_map(|(kind, n, number)| {
         let webhook = webhook(n);
         match kind {
             0 => WebhookCommand::Create(new_webhook(n)),
@@ -50,6 +50,11 @@ fn of_webhooks() -> impl Strategy<Value = WebhookCommand> {
             5 => WebhookCommand::ReplaceSecret { webhook, secret: Sealed::new(vec![n]) },
             6 => WebhookCommand::Replay { webhook, from: number, to: number + 5 },
             7 => WebhookCommand::Test { webhook },
+            8 => {
+                let header =
+                    Header { name: HeaderName::parse("X-Key").unwrap(), value: Sealed::new(vec![n]) };
+                WebhookCommand::SetHeader { webhook, header: (number < 15).then_some(header) }
+            }
             _ => WebhookCommand::Settle(vec![Progress {
                 webhook,
                 position: number,

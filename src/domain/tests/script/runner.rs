@@ -272,6 +272,7 @@ impl Runner {
                         SealedSecret::NodeAuthority => "authority",
                         SealedSecret::MailPassword => "mail-password",
                         SealedSecret::WebhookSecret(_) => "webhook",
+                        SealedSecret::WebhookHeader(_) => "header",
                         SealedSecret::OldWebhookSecret(_) => "old-webhook",
                     };
                     format!("{name}={}", String::from_utf8_lossy(sealed.as_bytes()))

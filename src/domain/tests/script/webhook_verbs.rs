@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! create-webhook shop types=user.*                  the URL is always the same
+//! webhook-header shop token                         the value of `Authorization`; `none` removes the header
 //! sent shop behind=1                                the leader has sent all records except the last one
 //! sent shop dead=0 fails=yes gone=yes replayed=yes  further results of the leader
 //! sent shop late=order                              the leader does not know of the last resume command
@@ -13,8 +14,8 @@ use super::words::{Labels, Words, sealed};
 use crate::audit::{self, Trail};
 use crate::console::ConsoleCommand;
 use crate::webhook::{
-    DeadLetter, NewWebhook, Progress, SendingError, WebhookChanges, WebhookCommand, WebhookUrl, dead_letters,
-    state,
+    DeadLetter, Header, HeaderName, NewWebhook, Progress, SendingError, WebhookChanges, WebhookCommand,
+    WebhookUrl, dead_letters, state,
 };
 use crate::{AccountId, Action, Label, Read, Timestamp, WebhookId};
 
@@ -46,6 +47,11 @@ pub(super) fn action(
         "replay-webhook" => {
             let number = |at| words.number(at) as u64;
             WebhookCommand::Replay { webhook, from: number(2), to: number(3) }
+        }
+        "webhook-header" => {
+            let header =
+                Header { name: HeaderName::parse("Authorization").unwrap(), value: sealed(words.at(2)) };
+            WebhookCommand::SetHeader { webhook, header: (words.at(2) != "none").then_some(header) }
         }
         "test-webhook" => WebhookCommand::Test { webhook },
         "sent" => WebhookCommand::Settle(vec![progress(words, webhook, rows, account, at)]),

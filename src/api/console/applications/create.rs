@@ -1,0 +1,177 @@
+//! Creates an application: its type is chosen first, and the form has only the fields that this type needs.
+
+use askama::Template;
+use conclave_cluster::state::View;
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use super::fields::{ID, NAME, ROLES, SERVICE_ACCOUNT};
+use super::kind::Kind;
+use super::secrets;
+use crate::api::Answer;
+use crate::api::call::bad_id;
+use crate::api::console::controls::{Controls, Field, Rejected, Values, field_error, words};
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::members::{find_role, quoted, some_roles};
+use crate::api::console::page::Page;
+use crate::api::native::client_settings;
+use crate::app::Failure;
+use crate::domain::openid::client::{self, ClientId, ClientSetting, NewClient};
+use crate::domain::openid::pattern;
+use crate::domain::{Rejection, RoleName, UserName, level, service};
+use crate::http::problem::Problem;
+
+#[derive(Template)]
+#[template(path = "application_form.html", config = "src/api/console/pages/askama.toml")]
+struct NewApplication {
+    frame: Frame,
+    kinds: Vec<Kind>,
+    kind: Kind,
+    controls: Controls,
+    /// The body of the equivalent API request.
+    example: String,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Selected {
+    r#type: String,
+    /// The form of earlier releases has this instead.
+    public: bool,
+}
+
+/// The service account of a machine client.
+enum Identity {
+    Existing(ClientSetting),
+    New(UserName, Vec<RoleName>),
+}
+
+pub(super) async fn form(page: &Page<'_>) -> Answer {
+    let selected: Selected = page.call.query()?;
+    show(page, Kind::named(&selected.r#type).unwrap_or(Kind::Web), None)
+}
+
+fn show(page: &Page<'_>, kind: Kind, rejected: Option<&Rejected>) -> Answer {
+    let roles = some_roles(page, page.view)?;
+    let example = match kind {
+        Kind::Web => json!({"redirect_uris": ["https://orders.example.com/callback"]}),
+        Kind::Browser => json!({"type": "public", "redirect_uris": ["https://orders.example.com/callback"]}),
+        Kind::Machine => json!({"service_account": "orders", "grant_types": kind.grant_types()}),
+        Kind::Api => json!({"resources": ["https://api.example.com"], "grant_types": kind.grant_types()}),
+        Kind::Device => json!({"type": "public", "grant_types": kind.grant_types()}),
+    };
+    let template = NewApplication {
+        frame: Frame::new(page, Section::Applications, "New application")?,
+        kinds: Kind::ALL.into(),
+        kind,
+        controls: Controls::new(&kind.new_fields(), &Values::default(), rejected, &roles),
+        example: example.to_string().replacen('{', "{\"name\":\"Orders\",", 1),
+    };
+    page.render(Rejected::status(rejected), &template)
+}
+
+/// The form of earlier releases.
+pub(super) async fn create_untyped(page: &Page<'_>) -> Answer {
+    let selected: Selected = page.form()?;
+    create_as(page, if selected.public { Kind::Browser } else { Kind::Web }).await
+}
+
+pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
+    create_as(page, Kind::named(kind).ok_or_else(bad_id)?).await
+}
+
+async fn create_as(page: &Page<'_>, kind: Kind) -> Answer {
+    let (request, rows) = (page.request()?, page.rows()?);
+    let typed = Values::typed(&kind.new_fields(), page.call.form_text()?);
+    let mut settings = match settings(page, &rows, kind, &typed) {
+        Ok(settings) => settings,
+        Err(rejected) => return show(page, kind, Some(&rejected)),
+    };
+    let mut new_service = None;
+    if kind == Kind::Machine {
+        match identity(page, &rows, &typed)? {
+            Ok(Identity::Existing(setting)) => settings.push(setting),
+            Ok(Identity::New(name, roles)) => new_service = Some((name, roles)),
+            Err(rejected) => return show(page, kind, Some(&rejected)),
+        }
+    }
+    let id = match typed.text(ID.name) {
+        "" => ClientId::parse(&page.app.draw_id(&request.step(2))?.simple().to_string())?,
+        id => ClientId::parse(id)?,
+    };
+    let new = NewClient { id: id.clone(), client_type: kind.client_type(), settings, secret: None };
+    let created = match new_service {
+        Some(service) => page.app.create_machine_client(page.caller, new, service, &request).await,
+        None => page.app.create_openid_client(page.caller, new, &request).await,
+    };
+    match created {
+        Ok((secret, done)) => {
+            let client = client::find(&done.view, page.account, &id)?.ok_or_else(bad_id)?.value;
+            secrets::show_credentials(page, &client, secret.as_ref(), true)
+        }
+        Err(Failure::Rejected(Rejection::NameTaken)) => {
+            show(page, kind, Some(&typed.invalid(ID.name, "Another application has this client ID.")))
+        }
+        Err(failure) => match typed.failed(&failure) {
+            Some(rejected) => show(page, kind, Some(&rejected)),
+            None => Err(page.problem(failure)),
+        },
+    }
+}
+
+/// The typed settings, with those that follow from the type.
+fn settings(
+    page: &Page<'_>,
+    rows: &View,
+    kind: Kind,
+    typed: &Values,
+) -> Result<Vec<ClientSetting>, Rejected> {
+    let is_of_client = |field: &Field| ![ROLES.name, SERVICE_ACCOUNT.name].contains(&field.name);
+    let fields: Vec<Field> = kind.new_fields().into_iter().filter(is_of_client).collect();
+    typed.parse_changes(&fields, &Values::default(), |mut patch: Map<String, Value>| {
+        if let Some(Value::String(id)) = patch.remove(ID.name) {
+            ClientId::parse(&id)?;
+        }
+        patch.insert("grant_types".to_owned(), kind.grant_types());
+        if level::of(rows)? >= level::CLIENT_SESSIONS {
+            patch.insert("groups_claim".to_owned(), json!("groups"));
+        }
+        let settings = client_settings(&Value::Object(patch), rows, page.caller)?;
+        pattern::check_settings(&settings, None)?;
+        Ok(settings)
+    })
+}
+
+fn identity(page: &Page<'_>, rows: &View, typed: &Values) -> Result<Result<Identity, Rejected>, Problem> {
+    let mut roles = Vec::new();
+    for word in words(typed.text(ROLES.name)) {
+        match find_role(rows, page.account, word)? {
+            Ok(role) => roles.push(role.value.name),
+            Err(unknown) => return Ok(Err(typed.invalid(ROLES.name, unknown.sentence()))),
+        }
+    }
+    let invalid = |error: String| Ok(Err(typed.invalid(SERVICE_ACCOUNT.name, error)));
+    let entered = typed.text(SERVICE_ACCOUNT.name);
+    let name = if entered.is_empty() { service_name(typed.text(NAME.name)) } else { entered.to_owned() };
+    let name = match UserName::parse(&name).and_then(|name| name.check_new().map(|()| name)) {
+        Ok(name) => name,
+        Err(_) if entered.is_empty() => return invalid("Enter a name for its service account.".to_owned()),
+        Err(rejection) => return invalid(field_error(&rejection.into())),
+    };
+    match service::find_by_name(rows, page.account, name.as_str())? {
+        None => Ok(Ok(Identity::New(name, roles))),
+        Some(id) if !entered.is_empty() && roles.is_empty() => {
+            Ok(Ok(Identity::Existing(ClientSetting::ActsAs(Some(id)))))
+        }
+        Some(_) => invalid(format!(
+            "The service account {} exists already. Enter another name, or enter this one and select no roles to use it as it is.",
+            quoted(name.as_str())
+        )),
+    }
+}
+
+/// `Billing worker` becomes `billing-worker`.
+fn service_name(application: &str) -> String {
+    let words = application.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join("-").to_lowercase()
+}

@@ -1,0 +1,125 @@
+//! The page of an application: its header, and one of its tabs.
+
+use askama::Template;
+use conclave_cluster::state::View;
+use serde::Deserialize;
+
+use super::fields::{Tab, values_of};
+use super::kind::{Endpoint, Kind};
+use super::secrets::SecretRow;
+use super::users::Users;
+use super::{enabling, existing, page_of};
+use crate::api::Answer;
+use crate::api::console::controls::{Controls, Rejected};
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::page::Page;
+use crate::api::console::time::Moment;
+use crate::app::permit::ReadClients;
+use crate::domain::authority::permission;
+use crate::domain::openid::client::{Client, ClientType};
+use crate::domain::{Principal, Stored, level, membership, self_service};
+use crate::http::problem::Problem;
+
+#[derive(Template)]
+#[template(path = "application.html", config = "src/api/console/pages/askama.toml")]
+struct ApplicationPage {
+    frame: Frame,
+    here: String,
+    client: Client,
+    kind: Kind,
+    tabs: Vec<Tab>,
+    tab: Tab,
+    controls: Controls,
+    /// The names of the fields in the form, separated by spaces.
+    fields: String,
+    revision: u64,
+    updated: Moment,
+    /// `None` for a public client.
+    secrets: Option<Vec<SecretRow>>,
+    endpoints: Vec<Endpoint>,
+    /// The page of its service account, and the roles of that.
+    service: Option<(String, Vec<String>)>,
+    users: Option<Users>,
+    may: May,
+    /// Whether users choose the username that the application gets.
+    users_change_names: bool,
+}
+
+/// What the user may do with the application.
+struct May {
+    write: bool,
+    /// Changing it, enabling it or adding a secret requires all permissions that it may request.
+    edit: bool,
+    revoke_tokens: bool,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Selected {
+    tab: String,
+}
+
+pub(super) async fn open(page: &Page<'_>) -> Answer {
+    let selected: Selected = page.call.query()?;
+    show(page, page.view, Tab::named(&selected.tab), None).await
+}
+
+/// Shows a tab, with its form as it was typed if that was rejected.
+pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Option<&Rejected>) -> Answer {
+    let permit = page.permit_at::<ReadClients>(rows)?;
+    let Stored { value: client, revision, .. } = existing(&permit, page.call)?;
+    let (account, now, level, kind) = (page.account, page.now(), level::of(rows)?, Kind::of(&client));
+    let has_users = !client.grants.is_empty();
+    let is_shown =
+        |tab: &Tab| if *tab == Tab::Consents { has_users } else { !tab.fields(&client, level).is_empty() };
+    let tabs: Vec<Tab> = Tab::ALL.into_iter().filter(is_shown).collect();
+    let tab = if tabs.contains(&tab) { tab } else { Tab::Settings };
+    let fields = tab.fields(&client, level);
+    let edit = page.may(rows, &enabling(&client.id, true))?;
+    let may = May {
+        write: page.holds(permission::WRITE_CLIENTS)?,
+        edit,
+        revoke_tokens: edit && client.is_enabled && level >= level::CLIENT_SESSIONS,
+    };
+    let users = if tab == Tab::Consents {
+        Some(Users::of(&permit, page, Some(client.id.clone())).await?)
+    } else {
+        None
+    };
+    let is_confidential = client.client_type == ClientType::Confidential;
+    let template = ApplicationPage {
+        frame: Frame::new(page, Section::Applications, client.name.to_string())?,
+        here: page_of(account, &client.id),
+        kind,
+        tabs,
+        tab,
+        controls: Controls::new(&fields, &values_of(page, rows, &client)?, rejected, &[])
+            .disabled_unless(edit),
+        fields: fields.iter().map(|field| field.name).collect::<Vec<_>>().join(" "),
+        revision,
+        updated: Moment::new(client.updated_at, now),
+        secrets: is_confidential.then(|| SecretRow::list(rows, account, &client.id, now)).transpose()?,
+        endpoints: kind.endpoints(page.issuer),
+        service: service_of(page, rows, &client)?,
+        users,
+        may,
+        users_change_names: !client.redirect_uris.is_empty()
+            && self_service::of(rows, account)?.changes_names,
+        client,
+    };
+    page.render(Rejected::status(rejected), &template)
+}
+
+fn service_of(
+    page: &Page<'_>,
+    rows: &View,
+    client: &Client,
+) -> Result<Option<(String, Vec<String>)>, Problem> {
+    let Some(id) = client.acts_as else { return Ok(None) };
+    if !page.holds(permission::READ_SERVICES)? {
+        return Ok(None);
+    }
+    let roles = membership::roles_of(rows, page.account, &Principal::Service(id))?;
+    let path = format!("/console/{}/service-accounts/{id}", page.account);
+    Ok(Some((path, roles.into_iter().map(String::from).collect())))
+}

@@ -1,0 +1,300 @@
+//! The settings of an application as form fields, and the tabs that show them. Fields have the names of the API.
+
+use conclave_cluster::state::View;
+
+use super::kind::Kind;
+use crate::api::console::controls::Input::{
+    Checks, Choice, Code, Duration, Json, Lines, Roles, Switch, Text,
+};
+use crate::api::console::controls::{FLAG, Field, Values};
+use crate::api::console::page::Page;
+use crate::api::native::client_json;
+use crate::domain::authority::permission;
+use crate::domain::openid::client::{Client, ClientType, GrantType};
+use crate::domain::{level, service};
+use crate::http::problem::Problem;
+
+/// A tab of an application's page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tab {
+    Settings,
+    Flows,
+    Tokens,
+    Scopes,
+    Keys,
+    Consents,
+}
+
+impl Tab {
+    pub(super) const ALL: [Self; 6] =
+        [Self::Settings, Self::Flows, Self::Tokens, Self::Scopes, Self::Keys, Self::Consents];
+
+    /// The first tab if the name is unknown.
+    pub(super) fn named(name: &str) -> Self {
+        Self::ALL.into_iter().find(|tab| tab.name() == name).unwrap_or(Self::Settings)
+    }
+
+    /// The name in URLs, the label, and the heading of the form.
+    const fn described(self) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Self::Settings => ("settings", "Settings", "Main settings"),
+            Self::Flows => ("flows", "Flows", "How it gets tokens"),
+            Self::Tokens => ("tokens", "Tokens", "Lifetimes and claims"),
+            Self::Scopes => ("scopes", "Scopes and APIs", "What its tokens allow"),
+            Self::Keys => ("keys", "Keys", "Authentication with private_key_jwt"),
+            Self::Consents => ("consents", "Consents", ""),
+        }
+    }
+
+    pub(super) const fn name(self) -> &'static str {
+        self.described().0
+    }
+
+    pub(super) const fn label(self) -> &'static str {
+        self.described().1
+    }
+
+    pub(super) const fn heading(self) -> &'static str {
+        self.described().2
+    }
+
+    /// Each setting is on one tab: the first if the type of the application needs it, else that of its topic. Settings that this
+    /// client or a cluster of this level cannot have are left out.
+    pub(super) fn fields(self, client: &Client, level: u32) -> Vec<Field> {
+        let main = Kind::of(client).main_fields();
+        let is_here =
+            |(tab, field): &&(Self, Field)| *tab == self && !main.iter().any(|one| one.name == field.name);
+        let mut fields: Vec<Field> = if self == Self::Settings {
+            main.to_vec()
+        } else {
+            ALL.iter().filter(is_here).map(|(_, field)| *field).collect()
+        };
+        if client.client_type == ClientType::Public {
+            let confidential = [PKCE.name, SERVICE_ACCOUNT.name, EXCHANGE_TO.name];
+            fields.retain(|field| self != Self::Keys && !confidential.contains(&field.name));
+        }
+        fields.retain(|field| field.name != GROUPS_CLAIM.name || level >= level::CLIENT_SESSIONS);
+        fields
+    }
+}
+
+/// The settings with these names.
+pub(super) fn named(names: &str) -> Vec<Field> {
+    ALL.iter()
+        .map(|(_, field)| *field)
+        .filter(|field| names.split(' ').any(|name| name == field.name))
+        .collect()
+}
+
+/// All settings of a client. Its service account is shown by name to users who may read it.
+pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result<Values, Problem> {
+    let mut values = Values::of_json(&ALL.map(|(_, field)| field), &client_json(client));
+    if let Some(id) = client.acts_as
+        && page.holds(permission::READ_SERVICES)?
+        && let Some(service) = service::find(rows, page.account, id)?
+    {
+        values.set(SERVICE_ACCOUNT.name, service.value.name.as_str());
+    }
+    Ok(values)
+}
+
+const ALL: [(Tab, Field); 26] = [
+    (Tab::Settings, NAME),
+    (Tab::Flows, GRANT_TYPES),
+    (Tab::Flows, SERVICE_ACCOUNT),
+    (Tab::Flows, HOME_PAGE),
+    (Tab::Flows, REDIRECT_URIS),
+    (Tab::Flows, LOGOUT_URIS),
+    (Tab::Flows, BACKCHANNEL_LOGOUT_URI),
+    (Tab::Flows, PKCE),
+    (Tab::Flows, CONSENT),
+    (Tab::Flows, REQUIRE_PAR),
+    (Tab::Tokens, ACCESS_TOKEN_SECONDS),
+    (Tab::Tokens, REFRESH_TOKEN_SECONDS),
+    (Tab::Tokens, ALGORITHM),
+    (Tab::Tokens, GROUPS_CLAIM),
+    (Tab::Tokens, ID_TOKEN_CLAIMS),
+    (Tab::Tokens, REQUIRE_DPOP),
+    (Tab::Scopes, SCOPES),
+    (Tab::Scopes, DEFAULT_SCOPES),
+    (Tab::Scopes, DEFAULT_RESOURCE),
+    (Tab::Scopes, EXCHANGE_TO),
+    (Tab::Scopes, RESOURCES),
+    (Tab::Scopes, OPEN_SCOPES),
+    (Tab::Keys, JWKS_URI),
+    (Tab::Keys, JWKS),
+    (Tab::Keys, ASSERTION_AUDIENCE),
+    (Tab::Keys, ASSERTION_REUSE),
+];
+
+pub(super) const ID: Field = Field::new(
+    "id",
+    "Client ID",
+    Code("Generated"),
+    "Optional: a readable ID such as orders. It cannot be changed later.",
+);
+pub(super) const ROLES: Field =
+    Field::new("roles", "Roles", Roles, "The permissions of these roles become the scopes of its tokens.");
+pub(super) const NEW_SERVICE_ACCOUNT: Field = Field::new(
+    SERVICE_ACCOUNT.name,
+    "Service account",
+    Code("Named after the application"),
+    "Optional. It is created with the roles above. Enter the name of an existing one to use that instead.",
+);
+
+pub(super) const NAME: Field =
+    Field::new("name", "Name", Text("Orders"), "Shown to users when they sign in, and in the audit log.")
+        .required();
+pub(super) const HOME_PAGE: Field = Field::new(
+    "home_page",
+    "Home page URL",
+    Code("https://orders.example.com"),
+    "Hosted pages and emails lead back here. Default: the origin of the redirect URI.",
+);
+pub(super) const REDIRECT_URIS: Field = Field::new(
+    "redirect_uris",
+    "Redirect URIs",
+    Lines("https://orders.example.com/callback"),
+    "One per line. Each must match exactly. The application’s documentation may call it the callback URL.",
+);
+pub(super) const LOGOUT_URIS: Field = Field::new(
+    "logout_uris",
+    "Post-logout redirect URIs",
+    Lines(""),
+    "Where it may send users after a sign-out. One per line.",
+);
+pub(super) const BACKCHANNEL_LOGOUT_URI: Field = Field::new(
+    "backchannel_logout_uri",
+    "Back-channel logout URL",
+    Code(""),
+    "Receives a logout token when a user’s session ends.",
+);
+pub(super) const PKCE: Field = Field::new(
+    "pkce",
+    "Require PKCE",
+    Switch("required", "optional"),
+    "Turn off only for software that does not support it.",
+);
+pub(super) const CONSENT: Field = Field::new(
+    "consent",
+    "Require consent",
+    Switch("ask", "never"),
+    "Users approve access at their first sign-in.",
+);
+pub(super) const SERVICE_ACCOUNT: Field = Field::new(
+    "service_account",
+    "Service account",
+    Code(""),
+    "Enables the client credentials grant. Its tokens have the permissions of this service account’s roles.",
+);
+const GRANT_TYPES: Field = Field::new(
+    "grant_types",
+    "Grant types",
+    Checks(&[
+        (GrantType::AuthorizationCode.name(), "Authorization code"),
+        (GrantType::RefreshToken.name(), "Refresh token"),
+        (GrantType::DeviceCode.name(), "Device flow"),
+    ]),
+    "The flows in which a user signs in.",
+);
+const REQUIRE_PAR: Field = Field::new(
+    "require_pushed_authorization_requests",
+    "Require PAR",
+    FLAG,
+    "Accept only pushed authorization requests (RFC 9126).",
+);
+
+const ACCESS_TOKEN_SECONDS: Field = Field::new(
+    "access_token_seconds",
+    "Access token lifetime",
+    Duration("15 minutes"),
+    "1 minute to 1 day. For an API, it also limits all tokens that are issued for it.",
+);
+const REFRESH_TOKEN_SECONDS: Field = Field::new(
+    "refresh_token_seconds",
+    "Refresh token lifetime",
+    Duration("Cluster default"),
+    "1 minute to 366 days. The default is 7 days, unless an operator has changed it.",
+);
+const ALGORITHM: Field = Field::new(
+    "algorithm",
+    "Signing algorithm",
+    Choice(&[("RS256", "RS256"), ("ES256", "ES256")]),
+    "ES256 is faster to sign, but not every library accepts it.",
+);
+const GROUPS_CLAIM: Field = Field::new(
+    "groups_claim",
+    "Groups claim",
+    Choice(&[("groups", "Group names"), ("roles", "Role names")]),
+    "With group names, everyone who may edit groups decides who gets the access that this application grants to a group.",
+);
+const ID_TOKEN_CLAIMS: Field = Field::new(
+    "id_token_claims",
+    "Minimal ID tokens",
+    Switch("minimal", "all"),
+    "Leave out name, email, roles and groups. The application reads them from UserInfo.",
+);
+const REQUIRE_DPOP: Field = Field::new(
+    "dpop_bound_access_tokens",
+    "Require DPoP",
+    FLAG,
+    "Bind access tokens to a key of the client (RFC 9449).",
+);
+
+pub(super) const SCOPES: Field = Field::new(
+    "scopes",
+    "Allowed scopes",
+    Lines("orders:read"),
+    "Permissions that it may request, besides the OIDC scopes. A token has only those that its user holds.",
+);
+const DEFAULT_SCOPES: Field = Field::new(
+    "default_scopes",
+    "Default scopes",
+    Lines("openid"),
+    "Used when a request names no scope. One per line.",
+);
+pub(super) const DEFAULT_RESOURCE: Field = Field::new(
+    "default_resource",
+    "Default API",
+    Code("https://api.example.com"),
+    "Optional: the audience of its access tokens when a request names no resource.",
+);
+const EXCHANGE_TO: Field = Field::new(
+    "exchange_to",
+    "Token exchange targets",
+    Lines(""),
+    "APIs for which it may exchange the tokens that it receives (RFC 8693). One per line.",
+);
+pub(super) const RESOURCES: Field = Field::new(
+    "resources",
+    "API identifiers",
+    Lines("https://api.example.com"),
+    "The URIs of the APIs that this application serves, one per line. They are the audience of tokens for it.",
+);
+pub(super) const OPEN_SCOPES: Field = Field::new(
+    "open_scopes",
+    "Scopes open to all users",
+    Lines(""),
+    "Scopes of this API that every signed-in user gets without a permission. One per line.",
+);
+
+pub(super) const JWKS_URI: Field = Field::new(
+    "jwks_uri",
+    "JWKS URL of the client",
+    Code("https://orders.example.com/jwks.json"),
+    "Where it publishes the public keys for its client assertions.",
+);
+pub(super) const JWKS: Field =
+    Field::new("jwks", "JWKS", Json("{\"keys\": [ … ]}"), "Or paste the public keys here.");
+const ASSERTION_AUDIENCE: Field = Field::new(
+    "assertion_audience",
+    "Accept the token URL as audience",
+    Switch("token_endpoint", "issuer"),
+    "For libraries that do not put the issuer into aud.",
+);
+const ASSERTION_REUSE: Field = Field::new(
+    "assertion_reuse",
+    "Allow reuse of assertions",
+    Switch("until_expiry", "never"),
+    "For libraries that send the same assertion until it expires, such as MSAL.",
+);

@@ -1,0 +1,164 @@
+//! The list of applications.
+
+use askama::Template;
+use serde::Deserialize;
+
+use super::kind::Kind;
+use super::secrets::SecretRow;
+use crate::api::Answer;
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::listed::{ListQuery, Listed, MAX_ROWS};
+use crate::api::console::page::Page;
+use crate::api::console::time::Moment;
+use crate::app::permit::ReadClients;
+use crate::domain::authority::permission;
+use crate::domain::openid::client::{self, Client, ClientId, ClientKeys};
+use crate::http::query::encode;
+
+#[derive(Template)]
+#[template(path = "applications.html", config = "src/api/console/pages/askama.toml")]
+struct Applications {
+    frame: Frame,
+    list: Listed<ApplicationRow>,
+    filter: Filter,
+    chips: [Chip; 2],
+    /// Whether the account has no applications at all.
+    is_empty: bool,
+    /// Whether there are more applications than the page reads.
+    is_cut: bool,
+    may_write: bool,
+}
+
+struct ApplicationRow {
+    id: ClientId,
+    name: String,
+    kind: Kind,
+    /// The CSS class and the text.
+    status: (&'static str, &'static str),
+    host: String,
+    created: Moment,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Filter {
+    #[serde(rename = "type")]
+    kind: String,
+    status: String,
+}
+
+/// A filter with its menu.
+struct Chip {
+    label: &'static str,
+    selected: Option<&'static str>,
+    /// The query and the label of each option.
+    options: Vec<(String, &'static str)>,
+}
+
+impl Filter {
+    fn matches(&self, client: &Client) -> bool {
+        let status = if client.is_enabled { "active" } else { "disabled" };
+        ["", Kind::of(client).about().name].contains(&self.kind.as_str())
+            && ["", status].contains(&self.status.as_str())
+    }
+
+    fn chips(&self, q: &str) -> [Chip; 2] {
+        let kinds = Kind::ALL.map(|kind| (kind.about().name, kind.about().label));
+        let chip = |label, name, value: &str, options: &[(&'static str, &'static str)], other| Chip {
+            label,
+            selected: options.iter().find(|(known, _)| *known == value).map(|(_, label)| *label),
+            options: [("", "All")]
+                .iter()
+                .chain(options)
+                .map(|(value, label)| (encode(&[("q", q), (name, *value), other]), *label))
+                .collect(),
+        };
+        [
+            chip("Type", "type", &self.kind, &kinds, ("status", self.status.as_str())),
+            chip(
+                "Status",
+                "status",
+                &self.status,
+                &[("active", "Active"), ("disabled", "Disabled")],
+                ("type", self.kind.as_str()),
+            ),
+        ]
+    }
+}
+
+pub(super) async fn show(page: &Page<'_>) -> Answer {
+    let permit = page.permit::<ReadClients>()?;
+    let (rows, account, now) = (permit.rows(), permit.account(), page.now());
+    let (query, filter) = (page.call.query::<ListQuery>()?, page.call.query::<Filter>()?);
+    let found = client::list(rows, account, None, MAX_ROWS + 1)?;
+    let (is_empty, is_cut) = (found.is_empty(), found.len() > MAX_ROWS);
+    let matching = found.into_iter().map(|row| row.value).filter(|client| filter.matches(client));
+    // Several applications may have the same name. The search finds them by their ID too.
+    let named = matching.map(|client| (format!("{} {}", client.name, client.id), client));
+    let list = Listed::sorted(&page.call.path(), &query, named.collect(), |(key, _)| key.as_str());
+    let mut list = list.show(|(_, client)| {
+        Ok(ApplicationRow {
+            name: client.name.to_string(),
+            kind: Kind::of(&client),
+            status: status(&client, &SecretRow::list(rows, account, &client.id, now)?),
+            host: host(&client),
+            created: Moment::new(client.created_at, now),
+            id: client.id,
+        })
+    })?;
+    let kept = encode(&[("type", &filter.kind), ("status", &filter.status)]);
+    list.next = list.next.map(|next| format!("{next}&{kept}"));
+    let template = Applications {
+        frame: Frame::new(page, Section::Applications, "Applications")?,
+        chips: filter.chips(&list.q),
+        list,
+        filter,
+        is_empty,
+        is_cut,
+        may_write: page.holds(permission::WRITE_CLIENTS)?,
+    };
+    page.show(&template)
+}
+
+fn status(client: &Client, secrets: &[SecretRow]) -> (&'static str, &'static str) {
+    let needs_secret = !secrets.is_empty() && client.keys == ClientKeys::None;
+    if !client.is_enabled {
+        ("off", "Disabled")
+    } else if needs_secret && secrets.iter().all(|secret| !secret.is_valid) {
+        ("bad", "Secret expired")
+    } else if needs_secret && secrets.iter().all(|secret| secret.expires_soon) {
+        ("warn", "Secret expires")
+    } else {
+        ("", "Active")
+    }
+}
+
+/// The host or scheme of its first redirect URI or API identifier.
+fn host(client: &Client) -> String {
+    let redirect = client.redirect_uris.first().map(ToString::to_string);
+    let uri = redirect.or_else(|| client.resources.first().map(ToString::to_string)).unwrap_or_default();
+    let authority = uri.split_once("://").map_or(uri.as_str(), |(_, rest)| rest).split(['/', '?']).next();
+    authority.filter(|host| !host.is_empty()).unwrap_or(&uri).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::openid::client::ClientType;
+    use crate::domain::openid::redirect::RedirectUri;
+    use crate::domain::{Label, Timestamp};
+
+    #[test]
+    fn an_application_is_known_by_the_host_of_its_redirect_uri() {
+        for (uri, expected) in [
+            ("https://orders.example.com/callback?x=1", "orders.example.com"),
+            ("http://127.0.0.1:8080/callback", "127.0.0.1:8080"),
+            ("com.example.app:/callback", "com.example.app:"),
+        ] {
+            let (id, name) = (ClientId::parse("a").unwrap(), Label::parse("Orders").unwrap());
+            let mut client = Client::new(id, name, ClientType::Public, Timestamp(1));
+            client.redirect_uris.push(RedirectUri::of_administrator(uri).unwrap());
+            assert_eq!(host(&client), expected);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! `/console/{account}/branding`: the name, logo, color, links and default language of the hosted pages.
+
+mod upload;
+
+use askama::Template;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use conclave_cluster::state::View;
+use warp::http::StatusCode;
+
+use super::controls::{Controls, Rejected};
+use super::frame::{Frame, Section};
+use super::numbers::grouped;
+use super::page::{Page, page};
+use super::settings::{self, Known, Part};
+use crate::api::openid::brand::style_of;
+use crate::api::{Answer, Route};
+use crate::domain::authority::permission;
+use crate::domain::openid::OpenIdCommand;
+use crate::domain::openid::brand::{Brand, Logo};
+use crate::domain::openid::client::parse_name;
+use crate::domain::openid::settings::OpenIdSetting;
+use crate::domain::{Action, Reply, Resource};
+use crate::http::query::split_off;
+pub(in crate::api) use upload::as_form;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        page!(GET "/console/{account}/branding", permission::READ_SETTINGS => open),
+        page!(POST "/console/{account}/branding", permission::WRITE_SETTINGS => settings::save, "branding"),
+        page!(GET "/console/{account}/branding/preview.css", permission::READ_SETTINGS => preview_style),
+        page!(POST "/console/{account}/branding/logo", permission::WRITE_SETTINGS => upload_logo),
+        page!(POST "/console/{account}/branding/remove-logo", permission::WRITE_SETTINGS => remove_logo),
+    ]
+}
+
+/// What to do about a file that cannot be a logo.
+pub(super) const LOGO_RULE: &str = "A logo is a PNG or WebP file of at most 8 KiB. Scale it to about 100 pixels in height and save it as WebP.";
+
+#[derive(Template)]
+#[template(path = "branding.html", config = "src/api/console/pages/askama.toml")]
+struct BrandingPage {
+    frame: Frame,
+    controls: Controls,
+    revision: u64,
+    has_logo: bool,
+    logo_error: Option<String>,
+    /// The labels of the links below the hosted pages.
+    links: Vec<&'static str>,
+    /// The query of the style sheet with the brand's color.
+    color: Option<u64>,
+    may_write: bool,
+}
+
+async fn open(page: &Page<'_>) -> Answer {
+    show(page, page.view, None, None)
+}
+
+pub(super) fn show(
+    page: &Page<'_>,
+    rows: &View,
+    rejected: Option<&Rejected>,
+    logo_error: Option<String>,
+) -> Answer {
+    let (known, may_write) = (Known::of(rows, page.account)?, page.holds(permission::WRITE_SETTINGS)?);
+    let (frame, brand) = (Frame::new(page, Section::Branding, "Branding")?, known.openid.brand.as_ref());
+    let revision = Resource::OpenIdSettings.revision(rows, page.account)?;
+    let mut stored = Part::Branding.values(&known);
+    if brand.is_none() {
+        stored.set("name", frame.site.as_str());
+    }
+    let links = [("help", "Help"), ("privacy", "Privacy"), ("terms", "Terms")];
+    let status =
+        if logo_error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { Rejected::status(rejected) };
+    let template = BrandingPage {
+        frame,
+        controls: Controls::new(&Part::Branding.fields(), &stored, rejected, &[]).disabled_unless(may_write),
+        revision,
+        has_logo: brand.is_some_and(|brand| brand.logo.is_some()),
+        logo_error,
+        links: links
+            .into_iter()
+            .filter(|(name, _)| !stored.text(name).is_empty())
+            .map(|(_, label)| label)
+            .collect(),
+        color: brand.and_then(|brand| brand.color).map(|_| revision),
+        may_write,
+    };
+    page.render(status, &template)
+}
+
+/// The colors of the hosted pages, for the preview alone. The content policy allows no inline styles.
+async fn preview_style(page: &Page<'_>) -> Answer {
+    let color = Known::of(page.view, page.account)?.openid.brand.and_then(|brand| brand.color);
+    let rules = color.map(style_of).unwrap_or_default().replace(":root", ".preview");
+    Ok(crate::http::response(StatusCode::OK, "text/css; charset=utf-8", bytes::Bytes::from(rules)))
+}
+
+async fn upload_logo(page: &Page<'_>) -> Answer {
+    let (files, _) = split_off(page.call.form_text()?, "logo");
+    let bytes = files.first().and_then(|file| STANDARD.decode(file).ok()).unwrap_or_default();
+    match logo_of(bytes) {
+        Ok(logo) => set_logo(page, Some(logo), "The logo was uploaded.").await,
+        Err(error) => show(page, page.view, None, Some(error)),
+    }
+}
+
+async fn remove_logo(page: &Page<'_>) -> Answer {
+    set_logo(page, None, "The logo was removed.").await
+}
+
+async fn set_logo(page: &Page<'_>, logo: Option<Logo>, message: &str) -> Answer {
+    let rows = page.rows()?;
+    let before = Known::of(&rows, page.account)?;
+    let brand = if let Some(brand) = before.openid.brand.clone() {
+        Brand { logo, ..brand }
+    } else {
+        let name = parse_name(&Frame::new(page, Section::Branding, "")?.site)?;
+        Brand { name, logo, color: None, help: None, privacy: None, terms: None }
+    };
+    let action = Action::OpenId(OpenIdCommand::ChangeSettings(vec![OpenIdSetting::Brand(Some(brand))]));
+    let revision = Resource::OpenIdSettings.revision(&rows, page.account)?;
+    let saved = page.execute_if(Resource::OpenIdSettings, revision, action).await?;
+    let undo = settings::undo(page, &saved, Part::Branding, &before)
+        .filter(|_| saved.reply != Reply::Changed(false));
+    page.done(&format!("/console/{}/branding", page.account), message, undo)
+}
+
+/// The logo in a file, or why it cannot be one.
+fn logo_of(bytes: Vec<u8>) -> Result<Logo, String> {
+    let start = String::from_utf8_lossy(bytes.get(..1_024).unwrap_or(&bytes)).into_owned();
+    let why = if bytes.is_empty() {
+        "Choose a file first.".to_owned()
+    } else if bytes.starts_with(b"\xff\xd8\xff") {
+        "This file is a JPEG.".to_owned()
+    } else if bytes.starts_with(b"\x89PNG") || bytes.starts_with(b"RIFF") && bytes.get(8..12) == Some(b"WEBP")
+    {
+        format!("This file is too large: it has {} bytes.", grouped(bytes.len() as u64))
+    } else if start.contains("<svg") || start.contains("<?xml") {
+        "This file is an SVG, which could contain scripts.".to_owned()
+    } else {
+        "This file is not in a supported format.".to_owned()
+    };
+    Logo::new(bytes).map_err(|_| format!("{why} {LOGO_RULE}"))
+}

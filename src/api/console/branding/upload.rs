@@ -1,0 +1,77 @@
+//! Rewrites the upload of a logo (`multipart/form-data`) as an ordinary form, with the file in base64.
+//!
+//! This happens before the handler runs. So the upload has an idempotency key like every form, and can be sent again after a
+//! step-up without choosing the file again.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use warp::http::HeaderMap;
+use warp::http::header::{CONTENT_TYPE, HeaderValue};
+
+use crate::http::query::encode;
+
+const ROUTE: &str = "POST /console/{account}/branding/logo";
+
+/// The body of a request to this route. Other requests, and malformed uploads, stay as they are.
+pub(in crate::api) fn as_form(route: &str, headers: &mut HeaderMap, body: Bytes) -> Bytes {
+    if route != ROUTE {
+        return body;
+    }
+    let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    let Some(form) = content_type.and_then(boundary).and_then(|boundary| rewrite(&body, boundary)) else {
+        return body;
+    };
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/x-www-form-urlencoded"));
+    form.into()
+}
+
+fn boundary(content_type: &str) -> Option<&str> {
+    let mut parts = content_type.split(';').map(str::trim);
+    parts.next().filter(|essence| essence.eq_ignore_ascii_case("multipart/form-data"))?;
+    parts
+        .find_map(|part| part.strip_prefix("boundary="))
+        .map(|boundary| boundary.trim_matches('"'))
+        .filter(|boundary| boundary.len() <= 70)
+}
+
+fn rewrite(body: &[u8], boundary: &str) -> Option<String> {
+    let delimiter = format!("\r\n--{boundary}");
+    let mut rest = body.strip_prefix(delimiter.trim_start().as_bytes())?;
+    let mut pairs = Vec::new();
+    while !rest.starts_with(b"--") {
+        let (part, after) = split_once(rest, delimiter.as_bytes())?;
+        let (head, content) = split_once(part, b"\r\n\r\n")?;
+        let head = String::from_utf8_lossy(head);
+        let name = head.split_once(" name=\"")?.1.split('"').next()?;
+        match name {
+            "logo" => pairs.push(encode(&[("logo", &STANDARD.encode(content))])),
+            "once" => pairs.push(encode(&[("once", std::str::from_utf8(content).ok()?)])),
+            _ => {}
+        }
+        rest = after;
+    }
+    Some(pairs.join("&"))
+}
+
+fn split_once<'b>(bytes: &'b [u8], separator: &[u8]) -> Option<(&'b [u8], &'b [u8])> {
+    let at = bytes.windows(separator.len()).position(|window| window == separator)?;
+    let (before, rest) = bytes.split_at_checked(at)?;
+    Some((before, rest.strip_prefix(separator)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_upload_becomes_a_form_unless_it_is_cut_off() {
+        let body = b"--x\r\nContent-Disposition: form-data; name=\"once\"\r\n\r\n1\r\n\
+            --x\r\nContent-Disposition: form-data; name=\"logo\"; filename=\"a.png\"\r\n\r\n\xff\r\n\r\n-\r\n--x--\r\n";
+        assert_eq!(boundary("multipart/form-data; boundary=\"x\""), Some("x"));
+        assert_eq!(rewrite(body, "x").as_deref(), Some("once=1&logo=%2Fw0KDQot"));
+        for length in 0..body.len() - 2 {
+            assert_eq!(rewrite(&body[..length], "x"), None, "{length}");
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Validates, seals and opens the custom header of a webhook.
+
+use conclave_cluster::state::View;
+use hyper::header::HeaderValue;
+
+use crate::app::{App, Failure};
+use crate::auth::seal::AssociatedData;
+use crate::domain::webhook::{self, Header, HeaderName, WebhookCommand};
+use crate::domain::{AccountId, Rejection, Sealed, WebhookId};
+use crate::secret::Secret;
+
+/// A custom header before its value is sealed.
+#[derive(Debug)]
+pub struct NewHeader {
+    name: HeaderName,
+    value: Secret<String>,
+}
+
+const MAX_VALUE_BYTES: usize = 4_096;
+
+impl NewHeader {
+    /// Checks a header. Whitespace around the name and the value is removed.
+    ///
+    /// # Errors
+    /// [`Rejection::Invalid`] with the field `header.name` or `header.value`.
+    pub fn parse(name: &str, value: &Secret<String>) -> Result<Self, Rejection> {
+        let (name, value) = (HeaderName::parse(name.trim())?, value.expose().trim());
+        let is_printable = value.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
+        if !(1..=MAX_VALUE_BYTES).contains(&value.len()) || !is_printable {
+            let rule = "a header value has 1 to 4096 printable ASCII characters, on one line";
+            return Err(Rejection::invalid("header.value", rule));
+        }
+        Ok(Self { name, value: Secret::new(value.to_owned()) })
+    }
+}
+
+impl App {
+    /// The command that sets the custom header of a webhook, or removes it.
+    pub fn set_webhook_header(
+        &self,
+        account: AccountId,
+        webhook: WebhookId,
+        header: Option<NewHeader>,
+    ) -> Result<WebhookCommand, Failure> {
+        let Some(NewHeader { name, value }) = header else {
+            return Ok(WebhookCommand::SetHeader { webhook, header: None });
+        };
+        let record = webhook.to_string();
+        let sealed =
+            self.keyring.sealer().seal(&associated_data(&account, &record), value.expose().as_bytes());
+        let value = Sealed::new(sealed.map_err(|_| Failure::Internal("no randomness"))?);
+        Ok(WebhookCommand::SetHeader { webhook, header: Some(Header { name, value }) })
+    }
+
+    /// The custom header of a webhook as it is sent.
+    pub(super) fn open_webhook_header(
+        &self,
+        rows: &View,
+        account: AccountId,
+        id: WebhookId,
+    ) -> Result<Option<(hyper::header::HeaderName, HeaderValue)>, Failure> {
+        let Some(Header { name, value }) = webhook::header(rows, account, id)? else { return Ok(None) };
+        let damaged = || Failure::Internal("the header of a webhook does not open with the key file");
+        let record = id.to_string();
+        let opened = self.keyring.sealer().open(&associated_data(&account, &record), value.as_bytes());
+        let opened = opened.map_err(|_| damaged())?;
+        let mut value = HeaderValue::from_bytes(opened.expose()).map_err(|_| damaged())?;
+        value.set_sensitive(true);
+        Ok(Some((name.as_str().parse().map_err(|_| damaged())?, value)))
+    }
+}
+
+/// The associated data of the sealed value.
+pub(in crate::app) fn associated_data<'p>(account: &'p AccountId, webhook: &'p str) -> AssociatedData<'p> {
+    AssociatedData { account: account.as_str(), record: webhook, purpose: "webhook header" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_is_one_line_and_is_never_printed() {
+        let parse = |value: &str| NewHeader::parse(" Authorization", &Secret::new(value.to_owned()));
+        let header = parse("Bearer s3cret\n").unwrap();
+        assert_eq!(header.value.expose(), "Bearer s3cret");
+        assert!(!format!("{header:?}").contains("s3cret"));
+        for value in [" ", "s3cret\r\nHost: other", "s3cret\u{e9}", &"s3cret".repeat(700)] {
+            assert!(!parse(value).unwrap_err().to_string().contains("s3cret"));
+        }
+    }
+}

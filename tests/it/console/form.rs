@@ -1,0 +1,87 @@
+//! Reads the forms of a rendered page, and submits them as a browser does.
+
+use super::{Page, Visitor};
+
+#[derive(Clone, Debug)]
+pub(crate) struct Form {
+    pub(crate) action: String,
+    /// The names of all controls that a user can fill in, select or press.
+    pub(crate) controls: Vec<String>,
+    /// What a browser would send.
+    values: Vec<(String, String)>,
+}
+
+impl Page {
+    /// The forms that change something.
+    pub(crate) fn forms(&self) -> Vec<Form> {
+        let forms = self.text.split("<form").skip(1).map(|rest| rest.split("</form>").next().unwrap());
+        let posted = forms.filter(|form| attribute(form, "method").as_deref() == Some("post"));
+        posted.map(|form| Form::parse(form, self.path.split('?').next().unwrap())).collect()
+    }
+
+    /// The form whose URL ends with this.
+    #[track_caller]
+    pub(crate) fn form(&self, end: &str) -> Form {
+        let found = self.forms().into_iter().find(|form| form.action.ends_with(end));
+        found.unwrap_or_else(|| panic!("no form {end}: {}", self.text))
+    }
+}
+
+impl Form {
+    pub(super) fn parse(html: &str, page: &str) -> Self {
+        let action = attribute(html, "action").unwrap_or_else(|| page.to_owned());
+        let mut form = Self { action, controls: Vec::new(), values: Vec::new() };
+        let mut select = String::new();
+        for element in html.split('<') {
+            let (tag, content) = element.split_once('>').unwrap_or_default();
+            let has = |flag: &str| tag.split(' ').any(|word| word == flag);
+            let (kind, value) = (attribute(element, "type").unwrap_or_default(), attribute(element, "value"));
+            if tag.starts_with("option") && has("selected") {
+                form.values.push((select.clone(), value.clone().unwrap_or_default()));
+            }
+            let Some(name) = attribute(element, "name").filter(|_| !has("disabled")) else { continue };
+            if kind != "hidden" {
+                form.controls.push(name.clone());
+            }
+            if tag.starts_with("select") {
+                select = name;
+            } else if tag.starts_with("textarea") {
+                form.values.push((name, unescape(content).replace('\n', "\r\n")));
+            } else if tag.starts_with("input")
+                && (has("checked") || !["checkbox", "radio"].contains(&kind.as_str()))
+            {
+                form.values.push((name, value.unwrap_or_default()));
+            }
+        }
+        form
+    }
+
+    /// Types into controls. An empty text clears one, or turns it off.
+    #[track_caller]
+    pub(crate) fn with(mut self, changes: &[(&str, &str)]) -> Self {
+        for (name, _) in changes {
+            assert!(self.controls.iter().any(|control| control == name), "no {name} in {self:?}");
+            self.values.retain(|(other, _)| other != name);
+        }
+        self.values.extend(changes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+        self
+    }
+
+    pub(crate) async fn submit(&self, visitor: &mut Visitor) -> Page {
+        let values: Vec<_> =
+            self.values.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+        visitor.post(&self.action, &values).await
+    }
+}
+
+/// An attribute of the tag at the start of the text.
+fn attribute(html: &str, name: &str) -> Option<String> {
+    let (_, rest) = html.split('>').next()?.split_once(&format!(" {name}=\""))?;
+    rest.split('"').next().map(unescape)
+}
+
+pub(crate) fn unescape(text: &str) -> String {
+    let entities =
+        [("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&"), ("&amp;", "&")];
+    entities.iter().fold(text.to_owned(), |text, (entity, character)| text.replace(entity, character))
+}
