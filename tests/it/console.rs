@@ -6,6 +6,7 @@ mod branding;
 mod bulk;
 mod check;
 mod cluster;
+mod coverage;
 mod deletion;
 mod form;
 mod groups;
