@@ -81,7 +81,7 @@ async fn no_role_makes_an_operator_and_some_may_only_look() {
     world.put(0, &own).by(&operator).json(&json!({"rights": "operate"})).await.is(204);
     visitor.send("GET", HOME, &[]).await.says("Add node");
     let page = visitor.send("POST", &add, &[("reason", "more")]).await;
-    assert!(page.status == 403 && page.text.contains("an MFA factor"), "{}", page.text);
+    assert!(page.status == 403 && page.text.contains("requires MFA"), "{}", page.text);
     visitor.send("GET", &add, &[]).await.says("you have no factor yet");
 }
 
