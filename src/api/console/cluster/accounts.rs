@@ -112,7 +112,7 @@ impl Row {
             owner: match account.owner {
                 Owner::Root(_) => "Root user",
                 Owner::KeyHolder => "Client key",
-                Owner::Cluster { .. } => "Cluster (default account)",
+                Owner::Cluster { .. } => "Cluster",
             },
             is_main: slug::main_account(rows)? == Some(account.id),
             is_open: account.is_open(),

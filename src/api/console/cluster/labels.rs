@@ -63,9 +63,14 @@ pub(super) fn summary(overview: &Overview) -> Summary {
     Summary { class, title, text }
 }
 
+/// The number of voters that respond.
+pub(super) fn online_voters(overview: &Overview) -> u64 {
+    overview.members.iter().map(|member| u64::from(member.is_voter && member.report.is_ok())).sum()
+}
+
 /// How many voters respond, and how many must.
 pub(super) fn quorum(overview: &Overview) -> String {
-    let online = overview.members.iter().filter(|member| member.is_voter && member.report.is_ok()).count();
+    let online = online_voters(overview);
     let kind = if online == 1 { "voter" } else { "voters" };
     format!("{online} {kind} online, {} needed", voters(overview) / 2 + 1)
 }

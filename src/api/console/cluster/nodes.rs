@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use askama::Template;
 
-use super::labels::{Fact, Need, Summary, class, facts, needs, quorum, summary, with_another};
+use super::labels::{
+    Fact, Need, Summary, class, facts, needs, online_voters, quorum, summary, voters, with_another,
+};
 use super::{Operator, Tabs, tabs};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::numbers::grouped;
@@ -113,6 +115,9 @@ pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
         overview.tolerance = None;
         overview.members.iter_mut().for_each(|member| member.is_leader = false);
     }
+    // The leader counts a silent voter as healthy for two election timeouts, but the page already shows it as offline.
+    let spare = online_voters(&overview).saturating_sub(voters(&overview) / 2 + 1);
+    overview.tolerance = overview.tolerance.map(|tolerance| tolerance.min(spare));
     let as_of = overview.tolerance.is_none().then(|| {
         let exact = reply::time(overview.at);
         let time: String = exact.chars().skip(11).take(8).collect();
