@@ -103,7 +103,7 @@ struct Site {
     issuers: String,
     own: String,
     nodes: Vec<SocketAddr>,
-    /// `None` if the cluster sends its mails to another server.
+    /// `None` if the cluster sends its emails to another server.
     inbox: Option<Arc<Inbox>>,
     visitors: Mutex<BTreeMap<String, Visitor>>,
 }
@@ -111,9 +111,29 @@ struct Site {
 #[derive(Clone, Default)]
 struct Visitor {
     verifier: String,
-    claims: Vec<(String, String)>,
+    /// Empty until the user has signed in.
     id_token: String,
+    /// The claims of the ID token.
+    claims: Vec<(String, String)>,
+    userinfo: Vec<(String, String)>,
 }
+
+impl Visitor {
+    fn name(&self) -> &str {
+        let claim = |wanted: &str| self.userinfo.iter().find(|(claim, _)| claim == wanted);
+        let found = ["name", "preferred_username", "email", "sub"].into_iter().find_map(claim);
+        found.map_or("", |(_, value)| value.as_str())
+    }
+}
+
+/// The console's style sheet, and a rule for the frame that shows an email.
+const STYLE: &str = concat!(
+    include_str!("../../api/ui/base.css"),
+    include_str!("../../api/console/pages/ui.css"),
+    "iframe { display: block; width: 100%; height: 640px; border: 0; border-top: 1px solid var(--border) }"
+);
+/// The end of a page, with the icons.
+const END: &str = concat!("<div hidden>", include_str!("../../api/ui/icons.svg"), "</div></body>");
 
 /// More visitors than a development cluster has. Beyond this number, all of them must sign in again.
 const MAX_VISITORS: usize = 1_000;
@@ -122,10 +142,9 @@ const MAX_VISITORS: usize = 1_000;
 #[template(path = "application.html", config = "dev/pages/askama.toml")]
 struct Page<'p> {
     error: Option<&'p str>,
-    name: &'p str,
-    claims: &'p [(String, String)],
-    settings: &'p [(&'static str, String)],
-    has_mails: bool,
+    visitor: Visitor,
+    settings: Vec<(&'static str, String)>,
+    has_inbox: bool,
 }
 
 #[derive(Template)]
@@ -176,19 +195,16 @@ impl Site {
         }
         let visitor = visitor(headers);
         match path {
-            "/" => self.show(visitor.and_then(|id| self.visitors().get(&id).cloned())),
+            "/" => self.show(visitor.and_then(|id| self.visitors().get(&id).cloned()), None),
             "/ui.css" => {
-                let mut response = Response::new(include_str!("../../api/openid/pages/ui.css").into());
+                let mut response = Response::new(STYLE.into());
                 response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/css"));
                 response
             }
             "/sign-in" => self.sign_in(),
             "/callback" => match self.callback(query, visitor).await {
                 Ok(id) => with_cookie(redirect("/"), &id),
-                Err(error) => page(
-                    StatusCode::BAD_REQUEST,
-                    &Page { error: Some(&error), name: "", claims: &[], settings: &[], has_mails: false },
-                ),
+                Err(error) => self.show(None, Some(&error)),
             },
             "/sign-out" => {
                 let known = visitor.and_then(|id| self.visitors().remove(&id)).unwrap_or_default();
@@ -201,7 +217,7 @@ impl Site {
         }
     }
 
-    /// Returns the list of mails, or one of them.
+    /// Returns the list of emails, or one of them.
     fn mails(&self, path: &str) -> Option<Response> {
         let (inbox, rest) = (self.inbox.as_ref()?, path.strip_prefix("/mails")?);
         if rest.is_empty() {
@@ -219,14 +235,15 @@ impl Site {
         format!("{}/oidc/{}", self.issuers, self.application.account)
     }
 
-    fn show(&self, visitor: Option<Visitor>) -> Response {
-        let claims = visitor.map(|visitor| visitor.claims).unwrap_or_default();
-        let of =
-            |wanted: &str| claims.iter().find(|(claim, _)| claim == wanted).map(|(_, value)| value.as_str());
-        let name = of("name").or(of("sub")).unwrap_or_default();
-        let settings = self.application.settings(&self.issuers);
-        let has_mails = self.inbox.is_some();
-        page(StatusCode::OK, &Page { error: None, name, claims: &claims, settings: &settings, has_mails })
+    fn show(&self, visitor: Option<Visitor>, error: Option<&str>) -> Response {
+        let values = self.application.settings(&self.issuers).map(|(_, value)| value);
+        let settings =
+            ["Issuer", "Client ID", "Client secret", "Redirect URI"].into_iter().zip(values).collect();
+        let status = if error.is_some() { StatusCode::BAD_REQUEST } else { StatusCode::OK };
+        page(
+            status,
+            &Page { error, visitor: visitor.unwrap_or_default(), settings, has_inbox: self.inbox.is_some() },
+        )
     }
 
     /// Redirects the browser to the cluster, with the state that it must return.
@@ -268,8 +285,8 @@ impl Site {
             return Err(format!("{}: {}", of("error"), of("error_description")));
         }
         let state = visitor.filter(|state| state == of("state"));
-        let state = state.ok_or("The answer belongs to no sign-in that began in this browser.")?;
-        let known = self.visitors().get(&state).cloned().ok_or("This sign-in took too long.")?;
+        let state = state.ok_or("This sign-in did not begin in this browser.")?;
+        let known = self.visitors().get(&state).cloned().ok_or("This sign-in has expired.")?;
         let back = format!("{}/callback", self.own);
         let form = encode(&[
             ("grant_type", "authorization_code"),
@@ -288,12 +305,11 @@ impl Site {
             .and_then(|answer| good(&answer))
             .map_err(failed)?;
         let token = Secret::new(text(&tokens, "access_token"));
-        let told = ask_as(node(2)?, "GET", &format!("{path}/userinfo"), Some(&token), None).await;
-        let told = told.and_then(|answer| good(&answer)).map_err(failed)?;
-        let shown = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        let claims = told.as_object().into_iter().flatten();
-        let claims = claims.map(|(claim, value)| (claim.clone(), shown(value))).collect();
-        let visitor = Visitor { verifier: String::new(), claims, id_token: text(&tokens, "id_token") };
+        let userinfo = ask_as(node(2)?, "GET", &format!("{path}/userinfo"), Some(&token), None).await;
+        let userinfo = members(&userinfo.and_then(|response| good(&response)).map_err(failed)?);
+        let id_token = text(&tokens, "id_token");
+        let claims = members(&payload(&id_token).ok_or("The token response has no valid ID token.")?);
+        let visitor = Visitor { verifier: String::new(), id_token, claims, userinfo };
         // The state was in URLs, so it is no longer a secret.
         let id = random_password().map_err(|error| error.to_string())?.expose().clone();
         let mut visitors = self.visitors();
@@ -301,6 +317,17 @@ impl Site {
         visitors.insert(id.clone(), visitor);
         Ok(id)
     }
+}
+
+/// The claims of an ID token. It came straight from the token endpoint of a local node, so the demo does not verify it.
+fn payload(id_token: &str) -> Option<Value> {
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(id_token.split('.').nth(1)?).ok()?).ok()
+}
+
+/// The members of a JSON object, as text.
+fn members(object: &Value) -> Vec<(String, String)> {
+    let shown = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    object.as_object().into_iter().flatten().map(|(name, value)| (name.clone(), shown(value))).collect()
 }
 
 fn visitor(headers: &HeaderMap) -> Option<String> {
@@ -317,7 +344,7 @@ fn with_cookie(mut response: Response, id: &str) -> Response {
 }
 
 fn page(status: StatusCode, page: &impl Template) -> Response {
-    let mut response = Response::new(page.render().unwrap_or_default().into());
+    let mut response = Response::new(page.render().unwrap_or_default().replace("</body>", END).into());
     *response.status_mut() = status;
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));

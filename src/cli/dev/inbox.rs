@@ -1,4 +1,4 @@
-//! A mail server for the development cluster. It stores the cluster's mails, so that no mail leaves this machine.
+//! An SMTP server for the development cluster. It stores the cluster's emails, so that no email leaves this machine.
 //!
 //! # Why an unknown command ends the connection
 //! A page of any site can make a browser connect to this port. The browser first sends an HTTP request line. If the
@@ -25,28 +25,28 @@ use crate::ask::ask_as;
 use crate::auth::kek::Kek;
 use crate::config::Config;
 
-/// The mails from the cluster, in a folder.
+/// The emails from the cluster, in a directory.
 pub(super) struct Inbox {
     folder: PathBuf,
-    /// The number of the newest mail.
+    /// The number of the newest email.
     newest: Mutex<u64>,
 }
 
-/// The number of mails that are kept.
+/// The number of emails that are kept.
 const KEPT: u64 = 100;
-/// Maximum size of a mail and of a line. The cluster's mails are much smaller.
+/// Maximum size of an email and of a line. The cluster's emails are much smaller.
 const MAX_BYTES: usize = 1024 * 1024;
 const MAX_CONNECTIONS: usize = 20;
 /// Timeout for the next line (RFC 5321, section 4.5.3.2.7).
 const LINE_TIMEOUT: Duration = Duration::from_mins(5);
-/// The sender of a development cluster's mails. It distinguishes this mail server setting from that of an operator.
+/// The sender of a development cluster's emails. It distinguishes this SMTP server setting from that of an operator.
 const SENDER: &str = "Conclave <mails@dev.conclave.internal>";
-/// How long an upgraded cluster may take to accept the mail server setting.
+/// How long an upgraded cluster may take to accept the SMTP server setting.
 const SET_TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(500);
 
 impl Inbox {
-    /// Receives the mails of the cluster from now on, as long as this process runs.
+    /// Receives the emails of the cluster from now on, as long as this process runs.
     ///
     /// # Errors
     /// When an operator has set another server; the error names it.
@@ -69,7 +69,7 @@ impl Inbox {
         self.folder.join(format!("{number}.eml"))
     }
 
-    /// Stores a mail, and removes the oldest one.
+    /// Stores an email, and removes the oldest one.
     fn keep(&self, mail: &[u8]) -> io::Result<()> {
         let mut newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
         fs::write(self.path(*newest + 1), mail)?;
@@ -81,14 +81,14 @@ impl Inbox {
         Ok(())
     }
 
-    /// Returns the mails with their numbers, newest first.
+    /// Returns the emails with their numbers, newest first.
     pub(super) fn list(&self) -> Vec<(u64, ParsedMail)> {
         let newest = *self.newest.lock().unwrap_or_else(PoisonError::into_inner);
         let kept = (1..=newest).rev().take_while(|number| number + KEPT > newest);
         kept.filter_map(|number| Some((number, self.find(number)?))).collect()
     }
 
-    /// Returns the mail with this number.
+    /// Returns the email with this number.
     pub(super) fn find(&self, number: u64) -> Option<ParsedMail> {
         Some(ParsedMail::read(&fs::read(self.path(number)).ok()?))
     }
@@ -121,12 +121,12 @@ impl Inbox {
                 "EHLO" => "250-localhost\r\n250-8BITMIME\r\n250 SMTPUTF8\r\n",
                 "HELO" | "MAIL" | "RCPT" | "RSET" | "NOOP" => "250 ok\r\n",
                 "DATA" => {
-                    stream.write_all(b"354 go on\r\n").await?;
+                    stream.write_all(b"354 continue\r\n").await?;
                     self.keep(&next_mail(&mut stream).await?)?;
                     "250 kept\r\n"
                 }
                 "QUIT" => return stream.write_all(b"221 bye\r\n").await,
-                _ => return stream.write_all(b"500 this is a mail server\r\n").await,
+                _ => return stream.write_all(b"500 this is an SMTP server\r\n").await,
             };
             stream.write_all(reply.as_bytes()).await?;
         }
@@ -141,7 +141,7 @@ async fn next_line(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Vec<u
     if line.ends_with(b"\n") { Ok(line) } else { Err(io::ErrorKind::UnexpectedEof.into()) }
 }
 
-/// Reads the mail after `DATA`, up to a line with one dot.
+/// Reads the email after `DATA`, up to a line with one dot.
 async fn next_mail(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Vec<u8>> {
     let mut mail = Vec::new();
     while mail.len() <= MAX_BYTES {
@@ -155,7 +155,7 @@ async fn next_mail(stream: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Vec<u
     Err(io::ErrorKind::FileTooLarge.into())
 }
 
-/// Sets this server as the cluster's mail server, unless an operator has set another one.
+/// Sets this server as the cluster's SMTP server, unless an operator has set another one.
 async fn send_here(config: &Config, url: &str) -> io::Result<()> {
     const PATH: &str = "/v1/cluster/mail";
     let token = Kek::read_file(&config.key_file).map_err(io::Error::other)?.operator_token();
@@ -185,7 +185,7 @@ mod tests {
 
     use super::*;
 
-    /// Returns the answers to a client that sends all of this at once and then waits.
+    /// Returns the responses to a client that sends all of this at once and then waits.
     async fn answers(inbox: &Inbox, said: &[u8]) -> String {
         let (mut other, own) = duplex(2 * MAX_BYTES);
         other.write_all(said).await.unwrap();

@@ -114,6 +114,10 @@ async fn the_demo_application_signs_its_users_in() {
     let signed_in = dev.site.get(0, &back).header("cookie", cookie(&begun)).await.is(303);
     let page = text(&dev.site.get(0, "/").header("cookie", cookie(&signed_in)).await.is(200));
     assert!(page.contains("You are signed in") && page.contains(ROOT), "{page}");
+    assert!(
+        page.contains("<code>aud</code></dt><dd><code>demo</code>"),
+        "the claims of the ID token: {page}"
+    );
 
     // The way into the console.
     let link = dev.said(&format!("{cluster}/console/"));
@@ -129,7 +133,7 @@ async fn whoever_forgets_the_password_of_the_first_start_finds_the_mail_on_a_pag
     let dev = Dev::start(folder.path(), port);
     assert!(dev.greeting.contains(&format!("http://localhost:{}/mails", port + 20)), "{}", dev.greeting);
     let account = dev.said("account").to_owned();
-    assert!(text(&dev.site.get(0, "/mails").await.is(200)).contains("No mail was sent yet"));
+    assert!(text(&dev.site.get(0, "/mails").await.is(200)).contains("No emails yet"));
     assert!(dev.forget(&account, 1).await.contains("href=\"/mails/1\""));
 
     let mail = text(&dev.site.get(0, "/mails/1").await.is(200));
