@@ -50,7 +50,8 @@ def walk(visitor: Visitor, of: str = "/") -> list[str]:
     visitor.open("/")
     # The brand leads to the start page, which the navigation has too.
     links = visitor.links("nav.side a[href^='/console/']:not(.brand)")
-    links.append(f"{visitor.cluster.base}/me/{visitor.account}")
+    visitor.open(f"/me/{visitor.account}")
+    links += visitor.links(".topbar nav a")
     sections = [link for link in links if of in link]
     expect(bool(sections), f"{visitor.login} sees nothing of {of}")
     seen: set[str] = set()
@@ -76,7 +77,7 @@ def refused(visitor: Visitor, sections: list[str]) -> None:
     """Somebody without rights has no way to the pages of administrators, and gets nothing by their addresses."""
     visitor.open("/")
     expect("/me/" in visitor.page.url, f"somebody without rights begins at {visitor.page.url}")
-    own = visitor.links("nav.side a")
+    own = visitor.links("a")
     for address in sections:
         if "/console/" in address:
             status = visitor.open(address)
@@ -210,8 +211,9 @@ def add_authenticator(visitor: Visitor) -> None:
 
 def sign_out_elsewhere(visitor: Visitor) -> None:
     """Own account: sign another device out."""
-    visitor.press(re.compile("^Sign out .+"), within="main td")
-    visitor.is_told("The session has ended")
+    visitor.press("Sessions", "link", "nav.tabs")
+    visitor.press(re.compile("^Sign out: .+"), within="main")
+    visitor.is_told("Signed out")
 
 
 def open_user(visitor: Visitor) -> None:

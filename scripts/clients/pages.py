@@ -6,6 +6,7 @@ the camera that reads the QR code.
 """
 
 import base64
+import gzip
 import hashlib
 import hmac
 import json
@@ -39,7 +40,7 @@ WEB_URI = "https://reports.example.com/callback"
 
 DESK: ViewportSize = {"width": 1280, "height": 844}
 PHONE: ViewportSize = {"width": 390, "height": 844}
-# With style sheet and script.
+# With style sheet and script, which travel compressed.
 MAX_BYTES = 30_000
 FILES = re.compile(r'(?:href|src)="/oidc/([a-z.]+)\?')
 AXE = files("axe_playwright_python").joinpath("axe.min.js").read_text(encoding="utf-8")
@@ -163,7 +164,8 @@ class Visitor:
         faults = list(self._complaints)
         content = self.page.content()
         linked = [HERE / "src/api/openid/pages" / file for file in FILES.findall(content)]
-        length = len(content.encode()) + sum(file.stat().st_size for file in linked)
+        linked.append(HERE / "src/api/ui/base.css")
+        length = len(content.encode()) + sum(len(gzip.compress(file.read_bytes())) for file in linked)
         if length > MAX_BYTES:
             faults.append(f"{length} bytes")
         self.page.evaluate(AXE)
@@ -200,6 +202,8 @@ def sign_in(visitor: Visitor, client: str) -> None:
             # The button between them is there with scripts only.
             page.keyboard.press("Space")
             expect(page.get_attribute("#password", "type") == "text", "the password is not shown")
+            page.keyboard.press("Tab")
+        if not name and page.get_by_role("link", name="Forgot your password?").count():
             page.keyboard.press("Tab")
         focus = page.evaluate(FOCUS)
         expect(focus[0] == name and focus[1] != "none", f"{focus} has the focus instead of {name!r}, or does not show it")
@@ -384,9 +388,9 @@ def refusals(visitor: Visitor, client: str) -> None:
     visitor.authorize("unknown")
     visitor.look("unknown-client", "This application is not registered here")
     visitor.authorize(client, redirect_uri="")
-    visitor.look("no-redirect-uri", "The application did not say where to go on")
+    visitor.look("no-redirect-uri", "The application did not say where to continue")
     visitor.authorize(client, redirect_uri=f"{WEB_URI}/of/another/application?with=parameters")
-    visitor.look("unknown-redirect-uri", "Orders wants to send you to an address that is not registered")
+    visitor.look("unknown-redirect-uri", "Orders wants to send you to a URL that is not registered")
     visitor.open("consent", r="of-somebody-else")
     visitor.look("not-your-page", "This page cannot be used here")
     visitor.page.goto(f"http://127.0.0.1:{visitor.application.port}/?{visitor.cluster.issuer}/sign-in")

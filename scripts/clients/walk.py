@@ -43,7 +43,8 @@ MAX_STEPS = 30
 FORM = """button => [button.getAttribute('formaction') ?? button.form.getAttribute('action') ?? '',
     new URLSearchParams(new FormData(button.form, button)).toString()]"""
 PAGE = """() => ({
-    title: document.querySelector('h1')?.textContent ?? '',
+    title: document.querySelector('.portal h1')?.textContent.startsWith('Welcome')
+        ? 'My account' : document.querySelector('h1')?.textContent ?? '',
     fields: [...document.querySelectorAll('main input:not([type=hidden], [readonly])')].map(input => input.name),
     key: document.querySelector('code.key')?.textContent.replaceAll(' ', '') ?? '',
     status: performance.getEntriesByType('navigation')[0].responseStatus,
@@ -306,7 +307,7 @@ class Walk:
         elif title.startswith("Check your") and (not self.has_read_email or self.password == PASSWORD):
             return None
         elif self.flow is Flow.ADDRESS and "email" in fields and not self.at_application:
-            return page.get_by_role("link", name="Back to")
+            return page.get_by_role("link", name="My account")
         expect(main.count() == 1, "a page without a way on")
         return main
 
@@ -390,7 +391,8 @@ def back_shows_nothing_after_a_sign_out(playwright: Playwright, cluster: Cluster
     page.fill("#login", "leaver")
     page.fill("#password", PASSWORD)
     page.click("main .primary")
-    page.locator("main").get_by_role("button", name="Sign out").click()
+    page.click("[popovertarget=me]")
+    page.get_by_role("button", name="Sign out").click()
     page.get_by_role("heading", name="You are signed out").wait_for()
     page.evaluate("setTimeout(() => history.back())")
     page.wait_for_url("**/sign-in?*", timeout=20_000)

@@ -93,7 +93,7 @@ impl Api {
             )
             .with(Surface::new("/device", well_known).render(openid::render).shared(openid::is_shared))
             .with(Surface::new("/console", console.clone()).render(console::render).shared(|_| false))
-            .with(Surface::new("/me", console.clone()).render(console::render).shared(|_| false))
+            .with(Surface::new("/me", console.clone()).render(console::render_me).shared(|_| false))
             .with(Surface::new("/", console.clone()).render(console::render).shared(|_| false))
             .with(Surface::new("/setup", console).render(console::render).shared(|_| false)))
     }

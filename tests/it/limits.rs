@@ -266,7 +266,7 @@ async fn pages_of_the_console_are_limited_by_session_and_their_files_are_not() {
     assert_eq!((number(&limited, "x-ratelimit-limit"), number(&limited, "x-ratelimit-remaining")), (10, 0));
     assert!((1..=3600).contains(&number(&limited, "retry-after")));
     let page = String::from_utf8_lossy(&limited.body);
-    assert!(page.contains("<h1>Wait a moment</h1>") && page.contains("Too many requests"), "{page}");
+    assert!(page.contains("<h1>Nothing was done</h1>") && page.contains("Too many requests"), "{page}");
     let style = page.split('"').find(|text| text.starts_with("/console/assets/")).unwrap();
     cluster.get(0, style).await.is(200);
     // What was typed is sent again by a button.
@@ -283,9 +283,10 @@ async fn a_user_has_two_exports_or_checks_at_a_time() {
     let mut ada = at_the_console(&cluster, &account).await;
     let (reads, user) = (&cluster.nodes[0].app().long_reads, Principal::User(account.root.parse().unwrap()));
     let running = [reads.begin(user).unwrap(), reads.begin(user).unwrap()];
-    for path in ["/audit/export", "/audit/verify", "/users.csv", "/me/export"] {
+    for path in ["/audit/export", "/audit/verify", "/users.csv"] {
         ada.get(path).await.answers(429, "Wait until one has ended");
     }
+    ada.get("/me/export").await.answers(429, "Too many requests");
     let disable = [("all", "true"), ("do", "disable")];
     ada.post("/bulk", &disable).await.answers(429, "name=\"do\" value=\"disable\"");
     ada.get("/audit").await.says("Audit log");

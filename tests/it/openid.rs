@@ -333,6 +333,10 @@ async fn the_pages_look_as_the_account_says() {
         page.contains("Acme &#60;Ltd&#62;") && page.contains("href=\"https://acme.test/help\"")
     });
     let page = page.await;
+    assert!(
+        page.contains("<h1>Sign in to Acme &#60;Ltd&#62;</h1>") && page.contains("to continue to <b>"),
+        "{page}"
+    );
     assert_eq!(page.matches("rel=\"stylesheet\"").count(), 1, "{page}");
     for (start, content_type, text) in
         [("brand.css?", "text/css; charset=utf-8", &b":root{--accent:#"[..]), ("logo?", "image/png", PNG)]

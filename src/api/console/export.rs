@@ -29,10 +29,7 @@ use crate::http::problem::Problem;
 use crate::http::stream;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![
-        page!(GET "/me/{account}/export", signed_in => export),
-        page!(GET "/console/{account}/users/{user}/export", by_handler => export),
-    ]
+    vec![page!(GET "/console/{account}/users/{user}/export", by_handler => export)]
 }
 
 /// The start of the file. The records follow.
@@ -70,7 +67,7 @@ pub(super) fn must_see(caller: &Caller, rows: &View, user: UserId) -> Result<(),
 }
 
 /// Without a user in the path, exports the signed-in user.
-async fn export(page: &Page<'_>) -> Answer {
+pub(super) async fn export(page: &Page<'_>) -> Answer {
     let (caller, rows) = (page.caller, page.view);
     let own = caller.principal();
     let named = Some(page.call.parameter("user")).filter(|id| !id.is_empty());

@@ -7,7 +7,6 @@ use warp::http::header::{HeaderValue, RETRY_AFTER};
 use warp::reply::Response;
 
 use super::assets;
-use super::audit::labels;
 use super::navigation::{CLUSTER, Navigation};
 pub(super) use super::navigation::{Section, home};
 use super::page::Page;
@@ -27,8 +26,6 @@ pub(super) struct Frame {
     pub(super) site: String,
     pub(super) account: AccountId,
     pub(super) navigation: Navigation,
-    /// Whether it is one of the user's own pages.
-    pub(super) is_own: bool,
     pub(super) notice: Option<Notice>,
     /// What anybody can do, for `sign_up_warning.html`.
     pub(super) exposure: Option<String>,
@@ -88,7 +85,6 @@ impl Frame {
             site: navigation.site.clone(),
             account,
             navigation,
-            is_own: section == Section::Me,
             notice: notice(page),
             exposure: super::cluster::exposure(page, section)?,
             once: page.app.draw_id(&page.call.request_once())?.to_string(),
@@ -129,15 +125,13 @@ pub(super) fn set_notice(
     set_cookie(response, issuer, NOTICE, &encode(&pairs), Some(60))
 }
 
-/// Makes the next page show that the password was changed. Users change it on a page of the OpenID Provider.
-pub(in crate::api) fn say_password_changed(
-    response: &mut Response,
-    issuer: &IssuerUrls,
-) -> Result<(), Problem> {
-    set_notice(response, issuer, labels::done("user.set-password"), None)
+/// Sets the notice for a change that the user has made on a hosted page.
+pub(in crate::api) fn say(response: &mut Response, issuer: &IssuerUrls, text: &str) -> Result<(), Problem> {
+    set_notice(response, issuer, text, None)
 }
 
-fn notice(page: &Page<'_>) -> Option<Notice> {
+/// The notice that the previous response has set.
+pub(super) fn notice(page: &Page<'_>) -> Option<Notice> {
     let pairs = all_pairs(cookie(page.call, &cookie_name(is_secure(page.issuer), NOTICE))?);
     let mut notice = Notice::default();
     for (name, value) in pairs {
@@ -220,13 +214,12 @@ fn page_about(path: &str) -> String {
             None => path.to_owned(),
         },
         ["", "console", account, list, id, ..] => format!("/console/{account}/{list}/{id}"),
-        ["", "me", account, ..] => format!("/me/{account}"),
         _ => "/".to_owned(),
     }
 }
 
 /// A field of a form, in the format of [`FIELDS`].
-fn pair(field: &Value) -> Option<(&str, &str)> {
+pub(super) fn pair(field: &Value) -> Option<(&str, &str)> {
     Some((field.get(0)?.as_str()?, field.get(1)?.as_str()?))
 }
 
@@ -254,7 +247,6 @@ mod tests {
             ("/console/1/mail/texts/invitation/en", "/console/1/mail"),
             ("/console/1/audit", "/console/1/audit"),
             ("/console/cluster/members/2/remove", "/console/cluster"),
-            ("/me/1/end-others", "/me/1"),
             ("//evil.example/me", "/"),
         ] {
             for problem in [&unknown, &stale] {

@@ -21,9 +21,9 @@ mod forms;
 mod frame;
 mod groups;
 mod invitations;
-mod leaving;
 mod listed;
 mod mail;
+mod me;
 mod members;
 mod navigation;
 mod numbers;
@@ -49,7 +49,8 @@ use warp::reply::Response;
 use super::{LimitClass, Route, in_class};
 use crate::http::problem::{Asked, Problem};
 pub(super) use branding::as_form;
-pub(super) use frame::say_password_changed;
+pub(super) use frame::say;
+pub use me::error::render as render_me;
 
 /// All routes of the console.
 pub fn routes() -> Vec<Route> {
@@ -75,9 +76,8 @@ pub fn routes() -> Vec<Route> {
         branding::routes(),
         settings::routes(),
         cluster::routes(),
-        user::own::routes(),
+        me::routes(),
         export::routes(),
-        leaving::routes(),
         statistics::routes(),
     ];
     // `signed_in` applies the rate limit for pages, because it knows the session.

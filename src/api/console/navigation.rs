@@ -31,7 +31,7 @@ pub(super) enum Section {
     Settings,
     /// The nodes and accounts, for operators.
     Cluster,
-    /// The user's own pages.
+    /// A page for every user, outside the sections.
     Me,
 }
 
@@ -117,15 +117,6 @@ const GROUPS: [(&str, &[Link]); 4] = [
 impl Navigation {
     pub(super) fn new(page: &Page<'_>, current: Section) -> Result<Self, Problem> {
         let (view, account, principal) = (page.view, page.account, page.caller.principal());
-        let mut elsewhere = Vec::new();
-        for caller in all_here(page.api, page.call, view, is_secure(page.issuer))? {
-            if caller.account() != account {
-                let brand = settings::brand(view, caller.account())?;
-                let site =
-                    brand.map_or_else(|| caller.account().to_string(), |(brand, _)| brand.name.to_string());
-                elsewhere.push((home(view, &caller)?, format!("{}, {site}", caller.name())));
-            }
-        }
         let brand = settings::brand(view, account)?;
         let (user_id, user_name) = id_and_name(view, page.caller)?;
         Ok(Self {
@@ -143,7 +134,7 @@ impl Navigation {
             user_name,
             login: page.caller.name().to_owned(),
             home: home(view, page.caller)?,
-            elsewhere,
+            elsewhere: elsewhere(page)?,
         })
     }
 
@@ -158,6 +149,20 @@ impl Navigation {
         use Section::{Applications, Audit, Groups, Roles, Services, Users};
         [Users, Groups, Roles, Applications, Services, Audit].into_iter().any(|section| self.has(section))
     }
+}
+
+/// Users who are signed in to other accounts in this browser: the start page of each, and a label.
+pub(super) fn elsewhere(page: &Page<'_>) -> Result<Vec<(String, String)>, Problem> {
+    let mut elsewhere = Vec::new();
+    for caller in all_here(page.api, page.call, page.view, is_secure(page.issuer))? {
+        if caller.account() != page.account {
+            let brand = settings::brand(page.view, caller.account())?;
+            let site =
+                brand.map_or_else(|| caller.account().to_string(), |(brand, _)| brand.name.to_string());
+            elsewhere.push((home(page.view, &caller)?, format!("{}, {site}", caller.name())));
+        }
+    }
+    Ok(elsewhere)
 }
 
 /// The start page of a user: the console, or the user's own pages if the user may not see anything else.

@@ -237,7 +237,8 @@ fn sign_in_first(
     };
     let is_form = call.route.starts_with("POST ");
     // The response itself contains the form to send again, so the sign-in in the new tab only needs a page to end on.
-    let back = if is_form { format!("/console/{account}/signed-in") } else { here };
+    let area = if here.starts_with("/me/") { "me" } else { "console" };
+    let back = if is_form { format!("/{area}/{account}/signed-in") } else { here };
     let sign_in = with_query(&format!("{}/sign-in", issuer.endpoints), &[("page", "console"), ("to", &back)]);
     let problem = Problem::new(StatusCode::UNAUTHORIZED, SIGN_IN_FIRST, why).with(SIGN_IN, sign_in);
     keep_form(call, problem, is_rejected)

@@ -199,11 +199,6 @@ impl<'p> About<'p> {
         self.page.caller.principal() == self.principal()
     }
 
-    /// The section of the console to which the page belongs.
-    fn section(&self) -> Section {
-        if self.path.starts_with("/me/") { Section::Me } else { Section::Users }
-    }
-
     /// A permit to read more data of the user. Users may read all their own data.
     fn permit_for<R: Reading>(&self) -> Result<Option<Permit<R>>, Problem> {
         if !self.is_own() {

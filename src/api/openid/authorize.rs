@@ -5,21 +5,19 @@ use warp::http::StatusCode;
 use warp::reply::Response;
 
 use super::pages::Consent;
-use super::redirect;
 use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit, host_of};
 use super::way_back::Application;
+use super::{redirect, rights};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused, SCOPES};
 use crate::domain::audit::Observation;
-use crate::domain::openid::client::{self, ClientId, GroupsClaim};
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::openid::session::OFFLINE_ACCESS;
-use crate::domain::{Actor, Label, Principal, user};
+use crate::domain::{Actor, Principal, user};
 use crate::http::problem::Problem;
 use crate::http::query::{decode, encode};
 
@@ -346,7 +344,14 @@ fn consent_page(
         code: None,
         about: &[fill(t.allow_back_to, &[("host", host_of(&authorization.to.uri))])],
         warnings: &warnings,
-        rights: &rights(visit, &client.row.id, &authorization.scopes, &authorization.resources),
+        rights: &rights::of(
+            t,
+            &visit.view,
+            visit.account,
+            &client.row.id,
+            &authorization.scopes,
+            &authorization.resources,
+        ),
         action: "consent",
         hidden: &hidden,
         error: refusal.map(|refusal| refusal.text.as_str()),
@@ -362,40 +367,6 @@ pub(super) fn signed_in_as(visit: &Visit<'_>, browser: &Browser) -> Result<Strin
     let found = user::find(&visit.view, visit.account, id)?;
     let login = found.map(|user| user.value.login()).unwrap_or_default();
     Ok(fill(visit.texts.signed_in_as, &[("user", &login)]))
-}
-
-/// What scopes and resources mean to the user.
-pub(super) fn rights(
-    visit: &Visit<'_>,
-    client: &ClientId,
-    scopes: &[Label],
-    resources: &[Label],
-) -> Vec<String> {
-    let t = visit.texts;
-    let stored = client::find(&visit.view, visit.account, client).ok().flatten();
-    let sees_groups = stored.is_some_and(|row| row.value.groups_claim == GroupsClaim::Groups);
-    let mut rights: Vec<String> = Vec::new();
-    for scope in scopes {
-        let right = match scope.as_str() {
-            "openid" => t.know_you.to_owned(),
-            "profile" => t.see_name.to_owned(),
-            "email" => t.see_email.to_owned(),
-            "roles" | "groups" => t.see_roles.to_owned(),
-            OFFLINE_ACCESS => continue,
-            other => fill(t.have_permission, &[("scope", other)]),
-        };
-        if !rights.contains(&right) {
-            rights.push(right);
-        }
-        if sees_groups && scope.as_str() == "groups" {
-            rights.push(t.see_groups.to_owned());
-        }
-    }
-    rights.extend(resources.iter().map(|resource| fill(t.act_at, &[("resource", resource.as_str())])));
-    if scopes.iter().any(|scope| scope.as_str() == OFFLINE_ACCESS) {
-        rights.push(t.go_on.to_owned());
-    }
-    rights
 }
 
 #[derive(Deserialize)]

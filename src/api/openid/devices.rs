@@ -3,12 +3,12 @@
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::authorize::{rights, signed_in_as};
+use super::authorize::signed_in_as;
 use super::pages::{Consent, Device};
-use super::root;
 use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
+use super::{rights, root};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::Failure;
@@ -98,7 +98,7 @@ fn question_page(
         code: Some(&shown_code(typed)),
         about: &[],
         warnings: &warnings,
-        rights: &rights(visit, &device.client, &device.scopes, &device.resources),
+        rights: &rights::of(t, &visit.view, visit.account, &device.client, &device.scopes, &device.resources),
         action: "device",
         hidden: &[("user_code", typed.to_owned()), ("question", question)],
         error: refusal.map(|refusal| refusal.text.as_str()),

@@ -43,20 +43,20 @@ pub(super) async fn begin(visit: &Visit<'_>, pending: &PendingRequest, sign_in: 
     }
 }
 
-fn code_page(
+pub(super) fn code_page(
     visit: &Visit<'_>,
     status: StatusCode,
     pending: &PendingRequest,
     sign_in: PendingSignIn<'_>,
     error: Option<&str>,
 ) -> Answer {
-    let t = visit.texts;
+    let (t, hidden) = (visit.texts, brought_back(pending, sign_in, MAIL_CODE));
     let page = OneField {
-        frame: visit.frame(None)?,
+        frame: visit.frame(None)?.with_form("factor", hidden.clone()),
         title: t.check_mail,
         text: t.must_add_factor,
         action: "factor",
-        hidden: &brought_back(pending, sign_in, MAIL_CODE),
+        hidden: &hidden,
         field: "code",
         keyboard: "numeric",
         autocomplete: "one-time-code",
@@ -106,10 +106,14 @@ fn factor_page(
     let (back, (error, passkey_error)) = (pending.through(visit, "sign-in"), wrong);
     let may_add = allows(&visit.view, visit.account, Kind::Passkey)?;
     let passkeys = elsewhere(visit, back.clone()).filter(|_| may_add);
-    let has_script = passkeys.is_some();
+    let hidden = brought_back(pending, sign_in, NEW_FACTOR);
+    // In another language, the page shows the same key.
+    let key = totp
+        .into_iter()
+        .flat_map(|totp| [("key", totp.key.expose().clone()), ("uri", totp.uri.expose().clone())]);
     let page = FirstFactor {
-        frame: visit.frame(None)?,
-        hidden: &brought_back(pending, sign_in, NEW_FACTOR),
+        frame: visit.frame(None)?.with_form("factor", hidden.iter().cloned().chain(key).collect()),
+        hidden: &hidden,
         totp,
         label: factor_names::typed(visit).map(String::from).unwrap_or_default(),
         error,
@@ -117,8 +121,19 @@ fn factor_page(
         passkey_error,
         back,
     };
-    let shown = visit.show(status, &page)?;
-    Ok(if has_script { with_script(shown) } else { shown })
+    visit.show(status, &page).map(with_script)
+}
+
+/// Shows the page with the key that its form has sent back.
+pub(super) fn show_again(
+    visit: &Visit<'_>,
+    status: StatusCode,
+    pending: &PendingRequest,
+    sign_in: PendingSignIn<'_>,
+    wrong: (Option<&str>, Option<&str>),
+) -> Answer {
+    let totp: Option<TotpEnrolment> = visit.call.form_with_resources().ok().map(|(totp, _)| totp);
+    factor_page(visit, status, pending, sign_in, totp.as_ref(), wrong)
 }
 
 /// Shows the same page again, with the error for a passkey or a code.
@@ -129,10 +144,9 @@ pub(super) fn ask_again(
     is_passkey: bool,
     refusal: &Refusal,
 ) -> Answer {
-    let totp: Option<TotpEnrolment> = visit.call.form_with_resources().ok().map(|(totp, _)| totp);
     let error = Some(refusal.text.as_str());
     let wrong = if is_passkey { (None, error) } else { (error, None) };
-    refusal.shown_on(factor_page(visit, refusal.status, pending, sign_in, totp.as_ref(), wrong))
+    refusal.shown_on(show_again(visit, refusal.status, pending, sign_in, wrong))
 }
 
 /// Signs the user in with a passkey or security key that the browser has created, or with a code of the app.

@@ -101,9 +101,10 @@ fn factor_page(
     let has_security_key = has("security_key");
     let passkeys = passkeys::elsewhere(visit, back.clone()).filter(|_| has("passkey") || has_security_key);
     let has_passkeys = passkeys.is_some();
+    let hidden = brought_back(pending, sign_in, ways);
     let page = SecondFactor {
-        frame: visit.frame(None)?,
-        hidden: &brought_back(pending, sign_in, ways),
+        frame: visit.frame(None)?.with_form("factor", hidden.clone()),
+        hidden: &hidden,
         has_app: has("totp"),
         passkeys,
         use_passkey: if has_security_key { visit.texts.use_security_key } else { visit.texts.use_passkey },
@@ -148,6 +149,16 @@ pub(super) async fn prove_factor(api: &Api, call: &Call, account: &str) -> Answe
     let (login, keep_signed_in, is_change) = (login.unwrap_or_default(), keep.is_some(), change.is_some());
     let sign_in = PendingSignIn { flow: &flow, login: &login, keep_signed_in, is_change };
     let (ways, answer) = (ways.unwrap_or_default(), passkeys::answer(call)?);
+    // Another language is no attempt.
+    if visit.is_choosing_language() {
+        return match ways.as_str() {
+            enrolment::MAIL_CODE => enrolment::code_page(&visit, StatusCode::OK, &pending, sign_in, None),
+            enrolment::NEW_FACTOR => {
+                enrolment::show_again(&visit, StatusCode::OK, &pending, sign_in, (None, None))
+            }
+            ways => factor_page(&visit, StatusCode::OK, &pending, sign_in, ways, None),
+        };
+    }
     let method = match (&answer, &recovery_code) {
         (Some(_), _) => FactorMethod::Passkey,
         (None, Some(_)) => FactorMethod::RecoveryCode,

@@ -143,7 +143,22 @@ fn listed(t: &Texts, factor: &Factor) -> Option<ListedFactor> {
         FactorKind::Passkey(_) => format!("{}, {since}", t.passkey),
         FactorKind::Totp(_) | FactorKind::RecoveryCodes(_) => return None,
     };
-    Some(ListedFactor { id: factor.id.to_string(), label: factor.label.to_string(), about })
+    Some(ListedFactor {
+        id: factor.id.to_string(),
+        icon: icon_of(factor),
+        label: factor.label.to_string(),
+        about,
+    })
+}
+
+/// The icon of a factor in lists.
+pub(in crate::api) const fn icon_of(factor: &Factor) -> &'static str {
+    match factor.kind {
+        FactorKind::Passkey(Passkey { is_security_key: true, .. }) => "key",
+        FactorKind::Passkey(_) => "passkey",
+        FactorKind::Totp(_) => "phone",
+        FactorKind::RecoveryCodes(_) => "file",
+    }
 }
 
 /// The date of a timestamp, for lists.
@@ -268,7 +283,7 @@ fn new_page(
 ) -> Answer {
     let (frame, factor) = (visit.frame(None)?, id.to_string());
     let status = if error.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    visit.show_own(status, &NewAuthenticator { frame, factor, label, totp, error })
+    visit.show_own(status, &NewAuthenticator { frame, factor, label, totp, error }).map(with_script)
 }
 
 /// Accepts the first code of a new app.

@@ -1,16 +1,37 @@
-//! Stores the language of the pages as that of their user, so that emails use it too.
+//! Chooses the language of a page, and stores it as that of the user, so that emails use it too.
 
 use serde::Deserialize;
+use warp::http::header::ACCEPT_LANGUAGE;
 
-use super::texts::{choose, known};
-use super::visit::Visit;
+use super::texts::{Texts, choose, known};
+use super::visit::{LANGUAGE, Visit, cookie, cookie_name};
+use crate::api::call::Call;
 use crate::domain::openid::settings;
-use crate::domain::{Action, Label, Principal, level};
+use crate::domain::{AccountId, Action, Label, Principal, Read, level};
 use crate::http::problem::Problem;
 
 #[derive(Deserialize)]
 struct Choice {
     ui_locales: Option<String>,
+}
+
+/// The language of a page: the `requested` one, else the one that the user has chosen in this browser, the `stored` one of
+/// the email or the user, one that the browser prefers, or that of the account.
+pub(in crate::api) fn preferred(
+    call: &Call,
+    is_secure: bool,
+    rows: &dyn Read,
+    account: AccountId,
+    requested: Option<&str>,
+    stored: Option<&Label>,
+) -> &'static Texts {
+    let chosen = cookie(call, &cookie_name(is_secure, LANGUAGE));
+    let accepted = call.headers().get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
+    known(&[requested, chosen, stored.map(Label::as_str), accepted]).unwrap_or_else(|| {
+        // A damaged row is reported when the page is rendered.
+        let usual = settings::of(rows, account).ok().and_then(|settings| settings.language);
+        choose(&[usual.as_ref().map(Label::as_str)])
+    })
 }
 
 /// Stores the language that a signed-in user has chosen in the menu of a page.

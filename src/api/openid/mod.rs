@@ -11,22 +11,23 @@ mod enrolment;
 mod factor;
 mod factor_names;
 mod factors;
-mod language;
+pub(in crate::api) mod language;
 mod links;
 mod logout;
 mod mail_sign_in;
 mod metadata;
 mod own_pages;
-mod pages;
+pub(in crate::api) mod pages;
 mod passkeys;
 mod pending;
 mod protocol;
 mod registration;
 mod remembered;
 mod reset;
+pub(in crate::api) mod rights;
 mod sign_in;
 mod step_up;
-mod texts;
+pub(in crate::api) mod texts;
 mod token;
 pub(in crate::api) mod visit;
 pub(in crate::api) mod way_back;
@@ -39,6 +40,7 @@ use warp::reply::Response;
 
 use super::call::Call;
 use super::signed::account_id;
+use super::ui::encoding::Encoding;
 use super::{Answer, Api, LimitClass, Route, in_class, route};
 use crate::app::Failure;
 use crate::app::openid::IssuerUrls;
@@ -47,6 +49,7 @@ use crate::http::problem::{Asked, Problem};
 use crate::http::query::encode;
 use crate::replica::{Consistency, MAX_STALENESS};
 use conclave_cluster::state::View;
+pub(super) use factors::icon_of;
 pub(super) use passkeys::suggested_name;
 
 /// All routes below `/oidc`.
@@ -55,6 +58,7 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/oidc/ui.css", open => style),
         route!(GET "/oidc/ui.js", open => script),
         route!(GET "/oidc/{account}/brand.css", open => brand::style, account),
+        route!(GET "/oidc/{account}/colors.css", open => brand::colors, account),
         route!(GET "/oidc/{account}/logo", open => brand::logo, account),
         route!(GET "/oidc/{account}/.well-known/openid-configuration", open => metadata::discovery, account),
         route!(GET "/oidc/{account}/.well-known/oauth-authorization-server", open => metadata::discovery, account),
@@ -198,8 +202,10 @@ async fn root(api: &Api, call: &Call) -> Result<AccountId, Problem> {
     })
 }
 
+const CSS: &str = "text/css; charset=utf-8";
+
 async fn style(_: &Api, call: &Call) -> Answer {
-    Ok(own_file(call, pages::SHEET, "text/css; charset=utf-8"))
+    Ok(own_file(call, pages::SHEET.as_str(), CSS))
 }
 
 async fn script(_: &Api, call: &Call) -> Answer {
@@ -209,16 +215,16 @@ async fn script(_: &Api, call: &Call) -> Answer {
 /// A file of this release. During an upgrade, a page of another release may request it, and no cache may store it under
 /// that name.
 fn own_file(call: &Call, body: impl Into<Bytes>, content_type: &'static str) -> Response {
-    let mut response = file(body, content_type);
+    let encoding = Encoding::for_file(call.headers());
+    let mut response = cached(encoding.response(StatusCode::OK, content_type, body.into()));
     if call.query_text().split('/').next() != Some(pages::RELEASE) {
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }
     response
 }
 
-/// A file whose address contains its release or revision, so caches may keep it.
-fn file(body: impl Into<Bytes>, content_type: &'static str) -> Response {
-    let mut response = crate::http::response(StatusCode::OK, content_type, body.into());
+/// Lets caches keep a file whose URL contains its release or revision.
+fn cached(mut response: Response) -> Response {
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=86400"));
     response
 }
@@ -272,6 +278,7 @@ mod tests {
                 "ui.css",
                 "ui.js",
                 "brand.css",
+                "colors.css",
                 "logo",
                 "change-password",
             ]

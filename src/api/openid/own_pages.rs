@@ -3,16 +3,16 @@
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::authorize::{invalid_request_page, rights, signed_in_as};
+use super::authorize::{invalid_request_page, signed_in_as};
 use super::factor::{PendingSignIn, ask_factor};
 use super::pages::{App, Apps, NewPassword, with_script};
 use super::pending::{OwnPage, PendingRequest, pending_request};
 use super::sign_in::{complete_sign_in, form_fields, open_session, refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
-use super::{root, way_back};
+use super::{rights, root, way_back};
 use crate::api::call::Call;
-use crate::api::console::say_password_changed;
+use crate::api::console::say;
 use crate::api::{Answer, Api};
 use crate::app::Failure;
 use crate::app::passwords::{WantedPassword, password_policy};
@@ -159,7 +159,7 @@ pub(super) fn resume_with_new_password(visit: &Visit<'_>, pending: PendingReques
         Some(_) | None => {
             let mut response = pending.resume(visit)?;
             if page == Some(OwnPage::Console) {
-                say_password_changed(&mut response, &visit.urls)?;
+                say(&mut response, &visit.urls, t.password_changed)?;
             }
             Ok(response)
         }
@@ -220,7 +220,7 @@ fn connected(visit: &Visit<'_>, principal: Principal) -> Result<Vec<App>, Proble
     let app = |(id, consent): (ClientId, Consent)| App {
         id: id.to_string(),
         name: consent.client_name.to_string(),
-        rights: rights(visit, &id, &consent.scopes, &consent.resources),
+        rights: rights::of(visit.texts, &visit.view, visit.account, &id, &consent.scopes, &consent.resources),
     };
     Ok(found.into_iter().map(app).collect())
 }

@@ -12,25 +12,26 @@ use warp::reply::Response;
 use super::passkeys::Elsewhere;
 use super::registration::Names;
 use super::remembered::RememberBox;
+use super::rights::Right;
 use super::texts::{ALL, Texts, choose, fill};
-use crate::api::reply;
+use crate::api::{reply, ui};
 use crate::app::factors::NewTotp;
 use crate::auth::qr_code;
-use crate::domain::AccountId;
+use crate::domain::{AccountId, Rejection};
 use crate::http::problem::{Asked, Problem};
 use crate::secret::Secret;
 
 /// The release, in the addresses of files that change with each release.
-pub(super) const RELEASE: &str = env!("CARGO_PKG_VERSION");
+pub(in crate::api) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 /// The style sheet of all pages.
-pub(super) const SHEET: &str = include_str!("pages/ui.css");
-/// The script of the pages that have passwords or passkeys.
-pub(super) const SCRIPT: &str = concat!("/oidc/ui.js?", env!("CARGO_PKG_VERSION"));
+pub(super) static SHEET: LazyLock<String> = LazyLock::new(|| ui::style_sheet(include_str!("pages/ui.css")));
+/// The script of the pages that have passwords, keys or passkeys, and of `/me`.
+pub(in crate::api) const SCRIPT: &str = concat!("/oidc/ui.js?", env!("CARGO_PKG_VERSION"));
 
 /// The common parts of all pages.
 pub(super) struct Frame {
     pub(super) t: &'static Texts,
-    /// The name of the organisation, or the host that people see in the address bar.
+    /// The name of the organization, or the host that people see in the address bar.
     pub(super) site: String,
     pub(super) brand: Option<Face>,
     /// Whether the page answers a form from another site.
@@ -54,6 +55,8 @@ pub(super) struct Face {
 pub(super) struct Here {
     pub(super) page: &'static str,
     pub(super) hidden: Vec<(&'static str, String)>,
+    /// Whether the parameters must stay out of URLs. The page then gets them in a form.
+    pub(super) is_secret: bool,
 }
 
 /// The buttons for the other languages of a page.
@@ -73,17 +76,17 @@ static LANGUAGES: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
 });
 
 impl Frame {
-    /// The address of the style sheet, which may contain the colours of the account.
+    /// Offers other languages on a page that is the response to a form, and continues a sign-in with these fields.
+    pub(super) fn with_form(self, page: &'static str, hidden: Vec<(&'static str, String)>) -> Self {
+        Self { here: Some(Here { page, hidden, is_secret: true }), ..self }
+    }
+
+    /// The URL of the style sheet, which may contain the colors of the account.
     fn style(&self) -> String {
         match &self.brand {
             Some(brand) if brand.has_color => format!("brand.css?{RELEASE}/{}", brand.since),
             Some(_) | None => format!("/oidc/ui.css?{RELEASE}"),
         }
-    }
-
-    /// The text of the link back to the user's own pages.
-    pub(super) fn back(&self) -> String {
-        fill(self.t.back_to, &[("app", &self.site)])
     }
 
     /// The buttons were escaped when they were rendered.
@@ -99,6 +102,8 @@ impl Frame {
 pub(super) struct SignIn<'p> {
     pub(super) frame: Frame,
     pub(super) title: String,
+    /// The application that waits, unless the title names it.
+    pub(super) application: Option<&'p str>,
     /// The hidden fields that identify the pending request.
     pub(super) hidden: &'p [(&'static str, String)],
     pub(super) login: &'p str,
@@ -106,12 +111,14 @@ pub(super) struct SignIn<'p> {
     pub(super) error: Option<&'p str>,
     /// The address at which passkeys work, if they are available.
     pub(super) passkeys: Option<Elsewhere>,
-    /// Whether users can sign in with a code from a mail.
+    /// Whether users can sign in with a code from an email.
     pub(super) has_mail_codes: bool,
     /// The error for a passkey.
     pub(super) passkey_error: Option<&'p str>,
-    /// Links for users who cannot sign in: addresses with their texts.
-    pub(super) others: Vec<(String, &'static str)>,
+    /// The URL of the page for a forgotten password, if the cluster sends emails.
+    pub(super) reset: Option<String>,
+    /// The URL of the registration, if it is open.
+    pub(super) registration: Option<String>,
 }
 
 /// The second step of a sign-in: a code or a passkey.
@@ -153,7 +160,7 @@ pub(super) struct Factors<'p> {
     pub(super) has_room: bool,
     /// The address at which the user can add another passkey or security key, if that is allowed.
     pub(super) passkeys: Option<Elsewhere>,
-    /// The e-mail address of the user, or the typed text in its place; `None` if no mail can confirm an address.
+    /// The email address of the user, or the typed text in its place; `None` if no email can confirm an address.
     pub(super) email: Option<String>,
     /// Whether the user may only confirm the current address.
     pub(super) is_email_locked: bool,
@@ -167,6 +174,7 @@ pub(super) struct Factors<'p> {
 /// An authenticator app, a passkey, a security key or a remembered device.
 pub(super) struct ListedFactor {
     pub(super) id: String,
+    pub(super) icon: &'static str,
     pub(super) label: String,
     /// The kind, and the day on which it was added.
     pub(super) about: String,
@@ -249,6 +257,11 @@ impl From<NewTotp> for TotpEnrolment {
 }
 
 impl TotpEnrolment {
+    /// The link that opens an authenticator app on this device. The URI may come from a form, so it could have any scheme.
+    fn link(&self) -> Option<&str> {
+        Some(self.uri.expose().as_str()).filter(|uri| uri.starts_with("otpauth://totp/"))
+    }
+
     /// The QR code. It is part of the page, because a separate file would need an address that reveals the key.
     fn picture(&self) -> HtmlSafeOutput<String> {
         let picture = qr_code::svg(self.uri.expose());
@@ -276,7 +289,7 @@ pub(super) struct NewPassword<'p> {
     pub(super) login: &'p str,
     pub(super) hint: String,
     pub(super) notice: Option<&'p str>,
-    /// Whether a link in a mail replaces the current password.
+    /// Whether a link in an email replaces the current password.
     pub(super) is_by_link: bool,
     /// The error for the current password.
     pub(super) error: Option<&'p str>,
@@ -284,7 +297,7 @@ pub(super) struct NewPassword<'p> {
     pub(super) faults: &'p [String],
 }
 
-/// One field, and a button that requests a mail or sends the code from it.
+/// One field, and a button that requests an email or sends the code from it.
 #[derive(Template)]
 #[template(path = "field.html", config = "src/api/openid/pages/askama.toml")]
 pub(super) struct OneField<'p> {
@@ -295,17 +308,23 @@ pub(super) struct OneField<'p> {
     pub(super) action: &'static str,
     pub(super) hidden: &'p [(&'static str, String)],
     pub(super) field: &'static str,
-    /// The `inputmode`, by which telephones choose their keyboard.
+    /// The `inputmode`, by which phones choose their keyboard.
     pub(super) keyboard: &'static str,
     pub(super) autocomplete: &'static str,
     pub(super) label: &'p str,
     pub(super) typed: &'p str,
     pub(super) error: Option<&'p str>,
     pub(super) button: &'p str,
-    /// Another button, which requests a new mail.
+    /// Another button, which requests a new email.
     pub(super) again: Option<&'p str>,
     /// The address for users who do not want this.
     pub(super) back: String,
+}
+
+impl OneField<'_> {
+    fn is_code(&self) -> bool {
+        self.field == "code"
+    }
 }
 
 /// The form for a new user.
@@ -318,7 +337,7 @@ pub(super) struct NewUser<'p> {
     pub(super) action: &'static str,
     pub(super) hidden: &'p [(&'static str, String)],
     pub(super) typed: &'p Names,
-    /// Whether the e-mail address is already confirmed.
+    /// Whether the email address is already confirmed.
     pub(super) has_address: bool,
     /// Whether the form has a field for a username.
     pub(super) asks_name: bool,
@@ -341,7 +360,7 @@ pub(super) struct Consent<'p> {
     pub(super) code: Option<&'p str>,
     pub(super) about: &'p [String],
     pub(super) warnings: &'p [&'p str],
-    pub(super) rights: &'p [String],
+    pub(super) rights: &'p [Right],
     pub(super) action: &'static str,
     pub(super) hidden: &'p [(&'static str, String)],
     /// The reason why an answer was refused.
@@ -374,7 +393,7 @@ pub(super) struct Apps<'p> {
 pub(super) struct App {
     pub(super) id: String,
     pub(super) name: String,
-    pub(super) rights: Vec<String>,
+    pub(super) rights: Vec<Right>,
 }
 
 /// A message, with a link to the next page.
@@ -461,13 +480,19 @@ pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
     let t = choose(&[Some(asked.languages)]);
     let request = fill(t.request, &[("id", asked.request_id)]);
     let too_often = t.too_often_for(problem.seconds_to_wait());
+    let is_restoring = problem.code() == Rejection::Restoring.code();
     let text = match problem.status() {
+        _ if is_restoring => t.unavailable_hint,
         StatusCode::TOO_MANY_REQUESTS => &too_often,
         StatusCode::URI_TOO_LONG => t.long_request,
         status if status.is_server_error() => t.try_again,
         _ => problem.detail(),
     };
-    let title = if problem.code() == "route_not_found" { t.no_page } else { t.went_wrong };
+    let title = match problem.code() {
+        _ if is_restoring => t.unavailable,
+        "route_not_found" => t.no_page,
+        _ => t.went_wrong,
+    };
     let frame = Frame { t, site: String::new(), brand: None, is_foreign: false, way_back: None, here: None };
     let account =
         asked.path.strip_prefix("/oidc/").and_then(|rest| AccountId::parse(rest.split('/').next()?).ok());

@@ -188,7 +188,11 @@ impl PendingRequest {
                 // The console itself chooses the page for the user.
                 let to = to.filter(|to| is_in_console(to)).unwrap_or_else(|| "/".to_owned());
                 // A browser that downloads a file would stay on the sign-in page.
-                let to = to.strip_suffix(EXPORT).unwrap_or(&to);
+                let to = match to.strip_suffix(EXPORT) {
+                    Some(me) if me.starts_with("/me/") => format!("{me}/data"),
+                    Some(page) => page.to_owned(),
+                    None => to,
+                };
                 let base = visit.urls.endpoints.split("/oidc/").next().unwrap_or_default();
                 Ok(format!("{base}{to}"))
             }

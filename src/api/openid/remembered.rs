@@ -73,7 +73,7 @@ pub(super) fn listed(visit: &Visit<'_>, browser: &Browser) -> Result<Vec<ListedF
     let item = |device: RememberedDevice| {
         let (since, label) = (day(device.created_at), device.label.to_string());
         let label = if label.is_empty() { since.clone() } else { label };
-        ListedFactor { id: device.id.to_string(), label, about: since }
+        ListedFactor { id: device.id.to_string(), icon: "browser", label, about: since }
     };
     Ok(factor::devices_of(&visit.view, visit.account, user, now)?.into_iter().map(item).collect())
 }

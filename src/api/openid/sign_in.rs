@@ -74,24 +74,26 @@ pub(super) fn sign_in_page(
     let frame = visit.frame(Some(("sign-in", &hidden)))?;
     let has_mail_codes = mail_sign_in::is_offered(visit)?;
     hidden.push(visit.once()?);
-    let (title, hint) = match pending {
+    let (application, hint) = match pending {
         PendingRequest::Application(waiting) => {
             let Waiting { authorization, client, .. } = &**waiting;
-            (fill(t.sign_in_to, &[("app", client.row.name.as_str())]), authorization.login_hint.as_deref())
+            (Some(client.row.name.as_str()), authorization.login_hint.as_deref())
         }
-        PendingRequest::Return(application) => (fill(t.sign_in_to, &[("app", &application.name)]), None),
-        PendingRequest::Again { .. } | PendingRequest::Own { .. } => (t.sign_in.to_owned(), None),
+        PendingRequest::Return(application) => (Some(application.name.as_str()), None),
+        PendingRequest::Again { .. } | PendingRequest::Own { .. } => (None, None),
+    };
+    // An account without a brand has no name that its users would know.
+    let (title, application) = match (&frame.brand, application) {
+        (Some(_), _) => (fill(t.sign_in_at, &[("app", &frame.site)]), application),
+        (None, Some(name)) => (fill(t.sign_in_to, &[("app", name)]), None),
+        (None, None) => (t.sign_in.to_owned(), None),
     };
     let SignInInput { login, keep_signed_in, error, passkey_error } =
         typed.unwrap_or(SignInInput { login: hint.unwrap_or_default(), ..SignInInput::default() });
-    let others = [
-        ("reset", t.forgot, mail::is_configured(&visit.view)?),
-        ("registration", t.register, registration::is_open(visit)?),
-    ];
-    let others = others.into_iter().filter(|(.., is_there)| *is_there);
     let page = SignIn {
         frame,
         title,
+        application,
         hidden: &hidden,
         login,
         keep_signed_in,
@@ -99,7 +101,8 @@ pub(super) fn sign_in_page(
         passkeys: passkeys::elsewhere(visit, pending.through(visit, "sign-in")),
         has_mail_codes,
         passkey_error,
-        others: others.map(|(page, text, _)| (pending.through(visit, page), text)).collect(),
+        reset: mail::is_configured(&visit.view)?.then(|| pending.through(visit, "reset")),
+        registration: registration::is_open(visit)?.then(|| pending.through(visit, "registration")),
     };
     visit.show(status, &page).map(with_script)
 }
@@ -325,7 +328,8 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
                 Some(exceeded.retry_after.as_secs() + u64::from(exceeded.retry_after.subsec_nanos() > 0));
             refuse(StatusCode::TOO_MANY_REQUESTS, &t.too_often_for(seconds), seconds)
         }
-        Failure::Unavailable(_) | Failure::Busy { .. } | Failure::NotReady | Failure::Restoring => {
+        Failure::Restoring => refuse(StatusCode::SERVICE_UNAVAILABLE, t.unavailable, Some(10)),
+        Failure::Unavailable(_) | Failure::Busy { .. } | Failure::NotReady => {
             refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1))
         }
         // The API explains these to its clients in full; a page cannot help with them.

@@ -3,11 +3,12 @@
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
-use warp::http::header::{ACCEPT_LANGUAGE, COOKIE, HeaderName, HeaderValue, ORIGIN, SET_COOKIE};
+use warp::http::header::{COOKIE, HeaderName, HeaderValue, ORIGIN, SET_COOKIE};
 use warp::reply::Response;
 
+use super::language::preferred;
 use super::pages::{self, Face, FormPost, Frame, Here, Message, show_form_post};
-use super::texts::{Texts, choose, fill, known};
+use super::texts::{Texts, choose, fill};
 use super::way_back::{self, Application};
 use super::{issuer_urls, redirect, with_query};
 use crate::api::call::Call;
@@ -66,7 +67,8 @@ pub(in crate::api) const LANGUAGE: &str = "lang";
 /// The parameter that the language buttons send beside the language. Applications and other links name a language too,
 /// but the user has not chosen that one.
 const CHOSEN: &str = "chosen=language";
-const A_YEAR_S: u64 = 365 * 86_400;
+/// How long a browser keeps the chosen language.
+pub(in crate::api) const A_YEAR_S: u64 = 365 * 86_400;
 
 impl<'c> Visit<'c> {
     pub(super) async fn new(api: &'c Api, call: &'c Call, account: &str) -> Result<Self, Problem> {
@@ -119,18 +121,10 @@ impl<'c> Visit<'c> {
         Ok(())
     }
 
-    /// Sets the language: the requested one, else the one that the user has chosen in this browser, that of the email or
-    /// the user, one that the browser prefers, or that of the account.
+    /// Sets the language: see [`preferred`].
     pub(super) fn speak(&mut self, locales: Option<&str>) {
-        let chosen = cookie(self.call, &cookie_name(is_secure(&self.urls), LANGUAGE));
-        let accepted = self.call.headers().get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
-        self.texts = known(&[locales, chosen, self.language.as_ref().map(Label::as_str), accepted])
-            .unwrap_or_else(|| {
-                // A damaged row is reported when the page is rendered.
-                let usual =
-                    settings::of(&self.view, self.account).ok().and_then(|settings| settings.language);
-                choose(&[usual.as_ref().map(Label::as_str)])
-            });
+        let (is_secure, stored) = (is_secure(&self.urls), self.language.as_ref());
+        self.texts = preferred(self.call, is_secure, &self.view, self.account, locales, stored);
     }
 
     /// A page as a reply.
@@ -151,7 +145,7 @@ impl<'c> Visit<'c> {
         Ok(response)
     }
 
-    fn is_choosing_language(&self) -> bool {
+    pub(super) fn is_choosing_language(&self) -> bool {
         self.call.query_text().split('&').any(|pair| pair == CHOSEN) && is_own_form(self.call, &self.urls)
     }
 
@@ -181,7 +175,7 @@ impl<'c> Visit<'c> {
             brand,
             is_foreign: self.is_foreign,
             way_back: self.application.as_ref().and_then(|application| self.link_to(application)),
-            here: here.map(|(page, hidden)| Here { page, hidden: hidden.to_vec() }),
+            here: here.map(|(page, hidden)| Here { page, hidden: hidden.to_vec(), is_secret: false }),
         })
     }
 
@@ -228,7 +222,7 @@ impl<'c> Visit<'c> {
     pub(super) fn way_on(&self) -> Result<(String, String), Problem> {
         let frame = self.frame(None)?;
         let me = match &self.browser {
-            Some(_) => (self.me(), frame.back()),
+            Some(_) => (self.me(), self.texts.my_account.to_owned()),
             // The sign-in keeps the language, and leads to `/me`.
             None => (self.at("sign-in", &[("ui_locales", self.texts.tag)]), self.texts.sign_in.to_owned()),
         };

@@ -78,18 +78,18 @@ async fn people_delete_themselves_where_they_may_and_can_think_again() {
     let account = world.account().await;
     account.user(&world, "bob", &[]).await;
     let mut bob = Visitor::sign_in(&world, &account, "bob").await;
-    assert!(!bob.get("/me").await.text.contains("Delete my account"));
-    bob.get("/me/delete").await.says("only an administrator deletes accounts");
-    bob.post("/me/delete", &[]).await.answers(403, "iam:users:write");
+    assert!(!bob.get("/me/data").await.text.contains("/delete\""));
+    bob.get("/me/delete").await.says("Only an administrator can delete your account");
+    bob.post("/me/delete", &[]).await.answers(403, "Only an administrator");
 
     let allow = json!({"users_delete_themselves": true});
     account.send(&world, 0, "PATCH", "/settings", allow).await.is(200);
-    bob.get("/me").await.says("Delete my account");
-    bob.get("/me/delete").await.says("you can sign in and keep the account");
+    bob.get("/me/data").await.says("/delete\">Delete my account");
+    bob.get("/me/delete").await.says("you can sign in and keep it");
     // The second time as by a double click, at another node.
     for _ in 0..2 {
         let left = bob.post("/me/delete", &[("once", "a-form")]).await;
-        left.says("Your account is deleted").says("in 7 days");
+        left.says("Your account will be deleted on 20").says("sign in and keep it");
     }
     assert!(bob.get("/me").await.path.contains("/sign-in"), "the session goes on");
 
@@ -98,13 +98,13 @@ async fn people_delete_themselves_where_they_may_and_can_think_again() {
     let fields = hidden(&page.text);
     let fields = fields.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let form: Vec<(&str, &str)> = fields.chain([("login", "bob"), ("password", PASSWORD)]).collect();
-    let offer = bob.post(&format!("/oidc/{}/sign-in", account.id), &form).await.says("Keep your account?");
-    bob.get("/me").await.says("You have deleted this account");
+    let offer = bob.post(&format!("/oidc/{}/sign-in", account.id), &form).await.says("Keep my account");
+    bob.get("/me").await.says("Your account will be deleted");
     let then = offer.field("then");
     assert!(then.ends_with(&format!("/me/{}", account.id)), "{then}");
-    let kept = bob.post("/me/stay", &[("then", then.as_str())]).await.says("Your account is kept");
+    let kept = bob.post("/me/stay", &[("then", then.as_str())]).await.says("will not be deleted");
     assert!(kept.text.contains(&format!("href=\"{then}\"")), "{}", kept.text);
-    assert!(!bob.get("/me").await.text.contains("You have deleted this account"));
+    assert!(!bob.get("/me").await.text.contains("Your account will be deleted"));
     let elsewhere = bob.get("/me/stay?then=https://evil.example/").await;
     assert!(!elsewhere.text.contains("evil.example"), "{}", elsewhere.text);
 }
@@ -115,7 +115,7 @@ async fn a_root_user_who_leaves_closes_the_account_and_is_told_so() {
     let account = world.account().await;
     let bob = account.user(&world, "bob", &[]).await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
-    ada.get("/me").await.says("Close this account");
+    ada.get("/me/data").await.says("Close this account");
     let page = ada.get("/me/delete").await.says("2 users are signed out");
     for _ in 0..2 {
         let closed = ada.post(&page.path, &[("once", "a-form"), ("name", account.email.as_str())]).await;
@@ -163,7 +163,7 @@ async fn all_that_is_known_of_a_user_is_one_file() {
     assert!(!reader.get(&other).await.text.contains("/export\""));
     reader.get(&format!("{other}/export")).await.answers(403, "iam:sessions:read");
     // Everybody gets their own, without the names of those who administer them.
-    reader.get("/me").await.says("/export\"");
+    reader.get("/me/data").await.says("/export\"");
     let own = reader.get("/me/export").await.says("\"user.disable\"").text;
     let own: Value = serde_json::from_str(&own).unwrap();
     assert_eq!(own["name"], json!("ann"));

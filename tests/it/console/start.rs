@@ -18,7 +18,7 @@ async fn the_start_leads_to_whoever_is_signed_in_until_they_sign_out() {
         assert_eq!(visitor.send("GET", "/", &[]).await.path, format!("/{home}/{}", account.id));
         let (out, yes) = (format!("/oidc/{}/logout", account.id), [("confirmed", "yes")]);
         let page = visitor.get("/me").await.text;
-        assert_eq!(page.matches(&format!("action=\"{out}\"")).count(), 2, "{page}");
+        assert_eq!(page.matches(&format!("action=\"{out}\"")).count(), 1, "{page}");
         // A double click reaches two nodes at once.
         let cookies = visitor.browser.cookies();
         let late = posted(world.post(0, &out), &yes).header("origin", OPENID_BASE).header("cookie", &cookies);
@@ -170,6 +170,7 @@ async fn pages_about_signing_in_lead_back_to_the_own_page() {
     for page in ["factors", "apps"] {
         bob.get(&format!("{provider}/{page}")).await.says(&format!("href=\"{own}\""));
     }
+    let own = format!("{own}/security");
     let page = bob.get(&own).await.text;
     let link = page.split('"').find(|text| text.contains("/password?")).unwrap().replace("&amp;", "&");
     let page = bob.get(link.strip_prefix(OPENID_BASE).unwrap()).await.says("Change your password");

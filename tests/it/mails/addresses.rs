@@ -111,7 +111,10 @@ async fn a_person_changes_the_address_on_a_page() {
         post.form(node, &path, &fields).header("cookie", &cookie)
     };
     let wrong = text(&send(2, &[("email", "ann at home")]).await.is(422));
-    assert!(wrong.contains("Enter an address like") && wrong.contains("value=\"ann at home\""), "{wrong}");
+    assert!(
+        wrong.contains("Enter an email address like") && wrong.contains("value=\"ann at home\""),
+        "{wrong}"
+    );
     // Programs paste more than one sees.
     let page = text(&send(0, &[("email", &format!("\u{202a}{new}\u{202c} "))]).await.is(200));
     assert!(page.contains(&format!("the mail to {new}")), "{page}");

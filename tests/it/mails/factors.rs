@@ -62,7 +62,7 @@ async fn the_page_asks_for_the_code_and_goes_on() {
     let cookie = cookie_in(&post.form(0, &sign_in, &typed).await.is(303));
     let send = |node, fields: &[(&str, &str)]| post.form(node, &path, fields).header("cookie", &cookie);
     let page = text(&send(1, &[("step", "add")]).await.is(200));
-    assert!(page.contains("Code from the mail") && page.contains(&email), "{page}");
+    assert!(page.contains("Code from the email") && page.contains(&email), "{page}");
 
     let fields = hidden(&page);
     let answer = |node, code: &str| {
@@ -95,7 +95,7 @@ async fn whoever_must_have_a_factor_types_a_code_from_a_mail_before_adding_it_on
         ["sign-in", "factor", "passkey"].map(|page| format!("/oidc/{}/{page}", account.id));
     let typed = [("login", "ann"), ("password", PASSWORD)];
     let page = text(&post.form(0, &sign_in, &typed).await.is(200));
-    assert!(page.contains("Code from the mail") && !page.contains("<svg xmlns="), "{page}");
+    assert!(page.contains("Code from the email") && !page.contains("<svg xmlns="), "{page}");
     let wrong = text(&post.type_in(1, &factor, &page, ("code", "1")).await.is(422));
     assert!(wrong.contains("This code is wrong") && wrong.contains("Email me a code"), "{wrong}");
     let code = post.code(&email, 0).await;
@@ -157,7 +157,7 @@ async fn a_code_from_an_email_replaces_a_lost_passkey() {
         cookie_in(&post.form(0, &sign_in, &[("login", "ann"), ("password", PASSWORD)]).await.is(303));
     let remove = [("step", "remove"), ("factor", &id), ("confirmed", "yes")];
     let page = text(&post.form(1, &path, &remove).header("cookie", &cookie).await.is(200));
-    assert!(page.contains("Code from the mail") && page.contains("Sign in with a passkey"), "{page}");
+    assert!(page.contains("Code from the email") && page.contains("Sign in with a passkey"), "{page}");
     let code = code_in(&post.letter(&email, "Your code for two-step verification").await);
     let fields = hidden(&page);
     let fields = fields.iter().map(|(name, value)| (name.as_str(), value.as_str()));

@@ -27,7 +27,7 @@ async fn a_link_sets_a_new_password_once_ends_all_sessions_and_replaces_no_secon
     let asked = post.form(0, &format!("/oidc/{}/reset", account.id), &[("login", &email)]);
     let asked = asked.header("host", "evil.test").header("x-forwarded-host", "evil.test");
     let asked = asked.header("forwarded", "host=evil.test;proto=http").await.is(200);
-    assert!(text(&asked).contains("Check your mail"), "{asked:?}");
+    assert!(text(&asked).contains("Check your email"), "{asked:?}");
     let letter = post.letter(&email, "new password").await;
     assert!(!letter.text.contains("evil") && !letter.html.contains("evil"), "{letter:?}");
     for named in ["the code from your authenticator app", "“Phone”"] {
@@ -51,13 +51,13 @@ async fn a_link_sets_a_new_password_once_ends_all_sessions_and_replaces_no_secon
         account.sign_in(&post, node, &email, PASSWORD).await.says(401, "bad_credentials");
     }
     sign_in_with_code(&post, &account, 0, &email, &phone).await;
-    assert!(text(&set(1, PASSWORD).await.is(410)).contains("no longer good"));
+    assert!(text(&set(1, PASSWORD).await.is(410)).contains("no longer valid"));
     post.letter(&email, "has changed").await;
 
     // Whoever has the old link gets another one by mail.
     assert!(text(&post.get(2, &link).await.is(410)).contains("Send link"));
     let asked = text(&post.use_link(0, &link, "again", &[]).await.is(200));
-    assert!(asked.contains("Check your mail") && !asked.contains(&email), "{asked}");
+    assert!(asked.contains("Check your email") && !asked.contains(&email), "{asked}");
     let links = || post.letters(&email).iter().filter(|one| one.subject.contains("new password")).count();
     eventually("another link", async || (links() == 2).then_some(())).await;
 }

@@ -17,15 +17,15 @@ async fn an_own_new_address_on_the_profile_page_needs_its_link_or_code() {
     // The response does not tell whether another user has the address.
     for email in [&taken, &new] {
         let page = ann.post("/me/edit", &[("first_name", "Ann"), ("name", "ann"), ("email", email)]).await;
-        page.says(&format!("changes when you confirm {email}")).says("Code from the email");
+        page.says(&format!("in the email to {email}")).says("Code from the email");
     }
     let user = shown().await;
     assert_eq!((&user["first_name"], &user["email"]), (&json!("Ann"), &json!(old)));
 
     let page = ann.post("/me/edit", &[("name", "bob"), ("email", &new)]).await;
-    page.answers(422, "Another user has this name").answers(422, "The other fields were not saved");
+    page.answers(422, "Somebody else has this already").answers(422, "The other fields were not saved");
     let page = ann.post("/me/edit", &[("first_name", "Anna"), ("name", "ann"), ("email", &new)]).await;
-    page.answers(422, "no email was sent").answers(422, "value=\"Anna\"");
+    page.answers(422, "No email was sent").answers(422, "value=\"Anna\"");
     assert_eq!(shown().await, user);
 
     let link = link_in(&post.letter(&new, "Confirm your email address").await);
@@ -59,7 +59,7 @@ async fn the_limits_hold_on_every_api_and_page() {
     let mut me = Visitor::enter(&post, &account, "mel").await;
     me.get("/me/edit").await.says("value=\"mel\" autocomplete=\"off\" readonly");
     let page = me.post("/me/edit", &[("first_name", "M"), ("name", "admin"), ("email", &email)]).await;
-    page.answers(422, "only an administrator can change this").answers(422, "value=\"M\"");
+    page.answers(422, "role=\"alert\">Only an administrator can set this").answers(422, "value=\"M\"");
 
     root.post("/settings/profile", &[]).await.says("Undo");
     let ask = |email: &str| {

@@ -123,7 +123,7 @@ async fn the_page_that_has_asked_for_a_code_takes_it() {
     let nobody = text(&post.form(0, &path, &[("login", "")]).await.is(200));
     assert!(nobody.contains("name=\"login\""), "{nobody}");
     let asked = text(&post.form(1, &path, &[("login", &email), ("keep", "yes")]).await.is(200));
-    assert!(asked.contains("Check your mail"), "{asked}");
+    assert!(asked.contains("Check your email"), "{asked}");
     let fields = hidden(&asked);
     let send = |node, code: &str| {
         let fields = fields.iter().map(|(name, value)| (name.as_str(), value.as_str()));
@@ -167,5 +167,5 @@ async fn after_five_wrong_codes_the_page_offers_another_mail() {
     }
     assert!(page.contains("Too many wrong codes.") && page.contains("value=\"nobody\""), "{page}");
     let again = text(&post.type_in(0, &path, &page, ("login", "nobody")).await.is(200));
-    assert!(again.contains("Check your mail"), "{again}");
+    assert!(again.contains("Check your email"), "{again}");
 }

@@ -47,7 +47,7 @@ pub(super) async fn at_application(post: &Post, account: &Account, more: &[(&str
 /// Registers a new address on the sign-in page, and returns the link in its email.
 async fn register(post: &Post, tab: &mut Tab) -> String {
     let email = address("new");
-    tab.follow("Create an account").await.submit(&[("email", &email)]).await.says("Check your mail");
+    tab.follow("Create an account").await.submit(&[("email", &email)]).await.says("Check your email");
     link_in(&post.letter(&email, "registration").await)
 }
 
@@ -69,7 +69,7 @@ async fn the_browser_that_registers_continues_the_request_once() {
     let link = register(&post, &mut tab).await;
     tab.open(&link).await.submit(&[("new", "short")]).await.says("at least");
     has_code(tab.submit(&[("new", PASSWORD)]).await);
-    assert_eq!(tab.open(&link).await.says("no longer good").way_on(), HOME);
+    assert_eq!(tab.open(&link).await.says("no longer valid").way_on(), HOME);
     let sign_in = format!("/oidc/{}/sign-in?client_id=orders", account.id);
     tab.open(&sign_in).await.submit(&[("login", &account.email), ("password", PASSWORD)]).await;
     assert_eq!(tab.url, HOME, "the application gets no second response");
@@ -182,7 +182,7 @@ async fn a_form_that_is_sent_again_sends_one_email() {
         let form = tab.open(&format!("/oidc/{}/{page}", account.id)).await.page.clone();
         for _ in 0..2 {
             tab.page.clone_from(&form);
-            tab.submit(&[(field, &typed)]).await.says("Check your mail");
+            tab.submit(&[(field, &typed)]).await.says("Check your email");
         }
     }
     let listed = account.ask(&post, 0, "GET", "/mail").await.is(200);
@@ -213,7 +213,7 @@ async fn after_a_long_wait_every_page_still_links_to_the_application() {
     account.sign_in(&post, 0, &account.email, PASSWORD).await.is(200);
     late.open(&unused)
         .await
-        .says("no longer good")
+        .says("no longer valid")
         .go_on()
         .await
         .follow("Cancel")

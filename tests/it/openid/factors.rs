@@ -108,6 +108,33 @@ pub(super) async fn begin(browser: &mut Browser, application: &Application, logi
     page
 }
 
+/// Chooses German in the menu of a page that continues a sign-in.
+pub(super) async fn in_german(browser: &mut Browser, factor: &str, page: &str) -> String {
+    let (_, menu) = page.split_once("action=\"factor?chosen=language\" method=\"post\"").unwrap();
+    let (path, fields) = (format!("{factor}?chosen=language"), hidden(menu));
+    let page = text(&browser.send("POST", &path, &filled(&fields, &[("ui_locales", "de")])).await.is(200));
+    assert!(page.contains("<html lang=\"de\">") && !page.contains("aria-invalid"), "{page}");
+    page
+}
+
+#[tokio::test]
+async fn another_language_keeps_the_sign_in_and_is_no_attempt() {
+    let world = World::new();
+    let account = world.account().await;
+    let application = Application::make(&world, &account).await;
+    let mut browser = Browser::new(&world);
+    application.sign_in(&mut browser, &account.email).await;
+    let (phone, _) = enrol(&mut browser, &format!("{}/factors", application.issuer)).await;
+    let (mut other, factor) = (Browser::new(&world), format!("{}/factor", application.issuer));
+    let mut page = begin(&mut other, &application, &account.email).await;
+    // More often than a code may be wrong.
+    for _ in 0..6 {
+        page = in_german(&mut other, &factor, &page).await;
+    }
+    let answer = other.go("POST", &factor, &filled(&hidden(&page), &[("code", &phone.code(1))])).await;
+    application.redeem(0, &code_in(&answer.unwrap_err())).await.is(200);
+}
+
 #[tokio::test]
 async fn a_person_adds_an_app_and_signs_in_with_it_or_with_recovery_codes() {
     let world = World::new();

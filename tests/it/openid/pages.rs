@@ -8,6 +8,7 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::{Application, Browser, CALLBACK, CHALLENGE, code_in, hidden, posted};
+use crate::console::Visitor;
 use crate::harness::{Account, NEW_PASSWORD, OPENID_BASE, Own, PASSWORD, TEST_TIMEOUT, World, eventually};
 
 /// The fields of a form, with what somebody has typed.
@@ -217,6 +218,35 @@ async fn the_pages_speak_as_their_reader_has_chosen_else_as_the_account_says() {
         let page = ask.header("cookie", "__Host-conclave-lang=de").await.is(200);
         let page = String::from_utf8_lossy(&page.body);
         assert!(page.contains(&format!("<html lang=\"{language}\">")), "{query}: {page}");
+    }
+}
+
+#[tokio::test]
+async fn a_user_disconnects_an_application_under_my_account() {
+    let world = World::new();
+    let account = world.account().await;
+    let application = Application::make(&world, &account).await;
+    let mut browser = Browser::new(&world);
+    let code = application.sign_in(&mut browser, &account.email).await;
+    application.redeem(0, &code).await.is(200);
+    let mut me = Visitor { browser, account: account.id.clone() };
+    me.get("/me/applications").await.says("know who you are").says(&format!("value=\"{}\"", application.id));
+    let page = me.post("/me/disconnect", &[("client", &application.id)]).await;
+    page.says("Application disconnected").says("No application uses your account");
+    me.get("/me/activity").await.says("Application disconnected");
+}
+
+#[tokio::test]
+async fn the_style_sheet_and_the_script_are_compressed_on_request() {
+    let world = World::new();
+    for file in ["/oidc/ui.css", "/oidc/ui.js"] {
+        let plain = world.get(0, file).await.is(200);
+        let compressed = world.get(0, file).header("accept-encoding", "gzip").await.is(200);
+        assert_eq!(
+            (plain.header("content-encoding"), compressed.header("content-encoding")),
+            (None, Some("gzip"))
+        );
+        assert!(compressed.body.len() < plain.body.len() / 2, "{file}");
     }
 }
 

@@ -10,7 +10,7 @@ use conclave::domain::{AccountId, Action, Actor, Command, Label, Lifetime, Origi
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::factors::{all_between, text, way_on};
+use super::factors::{all_between, in_german, text, way_on};
 use super::pages::filled;
 use super::{Application, Browser, code_in, hidden, posted};
 use crate::client::Reply;
@@ -110,7 +110,7 @@ async fn after_too_many_wrong_codes_of_a_mail_there_is_another_mail() {
     let typed = [("login", account.email.as_str()), ("password", PASSWORD)];
     browser.go("POST", &sign_in, &typed).await.unwrap();
     let page = browser.go("POST", &path, &[("step", "confirm_address")]).await.unwrap();
-    assert!(page.contains("Code from the mail") && page.contains("inputmode=\"numeric\""), "{page}");
+    assert!(page.contains("Code from the email") && page.contains("inputmode=\"numeric\""), "{page}");
     let fields = hidden(&page);
     let wrong = filled(&fields, &[("code", "0")]);
     for _ in 0..5 {
@@ -120,7 +120,7 @@ async fn after_too_many_wrong_codes_of_a_mail_there_is_another_mail() {
     let page = browser.go("POST", &path, &wrong).await.unwrap();
     assert!(page.contains("This code is wrong") && page.contains("Send link"), "{page}");
     let page = browser.go("POST", &path, &filled(&hidden(&page), &[("confirmed", "yes")])).await.unwrap();
-    assert!(page.contains("Code from the mail"), "{page}");
+    assert!(page.contains("Code from the email"), "{page}");
 }
 
 #[tokio::test]
@@ -129,11 +129,11 @@ async fn a_link_that_nobody_was_sent_opens_nothing() {
     let account = world.account().await;
     let path = format!("{}/link", Application::make(&world, &account).await.issuer);
     let shown = text(&world.get(0, format!("{path}?t=x")).await.is(410));
-    assert!(shown.contains("no longer good") && shown.contains("/sign-in?"), "{shown}");
+    assert!(shown.contains("no longer valid") && shown.contains("/sign-in?"), "{shown}");
     for step in ["password", "address", "undo", "invitation"] {
         let form = [("t", "x"), ("step", step), ("login", &account.email), ("new", NEW_PASSWORD)];
         let used = text(&posted(world.post(1, &path), &form).await.is(410));
-        assert!(used.contains("no longer good"), "{step}: {used}");
+        assert!(used.contains("no longer valid"), "{step}: {used}");
     }
     account.sign_in(&world, 2, &account.email, PASSWORD).await.is(200);
 }
@@ -199,6 +199,10 @@ async fn whoever_must_have_a_second_factor_gets_one_on_the_way_in() {
     let page = browser.go("POST", &sign_in, &filled(&fields, &typed)).await.unwrap();
     assert!(page.contains("requires two-step verification") && page.contains("<svg xmlns="), "{page}");
     let key = all_between(&page, "<code class=\"key\" dir=\"ltr\">", "<")[0];
+
+    assert!(page.contains("href=\"otpauth://totp/") && page.contains("data-copy="), "{page}");
+    let german = in_german(&mut browser, &factor, &page).await;
+    assert!(german.contains(&format!("dir=\"ltr\">{key}<")), "another key: {german}");
 
     let fields = hidden(&page);
     let wrong = text(&browser.send("POST", &factor, &filled(&fields, &[("code", "0")])).await.is(422));

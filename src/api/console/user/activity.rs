@@ -59,7 +59,7 @@ pub(super) async fn of(
 }
 
 /// The same records as they are stored.
-pub(super) async fn records(
+async fn records(
     about: &About<'_>,
     log: &Permit<ReadAudit>,
     deadline: Instant,

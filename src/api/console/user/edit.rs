@@ -9,7 +9,7 @@ use warp::http::StatusCode;
 use super::{About, language};
 use crate::api::Answer;
 use crate::api::console::forms::Errors;
-use crate::api::console::frame::{Frame, Undo};
+use crate::api::console::frame::{Frame, Section, Undo};
 use crate::api::console::members::{called, quoted};
 use crate::api::console::page::{Page, is_conflict};
 use crate::api::console::undo::offered;
@@ -222,7 +222,7 @@ fn edit_page(about: &About<'_>, input: Option<(&Form, &Refusal)>) -> Answer {
     let edited = input.and_then(|(form, _)| form.revision).filter(|_| !is_stale);
     let title = format!("Edit {}", quoted(&called(&about.user)));
     let template = EditPage {
-        frame: Frame::new(about.page, about.section(), title)?,
+        frame: Frame::new(about.page, Section::Users, title)?,
         id: about.user.id,
         back: about.path.clone(),
         fields: fields.into(),

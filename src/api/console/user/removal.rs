@@ -10,12 +10,12 @@ use crate::api::call::bad_id;
 use crate::api::console::assets;
 use crate::api::console::forms::{ask_first, by_api};
 use crate::api::console::frame::{Frame, Section, Undo, html};
-use crate::api::console::leaving::schedule;
 use crate::api::console::members::{called, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
 use crate::api::console::undo::{Irreversible, Reversible};
 use crate::app::console::bulk::restoring;
+use crate::domain::console::ConsoleCommand;
 use crate::domain::factor::{self, FactorCommand};
 use crate::domain::user::{self, UserStatus, deletion};
 use crate::domain::{AccountId, Action, FactorId, Resource, UserId};
@@ -231,4 +231,9 @@ pub(super) async fn delete_now(page: &Page<'_>) -> Answer {
         "The user was deleted permanently. The username and the email address are available again.",
         None,
     )
+}
+
+/// The command that schedules the deletion of a user. It also ends the user's sessions.
+const fn schedule(user: UserId) -> Action {
+    Action::Console(ConsoleCommand::Deletions(deletion::DeletionCommand::Schedule { user }))
 }

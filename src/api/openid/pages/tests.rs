@@ -10,6 +10,7 @@ use http_body_util::BodyExt;
 
 use super::*;
 use crate::api::openid::brand::style_of;
+use crate::api::ui::encoding::gzip;
 
 #[test]
 fn the_only_script_is_the_one_that_the_policy_allows() {
@@ -34,6 +35,7 @@ async fn who_has_to_wait_is_told_in_their_language_and_for_how_long() {
         (often.clone().retry_after(7), "in 1 Min.", Some("7")),
         (often.retry_after(3_600), "in 60 Min.", Some("3600")),
         (Problem::unavailable("no_leader", "Not now.", 1), german.try_again, Some("1")),
+        (Rejection::Restoring.into(), german.unavailable, Some("10")),
     ] {
         let asked = Asked { request_id: "r1", languages: "xx, de;q=0.5", ..Asked::default() };
         let response = of_problem(&problem, &asked);
@@ -42,6 +44,16 @@ async fn who_has_to_wait_is_told_in_their_language_and_for_how_long() {
         let page = response.into_body().collect().await.unwrap().to_bytes();
         let page = String::from_utf8(page.to_vec()).unwrap();
         assert!(page.contains(text) && page.contains("<html lang=\"de\">"), "{page}");
+    }
+}
+
+#[test]
+fn only_the_uri_of_an_authenticator_app_becomes_a_link() {
+    for (uri, is_link) in
+        [("otpauth://totp/A:b?secret=C", true), ("javascript:alert(1)", false), ("https://a.example", false)]
+    {
+        let totp = TotpEnrolment { key: Secret::new("C".to_owned()), uri: Secret::new(uri.to_owned()) };
+        assert_eq!(totp.link(), is_link.then_some(uri));
     }
 }
 
@@ -72,12 +84,15 @@ fn no_template_leaves_texts_unescaped() {
     let templates = templates();
     for (name, text) in &templates {
         assert!(!text.contains("safe") && !text.contains("escape"), "{name}");
+        for icon in text.split("href=\"#i-").skip(1).filter_map(|rest| rest.split('"').next()) {
+            assert!(icon.contains('{') || ui::icons::symbol(icon).is_some(), "{icon} in {name}");
+        }
     }
     assert!(templates.len() > 5);
 }
 
-/// The limit for all that a browser loads before a page is complete, without the script, which loads later. With a full
-/// brand, the sign-in page has more than 20 KiB: it offers 26 languages, passkeys and codes by mail.
+/// The limit for all that a browser loads before a page is complete, without the script, which loads later. The style
+/// sheet counts as it travels, compressed.
 const MAX_BYTES: usize = 24 * 1024;
 /// The largest logo that an account may have.
 const LOGO_BYTES: usize = 8 * 1024;
@@ -86,7 +101,8 @@ const REQUEST_BYTES: usize = 400;
 
 #[test]
 fn every_page_is_small_in_every_language() {
-    let files = SHEET.len() + style_of([0x1f, 0x5f, 0x4a]).len() + LOGO_BYTES;
+    let files =
+        gzip([SHEET.as_str(), &style_of([0x1f, 0x5f, 0x4a])].concat().as_bytes()).unwrap().len() + LOGO_BYTES;
     let templates = templates();
     let names = templates.iter().filter(|(_, text)| text.contains("{% extends")).map(|(name, _)| name);
     let names: Vec<&String> = names.collect();
@@ -131,7 +147,7 @@ impl Reader {
             brand: Some(Face { since: 1_000_000, has_logo: true, has_color: true, links }),
             is_foreign: false,
             way_back: None,
-            here: Some(Here { page: "sign-in", hidden: self.hidden.to_vec() }),
+            here: Some(Here { page: "sign-in", hidden: self.hidden.to_vec(), is_secret: false }),
         }
     }
 
@@ -146,7 +162,8 @@ impl Reader {
         let faults = [t.too_common.to_owned(), t.contains_name.to_owned()];
         let sign_in = SignIn {
             frame: self.frame(),
-            title: fill(t.sign_in_to, &[("app", "Orders")]),
+            title: fill(t.sign_in_at, &[("app", "Example Research")]),
+            application: Some("Orders"),
             hidden,
             login: "ann@example.com",
             keep_signed_in: true,
@@ -154,7 +171,8 @@ impl Reader {
             passkeys: Some(self.elsewhere()),
             has_mail_codes: true,
             passkey_error: None,
-            others: vec![(self.address.clone(), t.forgot), (self.address.clone(), t.register)],
+            reset: Some(self.address.clone()),
+            registration: Some(self.address.clone()),
         };
         let factor = SecondFactor {
             frame: self.frame(),
@@ -224,11 +242,12 @@ impl Reader {
         let (t, frame, hidden) = (self.t, || self.frame(), &self.hidden);
         let signed_in_as = || self.signed_in_as.clone();
         let home = || "/me/123456789012".to_owned();
-        let rights = [t.know_you, t.see_name, t.see_email, t.see_roles, t.go_on].map(str::to_owned);
+        let rights = [t.know_you, t.see_name, t.see_email, t.see_roles, t.go_on]
+            .map(|text| Right { icon: "user", text: text.to_owned() });
         let app = || App { id: "r".repeat(36), name: "Orders".to_owned(), rights: rights.to_vec() };
         let listed = || {
             let (label, about) = ("Telephone".to_owned(), t.synced.to_owned());
-            ListedFactor { id: "r".repeat(36), label, about }
+            ListedFactor { id: "r".repeat(36), icon: "phone", label, about }
         };
         let consent = Consent {
             frame: frame(),
@@ -342,5 +361,5 @@ impl Reader {
 }
 
 fn made(name: &str, page: &impl Template) -> (String, String) {
-    (name.to_owned(), page.render().unwrap())
+    (name.to_owned(), ui::icons::embed(page.render().unwrap()))
 }

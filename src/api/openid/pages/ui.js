@@ -1,4 +1,5 @@
-// Additions to our pages, whose forms also work without this script: it shows passwords, prints codes and asks for passkeys.
+// Additions to our pages, whose forms also work without this script: it shows passwords, copies keys, prints codes,
+// formats dates and asks for passkeys.
 
 // Browsers restore a page from the back-forward cache despite `no-store`, also after a sign-out.
 addEventListener("pageshow", ({ persisted }) => {
@@ -27,9 +28,34 @@ for (const button of document.querySelectorAll("[data-print]")) {
   button.hidden = false;
 }
 
+// Copies the text before the button. The attribute has the confirmation for screen readers.
+for (const button of document.querySelectorAll("[data-copy]")) {
+  const text = button.previousElementSibling;
+  button.addEventListener("click", async () => {
+    try {
+      await navigator.clipboard.writeText(text.textContent);
+      button.querySelector("use").setAttribute("href", "#i-check");
+      button.nextElementSibling.textContent = button.dataset.copy;
+    } catch {
+      // Without TLS, browsers do not allow this: the text is selected, and the user copies it.
+      getSelection().selectAllChildren(text);
+    }
+  });
+  button.hidden = false;
+}
+
+// The server writes dates as 2030-01-31, in UTC. Only the browser knows the time zone.
+for (const time of document.querySelectorAll("time")) {
+  const [at, language] = [new Date(time.dateTime), document.documentElement.lang];
+  time.title = at.toLocaleString(language);
+  if (time.dateTime.startsWith(time.textContent)) {
+    time.textContent = at.toLocaleDateString(language, { year: "numeric", month: "short", day: "numeric" });
+  }
+}
+
 // The button for passkeys sends its form with the response of the passkey.
 
-// The browser's own functions for this do not exist on many telephones, and some password managers break them.
+// The browser's own functions for this do not exist on many phones, and some password managers break them.
 const encoded = (buffer) =>
   btoa(String.fromCharCode(...new Uint8Array(buffer))).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 const decoded = (text) =>

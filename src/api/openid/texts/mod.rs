@@ -1,4 +1,4 @@
-//! The texts of the pages, in all their languages.
+//! The texts of the hosted pages and of `/me`, in all their languages.
 //!
 //! Each language is a constant with a field for each text, so that a missing text does not compile. Words in braces, such
 //! as `{app}`, are placeholders; a test checks that all languages have the same ones.
@@ -32,222 +32,305 @@ mod zh_hant;
 
 /// All texts of one language.
 #[derive(Debug)]
-pub(super) struct Texts {
+pub(in crate::api) struct Texts {
     /// As browsers name the language (BCP 47).
-    pub(super) tag: &'static str,
+    pub(in crate::api) tag: &'static str,
     /// The name of the language in the language itself.
-    pub(super) language: &'static str,
+    pub(in crate::api) language: &'static str,
 
     // Signing in
-    pub(super) sign_in: &'static str,
-    pub(super) sign_in_to: &'static str,
-    pub(super) login: &'static str,
-    pub(super) password: &'static str,
-    pub(super) show: &'static str,
-    pub(super) keep_me: &'static str,
-    pub(super) enter_password: &'static str,
-    pub(super) wrong_password: &'static str,
-    pub(super) user_disabled: &'static str,
-    pub(super) lock_hint: &'static str,
-    pub(super) too_often: &'static str,
-    pub(super) limit_reached: &'static str,
-    pub(super) try_again: &'static str,
-    pub(super) went_wrong: &'static str,
+    pub(in crate::api) sign_in: &'static str,
+    pub(in crate::api) sign_in_to: &'static str,
+    pub(in crate::api) sign_in_at: &'static str,
+    pub(in crate::api) continue_to: &'static str,
+    pub(in crate::api) or_else: &'static str,
+    pub(in crate::api) login: &'static str,
+    pub(in crate::api) password: &'static str,
+    pub(in crate::api) show: &'static str,
+    pub(in crate::api) keep_me: &'static str,
+    pub(in crate::api) enter_password: &'static str,
+    pub(in crate::api) wrong_password: &'static str,
+    pub(in crate::api) user_disabled: &'static str,
+    pub(in crate::api) lock_hint: &'static str,
+    pub(in crate::api) too_often: &'static str,
+    pub(in crate::api) limit_reached: &'static str,
+    pub(in crate::api) try_again: &'static str,
+    pub(in crate::api) went_wrong: &'static str,
+    pub(in crate::api) unavailable: &'static str,
+    pub(in crate::api) unavailable_hint: &'static str,
 
     // Changing the password
-    pub(super) change_password: &'static str,
-    pub(super) password_expired: &'static str,
-    pub(super) current_password: &'static str,
-    pub(super) new_password: &'static str,
-    pub(super) password_changed: &'static str,
-    pub(super) sign_in_with_new: &'static str,
-    pub(super) at_least: &'static str,
-    pub(super) password_unknown: &'static str,
-    pub(super) too_short: &'static str,
-    pub(super) too_long: &'static str,
-    pub(super) too_common: &'static str,
-    pub(super) contains_name: &'static str,
-    pub(super) was_used: &'static str,
-    pub(super) breaks_rule: &'static str,
+    pub(in crate::api) change_password: &'static str,
+    pub(in crate::api) password_expired: &'static str,
+    pub(in crate::api) current_password: &'static str,
+    pub(in crate::api) new_password: &'static str,
+    pub(in crate::api) password_changed: &'static str,
+    pub(in crate::api) sign_in_with_new: &'static str,
+    pub(in crate::api) at_least: &'static str,
+    pub(in crate::api) password_unknown: &'static str,
+    pub(in crate::api) too_short: &'static str,
+    pub(in crate::api) too_long: &'static str,
+    pub(in crate::api) too_common: &'static str,
+    pub(in crate::api) contains_name: &'static str,
+    pub(in crate::api) was_used: &'static str,
+    pub(in crate::api) breaks_rule: &'static str,
 
-    // Second factors
-    pub(super) factors: &'static str,
-    pub(super) factors_on: &'static str,
-    pub(super) factors_off: &'static str,
-    pub(super) authenticator: &'static str,
-    pub(super) add_authenticator: &'static str,
-    pub(super) scan: &'static str,
-    pub(super) type_key: &'static str,
-    pub(super) app_code: &'static str,
-    pub(super) wrong_code: &'static str,
-    pub(super) codes_locked: &'static str,
-    pub(super) codes_blocked: &'static str,
-    pub(super) other_way: &'static str,
-    pub(super) recovery_code: &'static str,
-    pub(super) sign_in_over: &'static str,
-    pub(super) sign_in_again: &'static str,
-    pub(super) address_too_new: &'static str,
-    pub(super) recovery_codes: &'static str,
-    pub(super) save_codes: &'static str,
-    pub(super) download: &'static str,
-    pub(super) print: &'static str,
-    pub(super) codes_left: &'static str,
-    pub(super) new_codes: &'static str,
-    pub(super) new_codes_hint: &'static str,
-    pub(super) remove: &'static str,
-    pub(super) remove_title: &'static str,
-    pub(super) remove_hint: &'static str,
-    pub(super) cancel: &'static str,
-    pub(super) must_add_factor: &'static str,
-    pub(super) remember_device: &'static str,
-    pub(super) remembered_devices: &'static str,
-    pub(super) rename: &'static str,
-    pub(super) no_email_sent: &'static str,
+    // Two-step verification
+    pub(in crate::api) factors: &'static str,
+    pub(in crate::api) factors_on: &'static str,
+    pub(in crate::api) factors_off: &'static str,
+    pub(in crate::api) authenticator: &'static str,
+    pub(in crate::api) add_authenticator: &'static str,
+    pub(in crate::api) scan: &'static str,
+    pub(in crate::api) type_key: &'static str,
+    pub(in crate::api) open_in_app: &'static str,
+    pub(in crate::api) copy: &'static str,
+    pub(in crate::api) copied: &'static str,
+    pub(in crate::api) app_code: &'static str,
+    pub(in crate::api) wrong_code: &'static str,
+    pub(in crate::api) codes_locked: &'static str,
+    pub(in crate::api) codes_blocked: &'static str,
+    pub(in crate::api) other_way: &'static str,
+    pub(in crate::api) recovery_code: &'static str,
+    pub(in crate::api) sign_in_over: &'static str,
+    pub(in crate::api) sign_in_again: &'static str,
+    pub(in crate::api) address_too_new: &'static str,
+    pub(in crate::api) recovery_codes: &'static str,
+    pub(in crate::api) save_codes: &'static str,
+    pub(in crate::api) download: &'static str,
+    pub(in crate::api) print: &'static str,
+    pub(in crate::api) codes_left: &'static str,
+    pub(in crate::api) new_codes: &'static str,
+    pub(in crate::api) new_codes_hint: &'static str,
+    pub(in crate::api) remove: &'static str,
+    pub(in crate::api) remove_title: &'static str,
+    pub(in crate::api) remove_hint: &'static str,
+    pub(in crate::api) cancel: &'static str,
+    pub(in crate::api) must_add_factor: &'static str,
+    pub(in crate::api) remember_device: &'static str,
+    pub(in crate::api) remembered_devices: &'static str,
+    pub(in crate::api) rename: &'static str,
+    pub(in crate::api) no_email_sent: &'static str,
 
     // Passkeys
-    pub(super) passkey: &'static str,
-    pub(super) passkey_hint: &'static str,
-    pub(super) use_passkey: &'static str,
-    pub(super) add_passkey: &'static str,
-    pub(super) wrong_passkey: &'static str,
-    pub(super) no_passkeys: &'static str,
-    pub(super) passkeys_at: &'static str,
-    pub(super) remove_passkey: &'static str,
-    pub(super) security_key: &'static str,
-    pub(super) security_key_hint: &'static str,
-    pub(super) use_security_key: &'static str,
-    pub(super) add_security_key: &'static str,
-    pub(super) remove_security_key: &'static str,
-    pub(super) synced: &'static str,
-    pub(super) name: &'static str,
+    pub(in crate::api) passkey: &'static str,
+    pub(in crate::api) passkey_hint: &'static str,
+    pub(in crate::api) use_passkey: &'static str,
+    pub(in crate::api) add_passkey: &'static str,
+    pub(in crate::api) wrong_passkey: &'static str,
+    pub(in crate::api) no_passkeys: &'static str,
+    pub(in crate::api) passkeys_at: &'static str,
+    pub(in crate::api) remove_passkey: &'static str,
+    pub(in crate::api) security_key: &'static str,
+    pub(in crate::api) security_key_hint: &'static str,
+    pub(in crate::api) use_security_key: &'static str,
+    pub(in crate::api) add_security_key: &'static str,
+    pub(in crate::api) remove_security_key: &'static str,
+    pub(in crate::api) synced: &'static str,
+    pub(in crate::api) name: &'static str,
 
-    // Links in mails
-    pub(super) forgot: &'static str,
-    pub(super) send_link: &'static str,
-    pub(super) send_code: &'static str,
-    pub(super) check_mail: &'static str,
-    pub(super) reset_sent: &'static str,
-    pub(super) link_sent: &'static str,
-    pub(super) mail_code: &'static str,
-    pub(super) link_over: &'static str,
-    pub(super) link_over_hint: &'static str,
-    pub(super) email: &'static str,
-    pub(super) confirm_address: &'static str,
-    pub(super) address_confirmed: &'static str,
-    pub(super) restore_address: &'static str,
-    pub(super) restore_hint: &'static str,
+    // Links in emails
+    pub(in crate::api) forgot: &'static str,
+    pub(in crate::api) send_link: &'static str,
+    pub(in crate::api) send_code: &'static str,
+    pub(in crate::api) check_mail: &'static str,
+    pub(in crate::api) reset_sent: &'static str,
+    pub(in crate::api) link_sent: &'static str,
+    pub(in crate::api) mail_code: &'static str,
+    pub(in crate::api) link_over: &'static str,
+    pub(in crate::api) link_over_hint: &'static str,
+    pub(in crate::api) email: &'static str,
+    pub(in crate::api) confirm_address: &'static str,
+    pub(in crate::api) address_confirmed: &'static str,
+    pub(in crate::api) restore_address: &'static str,
+    pub(in crate::api) restore_hint: &'static str,
 
     // Becoming a user
-    pub(super) register: &'static str,
-    pub(super) register_at: &'static str,
-    pub(super) registered: &'static str,
-    pub(super) wait_for_approval: &'static str,
-    pub(super) user_name: &'static str,
-    pub(super) first_name: &'static str,
-    pub(super) last_name: &'static str,
-    pub(super) optional: &'static str,
-    pub(super) taken: &'static str,
-    pub(super) bad_name: &'static str,
-    pub(super) bad_text: &'static str,
-    pub(super) if_invited: &'static str,
-    pub(super) invitation_expired: &'static str,
-    pub(super) has_account: &'static str,
-    pub(super) not_approved: &'static str,
-    pub(super) approval_by_email: &'static str,
-    pub(super) administrator_only: &'static str,
-    pub(super) bad_email: &'static str,
+    pub(in crate::api) register: &'static str,
+    pub(in crate::api) register_at: &'static str,
+    pub(in crate::api) registered: &'static str,
+    pub(in crate::api) wait_for_approval: &'static str,
+    pub(in crate::api) user_name: &'static str,
+    pub(in crate::api) first_name: &'static str,
+    pub(in crate::api) last_name: &'static str,
+    pub(in crate::api) optional: &'static str,
+    pub(in crate::api) taken: &'static str,
+    pub(in crate::api) bad_name: &'static str,
+    pub(in crate::api) bad_text: &'static str,
+    pub(in crate::api) if_invited: &'static str,
+    pub(in crate::api) invitation_expired: &'static str,
+    pub(in crate::api) has_account: &'static str,
+    pub(in crate::api) not_approved: &'static str,
+    pub(in crate::api) approval_by_email: &'static str,
+    pub(in crate::api) administrator_only: &'static str,
+    pub(in crate::api) bad_email: &'static str,
 
     // Asking what an application may have
-    pub(super) allow_title: &'static str,
-    pub(super) allow_back_to: &'static str,
-    pub(super) allow_unknown: &'static str,
-    pub(super) allow_on_this_device: &'static str,
-    pub(super) it_will: &'static str,
-    pub(super) know_you: &'static str,
-    pub(super) see_name: &'static str,
-    pub(super) see_email: &'static str,
-    pub(super) see_roles: &'static str,
-    pub(super) see_groups: &'static str,
-    pub(super) go_on: &'static str,
-    pub(super) have_permission: &'static str,
-    pub(super) act_at: &'static str,
-    pub(super) allow: &'static str,
-    pub(super) refuse: &'static str,
-    pub(super) signed_in_as: &'static str,
-    pub(super) other_account: &'static str,
-    pub(super) stop_it_at: &'static str,
+    pub(in crate::api) allow_title: &'static str,
+    pub(in crate::api) allow_back_to: &'static str,
+    pub(in crate::api) allow_unknown: &'static str,
+    pub(in crate::api) allow_on_this_device: &'static str,
+    pub(in crate::api) it_will: &'static str,
+    pub(in crate::api) know_you: &'static str,
+    pub(in crate::api) see_name: &'static str,
+    pub(in crate::api) see_email: &'static str,
+    pub(in crate::api) see_roles: &'static str,
+    pub(in crate::api) see_groups: &'static str,
+    pub(in crate::api) go_on: &'static str,
+    pub(in crate::api) have_permission: &'static str,
+    pub(in crate::api) act_at: &'static str,
+    pub(in crate::api) allow: &'static str,
+    pub(in crate::api) refuse: &'static str,
+    pub(in crate::api) signed_in_as: &'static str,
+    pub(in crate::api) other_account: &'static str,
+    pub(in crate::api) stop_it_at: &'static str,
 
     // Devices without a keyboard
-    pub(super) device_title: &'static str,
-    pub(super) device_hint: &'static str,
-    pub(super) code: &'static str,
-    pub(super) proceed: &'static str,
-    pub(super) no_device: &'static str,
-    pub(super) device_allow: &'static str,
-    pub(super) device_asked: &'static str,
-    pub(super) device_connected: &'static str,
-    pub(super) device_connected_hint: &'static str,
-    pub(super) device_refused: &'static str,
+    pub(in crate::api) device_title: &'static str,
+    pub(in crate::api) device_hint: &'static str,
+    pub(in crate::api) code: &'static str,
+    pub(in crate::api) proceed: &'static str,
+    pub(in crate::api) no_device: &'static str,
+    pub(in crate::api) device_allow: &'static str,
+    pub(in crate::api) device_asked: &'static str,
+    pub(in crate::api) device_connected: &'static str,
+    pub(in crate::api) device_connected_hint: &'static str,
+    pub(in crate::api) device_refused: &'static str,
 
     // Connected applications
-    pub(super) apps: &'static str,
-    pub(super) apps_hint: &'static str,
-    pub(super) no_apps: &'static str,
-    pub(super) disconnect: &'static str,
+    pub(in crate::api) apps: &'static str,
+    pub(in crate::api) apps_hint: &'static str,
+    pub(in crate::api) no_apps: &'static str,
+    pub(in crate::api) disconnect: &'static str,
 
     // Signing out
-    pub(super) sign_out: &'static str,
-    pub(super) sign_out_title: &'static str,
-    pub(super) sign_out_hint: &'static str,
-    pub(super) stay: &'static str,
-    pub(super) signed_out: &'static str,
-    pub(super) sign_out_failed: &'static str,
-    pub(super) close_page: &'static str,
+    pub(in crate::api) sign_out: &'static str,
+    pub(in crate::api) sign_out_title: &'static str,
+    pub(in crate::api) sign_out_hint: &'static str,
+    pub(in crate::api) stay: &'static str,
+    pub(in crate::api) signed_out: &'static str,
+    pub(in crate::api) sign_out_failed: &'static str,
+    pub(in crate::api) close_page: &'static str,
 
     // When something is wrong
-    pub(super) no_page: &'static str,
-    pub(super) no_client: &'static str,
-    pub(super) no_client_hint: &'static str,
-    pub(super) unknown_client: &'static str,
-    pub(super) unknown_client_hint: &'static str,
-    pub(super) bad_document_hint: &'static str,
-    pub(super) not_signed_in: &'static str,
-    pub(super) no_redirect: &'static str,
-    pub(super) no_redirect_hint: &'static str,
-    pub(super) unknown_redirect: &'static str,
-    pub(super) unknown_redirect_hint: &'static str,
-    pub(super) long_request: &'static str,
-    pub(super) page_expired: &'static str,
-    pub(super) open_again: &'static str,
-    pub(super) not_your_page: &'static str,
-    pub(super) not_your_page_hint: &'static str,
-    pub(super) other_site: &'static str,
-    pub(super) other_site_hint: &'static str,
-    pub(super) back_to: &'static str,
-    pub(super) request: &'static str,
-    pub(super) going_on: &'static str,
+    pub(in crate::api) no_page: &'static str,
+    pub(in crate::api) no_client: &'static str,
+    pub(in crate::api) no_client_hint: &'static str,
+    pub(in crate::api) unknown_client: &'static str,
+    pub(in crate::api) unknown_client_hint: &'static str,
+    pub(in crate::api) bad_document_hint: &'static str,
+    pub(in crate::api) not_signed_in: &'static str,
+    pub(in crate::api) no_redirect: &'static str,
+    pub(in crate::api) no_redirect_hint: &'static str,
+    pub(in crate::api) unknown_redirect: &'static str,
+    pub(in crate::api) unknown_redirect_hint: &'static str,
+    pub(in crate::api) long_request: &'static str,
+    pub(in crate::api) page_expired: &'static str,
+    pub(in crate::api) open_again: &'static str,
+    pub(in crate::api) not_your_page: &'static str,
+    pub(in crate::api) not_your_page_hint: &'static str,
+    pub(in crate::api) other_site: &'static str,
+    pub(in crate::api) other_site_hint: &'static str,
+    pub(in crate::api) back_to: &'static str,
+    pub(in crate::api) request: &'static str,
+    pub(in crate::api) going_on: &'static str,
 
-    // Pages of the organisation
-    pub(super) help: &'static str,
-    pub(super) privacy: &'static str,
-    pub(super) terms: &'static str,
+    // Pages of the organization
+    pub(in crate::api) help: &'static str,
+    pub(in crate::api) privacy: &'static str,
+    pub(in crate::api) terms: &'static str,
+
+    // My account: the frame
+    pub(in crate::api) my_account: &'static str,
+    pub(in crate::api) profile: &'static str,
+    pub(in crate::api) security: &'static str,
+    pub(in crate::api) sessions: &'static str,
+    pub(in crate::api) activity: &'static str,
+    pub(in crate::api) your_data: &'static str,
+    pub(in crate::api) console: &'static str,
+    pub(in crate::api) skip: &'static str,
+    pub(in crate::api) welcome: &'static str,
+    pub(in crate::api) welcome_hint: &'static str,
+
+    // My account: the profile
+    pub(in crate::api) edit: &'static str,
+    pub(in crate::api) save: &'static str,
+    pub(in crate::api) saved: &'static str,
+    pub(in crate::api) undo: &'static str,
+    pub(in crate::api) language_label: &'static str,
+    pub(in crate::api) not_set: &'static str,
+    pub(in crate::api) not_confirmed: &'static str,
+    pub(in crate::api) email_hint: &'static str,
+    pub(in crate::api) stale: &'static str,
+    pub(in crate::api) keep_login: &'static str,
+    pub(in crate::api) rest_not_saved: &'static str,
+
+    // My account: sessions and times
+    pub(in crate::api) sessions_hint: &'static str,
+    pub(in crate::api) this_browser: &'static str,
+    pub(in crate::api) browser: &'static str,
+    pub(in crate::api) last_used: &'static str,
+    pub(in crate::api) sign_out_others: &'static str,
+    pub(in crate::api) last_changed: &'static str,
+    pub(in crate::api) just_now: &'static str,
+    pub(in crate::api) minutes_ago: &'static str,
+    pub(in crate::api) hours_ago: &'static str,
+
+    // My account: activity
+    pub(in crate::api) did_sign_in: &'static str,
+    pub(in crate::api) sign_in_failed: &'static str,
+    pub(in crate::api) did_sign_out: &'static str,
+    pub(in crate::api) profile_changed: &'static str,
+    pub(in crate::api) factors_changed: &'static str,
+    pub(in crate::api) access_changed: &'static str,
+    pub(in crate::api) app_connected: &'static str,
+    pub(in crate::api) app_disconnected: &'static str,
+    pub(in crate::api) account_disabled: &'static str,
+    pub(in crate::api) account_enabled: &'static str,
+    pub(in crate::api) code_requested: &'static str,
+    pub(in crate::api) other_activity: &'static str,
+    pub(in crate::api) by_administrator: &'static str,
+    pub(in crate::api) failed: &'static str,
+    pub(in crate::api) older: &'static str,
+
+    // My account: export and deletion
+    pub(in crate::api) export_hint: &'static str,
+    pub(in crate::api) delete_account: &'static str,
+    pub(in crate::api) delete_hint: &'static str,
+    pub(in crate::api) keep_hint: &'static str,
+    pub(in crate::api) delete_apps_hint: &'static str,
+    pub(in crate::api) ask_to_delete: &'static str,
+    pub(in crate::api) deletion_due: &'static str,
+    pub(in crate::api) keep_account: &'static str,
+    pub(in crate::api) account_kept: &'static str,
+    pub(in crate::api) close_account: &'static str,
+
+    // My account: errors
+    pub(in crate::api) retry: &'static str,
+    pub(in crate::api) sign_in_to_save: &'static str,
+    pub(in crate::api) outcome_unknown: &'static str,
 }
 
 impl Texts {
     /// Whether the language is written from right to left.
-    pub(super) fn is_from_right(&self) -> bool {
+    pub(in crate::api) fn is_from_right(&self) -> bool {
         matches!(self.tag, "ar" | "he")
     }
 
+    /// The parts of `continue_to` before and after the name of the application, which the page emphasizes.
+    pub(super) fn around_application(&self) -> (&'static str, &'static str) {
+        self.continue_to.split_once("{app}").unwrap_or_default()
+    }
+
     /// Says that a rate limit was reached, and for how long, if that is known.
-    pub(super) fn too_often_for(&self, seconds: Option<u64>) -> String {
+    pub(in crate::api) fn too_often_for(&self, seconds: Option<u64>) -> String {
         let Some(seconds) = seconds else { return self.limit_reached.to_owned() };
         fill(self.too_often, &[("minutes", &seconds.div_ceil(60).max(1).to_string())])
     }
 }
 
 /// All languages. The first is the default.
-pub(super) const ALL: [&Texts; 26] = [
+pub(in crate::api) const ALL: [&Texts; 26] = [
     &en::TEXTS,
     &ar::TEXTS,
     &cs::TEXTS,
@@ -277,12 +360,12 @@ pub(super) const ALL: [&Texts; 26] = [
 ];
 
 /// The texts for the preferred languages, as `ui_locales` or `Accept-Language` lists them.
-pub(super) fn choose(wishes: &[Option<&str>]) -> &'static Texts {
+pub(in crate::api) fn choose(wishes: &[Option<&str>]) -> &'static Texts {
     known(wishes).unwrap_or(&en::TEXTS)
 }
 
 /// The same, or `None` if none of these languages exists.
-pub(super) fn known(wishes: &[Option<&str>]) -> Option<&'static Texts> {
+pub(in crate::api) fn known(wishes: &[Option<&str>]) -> Option<&'static Texts> {
     wishes.iter().flatten().find_map(|wish| best(wish))
 }
 
@@ -326,12 +409,12 @@ fn first_part(tag: &str) -> &str {
 }
 
 /// The sentences of a text, for pages that need only one of two.
-pub(super) fn sentences(text: &'static str) -> impl DoubleEndedIterator<Item = &'static str> {
+pub(in crate::api) fn sentences(text: &'static str) -> impl DoubleEndedIterator<Item = &'static str> {
     text.split_inclusive(['.', '。', '।'])
 }
 
 /// Replaces the placeholders with values. Braces in a value are not replaced again. Email addresses get their Unicode form.
-pub(super) fn fill(text: &str, values: &[(&str, &str)]) -> String {
+pub(in crate::api) fn fill(text: &str, values: &[(&str, &str)]) -> String {
     let mut filled = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((before, (word, after))) =

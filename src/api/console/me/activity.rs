@@ -1,0 +1,174 @@
+//! The tab Activity: the user's audit records, in a few kinds that need no knowledge of the console.
+
+use askama::Template;
+use serde::Deserialize;
+
+use super::applications::name_of;
+use super::frame::Frame;
+use super::sessions::browser_of;
+use super::{Me, Tab, When};
+use crate::api::Answer;
+use crate::api::console::user::own::records;
+use crate::api::openid::texts::Texts;
+use crate::domain::audit::AuditRecord;
+use crate::domain::audit::search::Found;
+use crate::domain::openid::client::ClientId;
+use crate::domain::{Actor, Principal, UserId};
+
+#[derive(Template)]
+#[template(path = "my_activity.html", config = "src/api/console/me/pages/askama.toml")]
+struct ActivityPage {
+    frame: Frame,
+    entries: Vec<Entry>,
+    /// The record after which the next page starts.
+    next: Option<u64>,
+}
+
+struct Entry {
+    at: When,
+    application: Option<String>,
+    event: Event,
+}
+
+/// What a record says to its user.
+#[derive(Debug, PartialEq, Eq)]
+struct Event {
+    icon: &'static str,
+    text: &'static str,
+    /// The name of an event that has no text of its own, such as `webhook.create`.
+    action: Option<String>,
+    is_failure: bool,
+    is_by_administrator: bool,
+    browser: Option<String>,
+    ip_address: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Cursor {
+    after: Option<u64>,
+}
+
+/// Steps on the way to another event, or housekeeping.
+const OMITTED: [&str; 3] = ["session.challenge", "session.refresh", "user.rehash-password"];
+
+pub(super) async fn show(me: &Me<'_>) -> Answer {
+    let Cursor { after } = me.page.call.query()?;
+    let Found { records, next } = records(me.page, after).await?;
+    let entry = |record: &AuditRecord| {
+        let client =
+            record.target.split(' ').find_map(|part| ClientId::parse(part.strip_prefix("client/")?).ok());
+        let application = client.and_then(|client| name_of(me, &client));
+        Entry { at: me.when(record.at), application, event: Event::new(me.t, me.user.id, record) }
+    };
+    let shown = records.iter().filter(|record| !OMITTED.contains(&record.action.as_str()));
+    let mut entries: Vec<_> = shown.map(entry).collect();
+    // One change may have several records.
+    entries.dedup_by(|one, other| {
+        (one.at.exact(), &one.application, &one.event) == (other.at.exact(), &other.application, &other.event)
+            && !one.event.is_failure
+    });
+    me.page.show(&ActivityPage { frame: Frame::new(me, Tab::Activity)?, entries, next })
+}
+
+impl Event {
+    fn new(t: &Texts, user: UserId, record: &AuditRecord) -> Self {
+        let (is_own, is_by_administrator) = match &record.by {
+            Actor::SignedIn { principal, .. } => {
+                (*principal == Principal::User(user), *principal != Principal::User(user))
+            }
+            Actor::Anonymous => (true, false),
+            Actor::KeyHolder(_) => (false, true),
+            Actor::System => (false, false),
+        };
+        // An administrator's change of somebody else must not read like a change of their own account.
+        let own = Principal::User(user).to_string();
+        let mut parts = record.target.split(' ');
+        let is_about_other =
+            parts.any(|part| part != own && (part.starts_with("user/") || part.starts_with("service")));
+        let kind = kind(t, &record.action).filter(|_| !is_about_other);
+        let (icon, text) = kind.unwrap_or(("log", t.other_activity));
+        // Where others work is private, and an application redeems its code from its own server.
+        let origin = Some(&record.origin).filter(|_| is_own && record.action != "client.sign-in");
+        Self {
+            icon,
+            text,
+            action: kind.is_none().then(|| record.action.clone()),
+            is_failure: !record.success,
+            is_by_administrator,
+            browser: origin.and_then(|origin| browser_of(origin.agent.as_deref()?)),
+            ip_address: origin.and_then(|origin| origin.address.clone()),
+        }
+    }
+}
+
+/// The icon and the text for an action.
+fn kind(t: &Texts, action: &str) -> Option<(&'static str, &'static str)> {
+    Some(match action {
+        "session.open" | "client.sign-in" => ("signin", t.did_sign_in),
+        "session.refuse" | "factor.refuse" => ("ban", t.sign_in_failed),
+        "session.end" | "session.end-all" | "session.end-on-reuse" => ("signout", t.did_sign_out),
+        "user.create" | "user.create-first-admin" | "user.register" | "invitation.accept" => {
+            ("user", t.registered)
+        }
+        "user.update" | "user.set-language" | "email.undo" => ("edit", t.profile_changed),
+        "user.set-password" | "password-reset.complete" => ("lock", t.password_changed),
+        "email.confirm" | "email.verify" => ("mail", t.address_confirmed),
+        "email.request"
+        | "factor-code.request"
+        | "password-link.create"
+        | "password-reset.request"
+        | "sign-in-code.request"
+        | "sign-in-link.create" => ("mail", t.code_requested),
+        "factor.add"
+        | "factor.confirm"
+        | "factor.remove"
+        | "factor.rename"
+        | "factor.reset"
+        | "recovery-codes.create"
+        | "device.remember"
+        | "device.remove" => ("shield", t.factors_changed),
+        "role.assign" | "role.set" | "role.unassign" | "group.add-member" | "group.remove-member" => {
+            ("group", t.access_changed)
+        }
+        "consent.give" => ("apps", t.app_connected),
+        "consent.withdraw" => ("apps", t.app_disconnected),
+        "user.disable" => ("ban", t.account_disabled),
+        "user.enable" | "user.unlock" => ("check", t.account_enabled),
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::api::openid::texts::choose;
+    use crate::domain::{Origin, SessionId, Timestamp};
+
+    #[test]
+    fn users_see_only_their_own_ip_addresses_and_changes() {
+        let [ann, bob] = [1, 2].map(|id| UserId::new(Uuid::from_u128(id)));
+        let event = |by: UserId, target: UserId| {
+            let record = AuditRecord {
+                sequence: 1,
+                at: Timestamp(0),
+                revision: 0,
+                by: Actor::SignedIn { principal: Principal::User(by), session: SessionId::new(Uuid::nil()) },
+                origin: Origin { address: Some("198.51.100.7".to_owned()), ..Origin::default() },
+                action: "user.update".to_owned(),
+                target: Principal::User(target).to_string(),
+                success: true,
+                detail: String::new(),
+                count: 1,
+                previous: [0; 32],
+                hash: [0; 32],
+            };
+            let event = Event::new(choose(&[]), ann, &record);
+            (event.text, event.is_by_administrator, event.ip_address.is_some())
+        };
+        assert_eq!(event(ann, ann), ("Profile changed", false, true));
+        assert_eq!(event(bob, ann), ("Profile changed", true, false));
+        assert_eq!(event(ann, bob), ("Other activity", false, true));
+    }
+}

@@ -1,0 +1,147 @@
+//! What all pages of `/me` share: the brand, the tabs and the menus.
+
+use askama::Template;
+use askama::filters::HtmlSafe;
+use serde::Deserialize;
+
+use super::Me;
+use crate::api::console::frame::{Notice, home, notice};
+use crate::api::console::members::called;
+use crate::api::console::{assets, navigation};
+use crate::api::openid::pages::{RELEASE, SCRIPT};
+use crate::api::openid::texts::{ALL, Texts};
+use crate::api::openid::visit::host_of;
+use crate::domain::openid::settings;
+use crate::domain::{AccountId, UserId, readable};
+use crate::http::problem::Problem;
+
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Tab {
+    Profile,
+    Security,
+    Sessions,
+    Applications,
+    Activity,
+    Data,
+}
+
+/// The shared parts of a page.
+pub(super) struct Frame {
+    pub(super) t: &'static Texts,
+    pub(super) title: &'static str,
+    /// The name of the account, as on its sign-in page.
+    pub(super) site: String,
+    /// The URL of the first tab.
+    pub(super) me: String,
+    /// The start of the URLs of the hosted pages.
+    pub(super) provider: String,
+    pub(super) top_bar: TopBar,
+    pub(super) notice: Option<Notice>,
+    /// The idempotency key of the forms.
+    pub(super) once: String,
+    pub(super) styles: Vec<String>,
+    pub(super) script: &'static str,
+}
+
+/// It is a template of its own, so that it is compiled once and not into every page.
+#[derive(Template)]
+#[template(path = "top_bar.html", config = "src/api/console/me/pages/askama.toml")]
+pub(super) struct TopBar {
+    t: &'static Texts,
+    site: String,
+    account: AccountId,
+    /// The revision of the logo, if the account has one.
+    logo: Option<u64>,
+    current: Tab,
+    user: UserId,
+    name: String,
+    login: String,
+    /// The URL of the console, for a user who may open a part of it.
+    console: Option<String>,
+    /// Users who are signed in to other accounts in this browser: the start page of each, and a label.
+    elsewhere: Vec<(String, String)>,
+    /// The path and the label of each tab, and whether it is the current one.
+    tabs: [(&'static str, &'static str, bool); 6],
+    languages: [&'static Texts; ALL.len()],
+}
+
+impl HtmlSafe for TopBar {}
+
+impl Tab {
+    const ALL: [Self; 6] =
+        [Self::Profile, Self::Security, Self::Sessions, Self::Applications, Self::Activity, Self::Data];
+
+    /// What follows `/me/{account}`.
+    pub(super) const fn path(self) -> &'static str {
+        match self {
+            Self::Profile => "",
+            Self::Security => "/security",
+            Self::Sessions => "/sessions",
+            Self::Applications => "/applications",
+            Self::Activity => "/activity",
+            Self::Data => "/data",
+        }
+    }
+
+    /// The value in forms.
+    fn name(self) -> &'static str {
+        self.path().strip_prefix('/').unwrap_or("profile")
+    }
+
+    const fn label(self, t: &Texts) -> &'static str {
+        match self {
+            Self::Profile => t.profile,
+            Self::Security => t.security,
+            Self::Sessions => t.sessions,
+            Self::Applications => t.apps,
+            Self::Activity => t.activity,
+            Self::Data => t.your_data,
+        }
+    }
+}
+
+impl Frame {
+    pub(super) fn new(me: &Me<'_>, tab: Tab) -> Result<Self, Problem> {
+        let (page, t) = (me.page, me.t);
+        let brand = settings::brand(page.view, page.account)?;
+        let site = brand
+            .as_ref()
+            .map_or(host_of(&page.issuer.endpoints), |(brand, _)| brand.name.as_str())
+            .to_owned();
+        let top_bar = TopBar {
+            t,
+            site: site.clone(),
+            account: page.account,
+            logo: brand.and_then(|(brand, revision)| brand.logo.map(|_| revision)),
+            current: tab,
+            user: me.user.id,
+            name: called(&me.user),
+            login: readable(&me.user.login()),
+            console: Some(home(page.view, page.caller)?).filter(|home| home.starts_with("/console/")),
+            elsewhere: navigation::elsewhere(page)?,
+            tabs: Tab::ALL.map(|one| (one.path(), one.label(t), one == tab)),
+            languages: ALL,
+        };
+        Ok(Self {
+            t,
+            title: tab.label(t),
+            site,
+            me: me.url(Tab::Profile),
+            provider: page.issuer.endpoints.clone(),
+            top_bar,
+            notice: notice(page),
+            once: page.app.draw_id(&page.call.request_once())?.to_string(),
+            styles: styles(me)?,
+            script: SCRIPT,
+        })
+    }
+}
+
+/// The URLs of the style sheet and of the brand's colors.
+pub(super) fn styles(me: &Me<'_>) -> Result<Vec<String>, Problem> {
+    let account = me.page.account;
+    let brand = settings::brand(me.page.view, account)?.filter(|(brand, _)| brand.color.is_some());
+    let colors = brand.map(|(_, revision)| format!("/oidc/{account}/colors.css?{RELEASE}/{revision}"));
+    Ok([assets::STYLE.path().to_owned()].into_iter().chain(colors).collect())
+}

@@ -1,0 +1,100 @@
+//! The tab Security: the password, the factors and the remembered devices. Its buttons lead to the hosted pages.
+
+use askama::Template;
+
+use super::frame::Frame;
+use super::{Me, Tab, When};
+use crate::api::Answer;
+use crate::api::openid::texts::fill;
+use crate::api::openid::{icon_of, way_back};
+use crate::domain::factor::{self, Factor, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey, RememberedDevice};
+use crate::domain::sign_in::{Kind, allows};
+use crate::domain::{DeviceId, FactorId, Rejection, user};
+
+#[derive(Template)]
+#[template(path = "security.html", config = "src/api/console/me/pages/askama.toml")]
+struct SecurityPage {
+    frame: Frame,
+    /// When the password was set, if the user has one.
+    password: Option<When>,
+    protection: Protection,
+    factors: Vec<ListedFactor>,
+    /// The number of remaining recovery codes as a sentence, if the user can create new ones.
+    codes_left: Option<String>,
+    devices: Vec<ListedDevice>,
+}
+
+/// Whether sign-ins need a second step, and which factors the user can add.
+pub(super) struct Protection {
+    pub(super) is_on: bool,
+    pub(super) takes_app: bool,
+    pub(super) takes_passkey: bool,
+}
+
+struct ListedFactor {
+    id: FactorId,
+    icon: &'static str,
+    label: String,
+    kind: &'static str,
+    used: Option<When>,
+}
+
+struct ListedDevice {
+    id: DeviceId,
+    label: String,
+    since: When,
+}
+
+impl Protection {
+    pub(super) fn new(me: &Me<'_>) -> Result<Self, Rejection> {
+        let (rows, account) = (me.page.view, me.page.account);
+        let all = factor::list(rows, account, me.user.id)?;
+        let apps = all.iter().filter(|factor| factor.is_active_totp()).count();
+        let passkeys = all.iter().filter(|factor| matches!(factor.kind, FactorKind::Passkey(_))).count();
+        Ok(Self {
+            is_on: factor::is_required(rows, account, &me.user, me.now)?,
+            takes_app: apps < MAX_TOTP && allows(rows, account, Kind::Totp)?,
+            takes_passkey: passkeys < MAX_PASSKEYS
+                && me.page.app.has_passkeys(rows)
+                && allows(rows, account, Kind::Passkey)?,
+        })
+    }
+}
+
+impl ListedFactor {
+    /// `None` for recovery codes, and for an app that waits for its first code.
+    fn new(me: &Me<'_>, factor: &Factor) -> Option<Self> {
+        let kind = match &factor.kind {
+            FactorKind::Totp(_) if factor.is_active_totp() => me.t.authenticator,
+            FactorKind::Passkey(Passkey { is_security_key: true, .. }) => me.t.security_key,
+            FactorKind::Passkey(_) => me.t.passkey,
+            FactorKind::Totp(_) | FactorKind::RecoveryCodes(_) => return None,
+        };
+        let used = factor.used_at.map(|at| me.when(at));
+        Some(Self { id: factor.id, icon: icon_of(factor), label: factor.label.to_string(), kind, used })
+    }
+}
+
+pub(super) async fn show(me: &Me<'_>) -> Answer {
+    let (page, id) = (me.page, me.user.id);
+    let (all, protection) = (factor::list(page.view, page.account, id)?, Protection::new(me)?);
+    let factors: Vec<_> = all.iter().filter_map(|factor| ListedFactor::new(me, factor)).collect();
+    let left = all.iter().find_map(Factor::codes_left).or(protection.is_on.then_some(0));
+    let device = |device: RememberedDevice| {
+        let label = if device.label.as_str().is_empty() { me.t.browser } else { device.label.as_str() };
+        ListedDevice { id: device.id, label: label.to_owned(), since: me.when(device.created_at) }
+    };
+    let template = SecurityPage {
+        frame: Frame::new(me, Tab::Security)?,
+        password: user::find_password(page.view, page.account, id)?.map(|row| me.when(row.value.set_at)),
+        protection,
+        codes_left: left
+            .filter(|_| !factors.is_empty())
+            .map(|left| fill(me.t.codes_left, &[("count", &left.to_string())])),
+        factors,
+        devices: factor::devices_of(page.view, page.account, id, me.now)?.into_iter().map(device).collect(),
+    };
+    let mut response = page.show(&template)?;
+    way_back::forget(page.call, &mut response, page.issuer, page.account)?;
+    Ok(response)
+}

@@ -1,0 +1,51 @@
+//! What an application may do with a user's account, in words for that user.
+
+use super::texts::{Texts, fill};
+use crate::domain::openid::client::{self, ClientId, GroupsClaim};
+use crate::domain::openid::session::OFFLINE_ACCESS;
+use crate::domain::{AccountId, Label, Read};
+
+/// One thing that an application may do.
+#[derive(Clone, PartialEq, Eq)]
+pub(in crate::api) struct Right {
+    pub(in crate::api) icon: &'static str,
+    pub(in crate::api) text: String,
+}
+
+/// The rights that these scopes and resources give to a client.
+pub(in crate::api) fn of(
+    t: &Texts,
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    scopes: &[Label],
+    resources: &[Label],
+) -> Vec<Right> {
+    let stored = client::find(rows, account, client).ok().flatten();
+    let sees_groups = stored.is_some_and(|row| row.value.groups_claim == GroupsClaim::Groups);
+    let right = |icon, text: &str| Right { icon, text: text.to_owned() };
+    let mut rights = Vec::new();
+    for scope in scopes {
+        let next = match scope.as_str() {
+            "openid" => right("user", t.know_you),
+            "profile" => right("card", t.see_name),
+            "email" => right("mail", t.see_email),
+            "roles" | "groups" => right("role", t.see_roles),
+            OFFLINE_ACCESS => continue,
+            other => right("key", &fill(t.have_permission, &[("scope", other)])),
+        };
+        if !rights.contains(&next) {
+            rights.push(next);
+        }
+        if sees_groups && scope.as_str() == "groups" {
+            rights.push(right("group", t.see_groups));
+        }
+    }
+    for resource in resources {
+        rights.push(right("cube", &fill(t.act_at, &[("resource", resource.as_str())])));
+    }
+    if scopes.iter().any(|scope| scope.as_str() == OFFLINE_ACCESS) {
+        rights.push(right("clock", t.go_on));
+    }
+    rights
+}
