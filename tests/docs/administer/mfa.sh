@@ -1,0 +1,7 @@
+# shellcheck shell=bash
+needs oathtool
+
+prepare() {
+  api POST roles '{"name": "engineer", "permissions": []}'
+  create_user maya engineer
+}
