@@ -194,15 +194,15 @@ mod tests {
     #[test]
     fn bad_queries_are_refused() {
         for (query, says) in [
-            ("limit=1&limit=2", "`limit` is given twice"),
-            ("limit=1&%6cimit=2", "`limit` is given twice"),
+            ("limit=1&limit=2", "`limit` appears twice"),
+            ("limit=1&%6cimit=2", "`limit` appears twice"),
             ("limt=1", "`limt` is not a known field"),
             ("limit=many", "`limit` is a string"),
             ("limit=-1", "`limit` is"),
             ("limit=70000", "`limit` is out of range"),
             ("all=yes", "`all` is a string"),
-            ("after=%f", "broken"),
-            ("after=%ff", "broken"),
+            ("after=%f", "percent-encoding"),
+            ("after=%ff", "percent-encoding"),
             ("kind=root", "`kind` must be one of"),
         ] {
             let problem = parse::<Page>(Some(query)).unwrap_err();

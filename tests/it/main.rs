@@ -64,4 +64,5 @@ mod tidy;
 mod tls;
 mod trails;
 mod upkeep;
+mod vocabulary;
 mod webhooks;

@@ -64,8 +64,8 @@ const KINDS: &str = "\
 | `address_replaced` | the same, if an administrator has changed it |
 | `unconfirmed_address_changed` | the same, if the user entered the old address and never confirmed it |
 | `password_changed` | a password was changed |
-| `factor_added`, `factor_removed` | a user has added or removed a second factor |
-| `factors_reset` | an administrator has removed all second factors of a user |
+| `factor_added`, `factor_removed` | a user has added or removed an MFA factor |
+| `factors_reset` | an administrator has removed all MFA factors of a user |
 | `new_recovery_codes`, `recovery_code_used` | recovery codes were created, or one was used |
 | `codes_locked` | somebody entered the right password, or a code from an email, and then several wrong codes |
 | `sign_in_locked` | somebody entered several wrong passwords |
@@ -73,7 +73,7 @@ const KINDS: &str = "\
 | `webhook_fails` | the endpoint of a webhook has failed for a day |
 | `test` | an administrator tests the delivery |
 | `sign_in` | somebody asks for a code to sign in with |
-| `step_up_code` | a user needs a code to add or change second factors on the hosted pages |
+| `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages |
 | `password_demanded` | an administrator requires a new password in the console |
 
 ";

@@ -213,7 +213,7 @@ mod tests {
             assert_eq!(value(text), Ok(read), "{text:?}");
         }
         assert_eq!(
-            value("a\rb").unwrap_err().to_string().split(',').next().unwrap(),
+            value("a\rb").unwrap_err().to_string().split(':').next().unwrap(),
             "contains a control character (U+000D)"
         );
         for (text, read) in [
