@@ -92,7 +92,7 @@ pub(super) fn show(
 /// The colors of the hosted pages, for the preview alone. The content policy allows no inline styles.
 async fn preview_style(page: &Page<'_>) -> Answer {
     let color = Known::of(page.view, page.account)?.openid.brand.and_then(|brand| brand.color);
-    let rules = color.map(style_of).unwrap_or_default().replace(":root", ".preview");
+    let rules = color.map(style_of).unwrap_or_default().replace(":root", ".mockup");
     Ok(crate::http::response(StatusCode::OK, "text/css; charset=utf-8", bytes::Bytes::from(rules)))
 }
 

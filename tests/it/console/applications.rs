@@ -53,7 +53,7 @@ async fn a_developer_copies_four_settings_and_users_sign_in() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     ada.get("/applications").await.says("No applications yet");
     let wrong = ada.post("/new-application", &[("name", "Orders"), ("redirect_uris", "orders")]).await;
-    wrong.answers(422, "a redirect URI must be absolute").answers(422, "value=\"Orders\"");
+    wrong.answers(422, "A redirect URI must be absolute").answers(422, "value=\"Orders\"");
     ada.post("/new-application", &[("name", "Orders")]).await.answers(422, "This field is required");
     // Sent twice it makes one, and shows the same secret.
     let form = [("once", "a-form"), ("name", "Orders <b>"), ("public", "false"), ("redirect_uris", CALLBACK)];

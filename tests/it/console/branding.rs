@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::{Page, Visitor};
 use crate::harness::{OPENID_BASE, World};
+use crate::openid::Browser;
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n\r\n--\xff";
 
@@ -36,7 +37,7 @@ async fn a_brand_is_saved_previewed_and_undone() {
         form.with(&typed).submit(&mut ada).await.says("were saved").says("Sign in to <bdi>Fernway</bdi>");
     let brand = json!({"name": "Fernway", "color": "#7a3e9d", "privacy": "https://example.com/p"});
     assert_eq!((&stored().await["brand"], &stored().await["language"]), (&brand, &json!("fr")));
-    ada.get("/branding/preview.css").await.says(".preview{--accent:#7a3e9d");
+    ada.get("/branding/preview.css").await.says(".mockup{--accent:#7a3e9d");
 
     // The form does not know of the logo, and keeps it.
     assert_eq!(upload(&world, &ada, PNG).await.status, 303);
@@ -52,7 +53,7 @@ async fn a_brand_is_saved_previewed_and_undone() {
 async fn a_file_that_cannot_be_a_logo_gets_the_reason() {
     let world = World::new();
     let account = world.account().await;
-    let ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     let png_of = |length| [PNG, &vec![0; length]].concat();
     for (file, status, reason) in [
         (b"\xff\xd8\xff\xe0".to_vec(), 422, "is a JPEG"),
@@ -67,6 +68,10 @@ async fn a_file_that_cannot_be_a_logo_gets_the_reason() {
             .answers(status, reason)
             .answers(status, "PNG or WebP file of at most 8 KiB");
     }
+    // An upload that needs a new sign-in first can be sent again without the file.
+    let signed_out = Visitor { browser: Browser::new(&world), account: account.id.clone() };
+    let kept = upload(&world, &signed_out, PNG).await.answers(401, "Save again");
+    kept.form("/logo").submit(&mut ada).await.says("The logo was uploaded");
     account.role(&world, "reader", &["iam:settings:read"]).await;
     account.user(&world, "rea", &["reader"]).await;
     let mut rea = Visitor::sign_in(&world, &account, "rea").await;

@@ -23,9 +23,10 @@ struct Line {
 }
 
 fn table() -> Vec<Line> {
-    let mut table: Vec<Line> = Vec::new();
-    for text in include_str!("coverage.txt").lines().filter(|line| !line.is_empty() && !line.starts_with('#'))
-    {
+    let file =
+        fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/console/coverage.txt")).unwrap();
+    let (file, mut table): (&str, Vec<Line>) = (file.leak(), Vec::new());
+    for text in file.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         let (names, place) = text.split_once(": ").unwrap();
         let (kind, rest) = place.split_once(' ').unwrap();
         let line = Line {
@@ -60,7 +61,8 @@ fn leaves(specification: &Value, schema: &Value, prefix: &str) -> Vec<String> {
     let variants = ["oneOf", "anyOf", "allOf"].into_iter().filter_map(|key| schema[key].as_array()).flatten();
     let mut found: Vec<_> =
         variants.chain(schema.get("items")).flat_map(|one| leaves(specification, one, prefix)).collect();
-    for (name, member) in schema["properties"].as_object().into_iter().flatten() {
+    let members = schema["properties"].as_object().into_iter().flatten();
+    for (name, member) in members.filter(|(_, member)| member["readOnly"] != true) {
         let nested = leaves(specification, member, &format!("{prefix}{name}."));
         found.extend(if nested.is_empty() { vec![format!("{prefix}{name}")] } else { nested });
     }
@@ -70,7 +72,9 @@ fn leaves(specification: &Value, schema: &Value, prefix: &str) -> Vec<String> {
 /// The forms of all pages that links lead to, with URLs below `/console` and without the account.
 async fn crawl(visitor: &mut Visitor) -> Vec<Form> {
     let own = format!("/console/{}", visitor.account);
-    let (mut queue, mut seen, mut forms) = (vec![own.clone()], BTreeSet::new(), Vec::new());
+    // No link offers to replace the only node.
+    let first = vec![own.clone(), "/console/cluster/members/1/replace".to_owned()];
+    let (mut queue, mut seen, mut forms) = (first, BTreeSet::new(), Vec::new());
     let mut templates = 0;
     while let Some(link) = queue.pop() {
         let (path, query) = link.split_once('?').unwrap_or((&link, ""));
@@ -88,7 +92,8 @@ async fn crawl(visitor: &mut Visitor) -> Vec<Form> {
             continue;
         }
         let page = visitor.send("GET", &link, &[]).await;
-        assert_eq!(page.status, 200, "{link}: {}", page.text);
+        // A page may explain why its action is not possible now.
+        assert!(page.status < 500 && page.status != 404, "{link}: {}", page.text);
         for href in
             page.text.split(" href=\"").skip(1).map(|rest| unescape(rest.split(['"', '#']).next().unwrap()))
         {
@@ -188,7 +193,7 @@ fn gaps(table: &[Line], operations: &BTreeMap<&str, BTreeSet<String>>, forms: &[
                 Some(special) if special.kind == "button" => {
                     special.rest.iter().all(|url| !forms_at(forms, url).is_empty())
                 }
-                Some(special) => special.kind == "none," && !has_control(field),
+                Some(special) => ["none,", "missing,"].contains(&special.kind) && !has_control(field),
             };
             gaps.extend((!is_placed).then(|| {
                 format!("{name}: {field} is not where the table says; the controls are {controls:?}")

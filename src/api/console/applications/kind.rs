@@ -69,7 +69,7 @@ impl Kind {
                 "Browser or mobile",
                 "browser",
                 "OIDC with PKCE",
-                "Runs on the user’s device, without a secret: React, iOS, Android.",
+                "Runs on the user’s device, without a secret: React, iOS.",
             ),
             Self::Machine => (
                 "machine",

@@ -138,7 +138,7 @@ fn host(client: &Client) -> String {
     let redirect = client.redirect_uris.first().map(ToString::to_string);
     let uri = redirect.or_else(|| client.resources.first().map(ToString::to_string)).unwrap_or_default();
     let authority = uri.split_once("://").map_or(uri.as_str(), |(_, rest)| rest).split(['/', '?']).next();
-    authority.filter(|host| !host.is_empty()).unwrap_or(&uri).to_owned()
+    authority.filter(|host| !host.is_empty()).unwrap_or(&uri).trim_end_matches(':').to_owned()
 }
 
 #[cfg(test)]
@@ -153,7 +153,7 @@ mod tests {
         for (uri, expected) in [
             ("https://orders.example.com/callback?x=1", "orders.example.com"),
             ("http://127.0.0.1:8080/callback", "127.0.0.1:8080"),
-            ("com.example.app:/callback", "com.example.app:"),
+            ("com.example.app:/callback", "com.example.app"),
         ] {
             let (id, name) = (ClientId::parse("a").unwrap(), Label::parse("Orders").unwrap());
             let mut client = Client::new(id, name, ClientType::Public, Timestamp(1));

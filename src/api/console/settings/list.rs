@@ -309,7 +309,7 @@ pub(super) static BRANDING: [Field; 6] = [
         "color",
         "Brand color",
         Code("#1f5f4a"),
-        "A hex color. It is darkened or lightened where text would be hard to read.",
+        "A hex color. It is adjusted where text would be hard to read.",
     ),
     Field::new(
         "language",
