@@ -56,7 +56,7 @@ struct Change {
 
 /// The number of the newest records that are searched for changes.
 const NEWEST: usize = 2_000;
-const SHOWN: usize = 5;
+const SHOWN: usize = 4;
 /// How long the page waits for the count of sign-ins. After that, the count continues in the background.
 const COUNT_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long the page waits for records that are in files.

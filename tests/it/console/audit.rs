@@ -25,7 +25,7 @@ async fn what_was_done_is_found_by_whom_to_whom_and_what_and_shown_as_it_was() {
     account.send(&world, 1, "PATCH", &format!("/users/{}", ann.id), body).await.is(200);
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     // Each detail leads to the same list with one filter more.
-    let created = format!("{} created the user {}", name(&account.email), name("Kim &#60;b&#62;"));
+    let created = format!("{} created the user {}", name("Ada"), name("Kim &#60;b&#62;"));
     let page = ada.get("/audit").await.says(&created).says(&format!("\"audit?involves=user%2F{}", ann.id));
     page.says("\"audit?address=127.0.0.1").says("\"audit?action=user.create").says("Today, ");
     for query in ["about=ann&trail=", "q=ann", "q=+kim+", &format!("q={}", ann.id)] {
@@ -140,7 +140,7 @@ async fn only_who_may_read_the_log_sees_it() {
     // Without the permission to read an object, a viewer sees only the start of its ID.
     for path in ["/audit", "/audit/export", ""] {
         let page = ada.get(path).await.says(&format!("user {}", &ben.id[..8])).says("created a group");
-        for hidden in [">ben<", "\"ben\"", " ben ", "Payroll", "Payslips", &account.email] {
+        for hidden in [">ben<", "\"ben\"", " ben ", "Payroll", "Payslips", ">Ada<", &account.email] {
             assert!(!page.text.contains(hidden), "{path} has {hidden}: {}", page.text);
         }
     }

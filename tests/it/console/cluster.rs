@@ -120,8 +120,8 @@ async fn what_an_operator_orders_stands_in_the_log_with_name_and_reason() {
     assert_eq!(visitor.send("GET", follow, &[]).await.status, 404);
 
     let log = visitor.send("GET", &format!("{HOME}/audit?action=operator.order"), &[]).await;
-    let log = log.says(&reason.replace('<', "&#60;").replace('>', "&#62;")).says(&account.email);
-    log.says("asked to renew the certificate of node 2");
+    let log = log.says(&reason.replace('<', "&#60;").replace('>', "&#62;"));
+    log.says(&format!("<bdi>{}</bdi></b> asked to renew the certificate of node 2", account.email));
 }
 
 #[tokio::test]

@@ -107,7 +107,9 @@ fn parse_changes(detail: &str) -> Option<Vec<Change>> {
     for part in detail.split(", ") {
         if let Some((name, values)) = part.split_once(": ") {
             let (old, new) = values.split_once(" -> ")?;
-            changes.push(Change { is_added: false, text: format!("{name}: {old}") });
+            if old != "none" {
+                changes.push(Change { is_added: false, text: format!("{name}: {old}") });
+            }
             changes.push(Change { is_added: true, text: format!("{name}: {new}") });
         } else {
             let text = part.strip_prefix(['+', '-'])?.to_owned();

@@ -37,6 +37,7 @@ fn special(record: &AuditRecord) -> Option<(&'static str, bool)> {
             true,
         ),
         "session.end" if is_own_session(record) => ("{actor} signed out", false),
+        "account.update" if target == "main account" => ("{actor} made this the main account", false),
         "client.decide-device" if target == "refused" => ("{actor} denied the sign-in of a device", false),
         "mail.settle" if has_only(" sent") => ("The SMTP server accepted {emails} to {recipient} | The SMTP server accepted {emails}", false),
         "mail.settle" if has_only(" delayed") => ("Delivery of {emails} to {recipient} was delayed | Delivery of {emails} was delayed", false),

@@ -31,7 +31,9 @@ pub(super) struct Issue {
 struct People {
     locked: usize,
     waiting: usize,
+    /// If MFA is required, only users to whom that applies.
     without_mfa: usize,
+    is_mfa_required: bool,
     /// Whether there may be more such users among those who were not checked.
     is_part: bool,
 }
@@ -75,16 +77,23 @@ impl Issue {
 impl People {
     fn count(view: &View, account: AccountId, now: Timestamp) -> Result<Self, Rejection> {
         let (policy, users) = (sign_in::of(view, account)?, user::list(view, account, None, USERS)?);
-        let mut people = Self { is_part: users.len() == USERS, ..Self::default() };
+        let (is_part, is_mfa_required) = (users.len() == USERS, policy.demand.is_some());
+        let (mut people, mut is_mfa_used) = (Self { is_part, is_mfa_required, ..Self::default() }, false);
         for user in users.into_iter().map(|row| row.value) {
             if user.is_active() {
                 people.locked += usize::from(State::Locked.is_of(view, account, &user, now)?);
-                let needs_mfa =
-                    policy.demand.is_some() && sign_in::demanded_from(view, account, &user)?.is_some();
-                people.without_mfa += usize::from(needs_mfa && !factor::has_any(view, account, user.id)?);
+                if factor::has_any(view, account, user.id)? {
+                    is_mfa_used = true;
+                } else if !people.is_mfa_required || sign_in::demanded_from(view, account, &user)?.is_some() {
+                    people.without_mfa += 1;
+                }
             } else if policy.needs_approval && State::Waiting.is_of(view, account, &user, now)? {
                 people.waiting += 1;
             }
+        }
+        // If nobody uses MFA yet, the first steps suggest it.
+        if !is_mfa_required && !is_mfa_used {
+            people.without_mfa = 0;
         }
         Ok(people)
     }
@@ -100,15 +109,13 @@ impl People {
         let waiting = title(self.waiting, "user is", "users are", "waiting for approval").map(|title| {
             Issue::new("warn", "user", title, "They cannot sign in until then", "users?state=waiting")
         });
-        let without_mfa = title(self.without_mfa, "user has", "users have", "no MFA").map(|title| {
-            Issue::new(
-                "warn",
-                "shield",
-                title,
-                "Your settings require it of them",
-                "users?factor=none&state=active",
-            )
-        });
+        let (tone, hint) = if self.is_mfa_required {
+            ("warn", "Your settings require it of them")
+        } else {
+            ("info", "MFA is optional in this account")
+        };
+        let without_mfa = title(self.without_mfa, "user has", "users have", "no MFA")
+            .map(|title| Issue::new(tone, "shield", title, hint, "users?factor=none&state=active"));
         [locked, waiting, without_mfa].into_iter().flatten().collect()
     }
 }

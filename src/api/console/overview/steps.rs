@@ -40,13 +40,15 @@ struct HideForm {
 
 /// Users and applications are counted up to this number.
 const COUNTED: usize = 1_000;
+/// The value of the cookie.
+const HIDDEN: &str = "hidden";
 /// Browsers keep a cookie for 400 days at most.
 const HIDDEN_FOR_SECONDS: u64 = 400 * 86_400;
 
 impl FirstSteps {
     /// The steps that the user may take. `None` if they are all done, or hidden.
     pub(super) fn new(page: &Page<'_>) -> Result<Option<Self>, Problem> {
-        if cookie(page.call, &cookie_name(is_secure(page.issuer), &cookie_of(page))).is_some() {
+        if cookie(page.call, &cookie_name(is_secure(page.issuer), &cookie_of(page))) == Some(HIDDEN) {
             return Ok(None);
         }
         let may = |read, write| Ok::<_, Problem>(page.holds(read)? && page.holds(write)?);
@@ -89,13 +91,7 @@ pub(super) async fn hide(page: &Page<'_>) -> Answer {
         let undo = Undo { action: format!("{home}/first-steps"), fields };
         (page.done(&home, "The first steps are hidden in this browser.", Some(undo))?, HIDDEN_FOR_SECONDS)
     };
-    set_cookie(
-        &mut response,
-        page.issuer,
-        &cookie_of(page),
-        if show { "" } else { "hidden" },
-        Some(max_age),
-    )?;
+    set_cookie(&mut response, page.issuer, &cookie_of(page), if show { "" } else { HIDDEN }, Some(max_age))?;
     Ok(response)
 }
 

@@ -98,7 +98,7 @@ impl Chart {
         }
     }
 
-    /// A line of percentages. Returns `None` unless two parts have a value.
+    /// A line of percentages. Returns `None` unless two parts in a row have a value.
     pub(super) fn shares(title: String, shares: &[Option<u64>], labels: &[String]) -> Option<Self> {
         let line = Line::new(shares, 100, 0, LINE_HEIGHT)?;
         let (share, label) =
@@ -124,7 +124,7 @@ impl Line {
         Self::new(values, values.iter().flatten().copied().max()?, 2, 44)
     }
 
-    /// `most` is drawn at y = `top`, and zero at `bottom`. Missing values are skipped.
+    /// `most` is drawn at y = `top`, and zero at `bottom`. The line has a gap where a value is missing.
     fn new(values: &[Option<u64>], most: u64, top: u64, bottom: u64) -> Option<Self> {
         let last = (values.len() as u64).saturating_sub(1).max(1);
         let point = |(part, value): (usize, &Option<u64>)| {
@@ -133,11 +133,16 @@ impl Line {
                 bottom - top - (*value)?.min(most) * (bottom - 2 * top) / most.max(1),
             ))
         };
-        let points: Vec<(u64, u64)> = values.iter().enumerate().filter_map(point).collect();
-        let [(left, _), _, ..] = points.as_slice() else { return None };
-        let path =
-            format!("M{}", points.iter().map(|(x, y)| format!("{x},{y}")).collect::<Vec<_>>().join(" "));
-        Some(Self { area: format!("{path}V{bottom}H{left}z"), path })
+        let points: Vec<Option<(u64, u64)>> = values.iter().enumerate().map(point).collect();
+        let (mut paths, mut areas) = (Vec::new(), Vec::new());
+        for run in points.split(Option::is_none) {
+            let [Some((left, _)), _, ..] = run else { continue };
+            let run: Vec<String> = run.iter().flatten().map(|(x, y)| format!("{x},{y}")).collect();
+            let path = format!("M{}", run.join(" "));
+            areas.push(format!("{path}V{bottom}H{left}z"));
+            paths.push(path);
+        }
+        (!paths.is_empty()).then(|| Self { path: paths.concat(), area: areas.concat() })
     }
 }
 
@@ -200,9 +205,9 @@ mod tests {
     }
 
     #[test]
-    fn a_line_skips_missing_values_and_needs_two() {
+    fn a_line_connects_only_neighbors() {
         let line = Line::spark(&[None, Some(0), Some(10)]).unwrap();
         assert_eq!(line.area, "M500,42 1000,2V44H500z");
-        assert!(Line::spark(&[None, Some(3)]).is_none());
+        assert!(Line::spark(&[Some(1), None, Some(3)]).is_none());
     }
 }

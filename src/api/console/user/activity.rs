@@ -45,7 +45,7 @@ pub(super) async fn of(
     log: &Permit<ReadAudit>,
     deadline: Instant,
 ) -> Result<Vec<Act>, Problem> {
-    let records = records(about, log, deadline).await?;
+    let found = read(about, log, vec![involving(about)], Order::NewestFirst, SHOWN, deadline).await?;
     let names = log_page::names(about.page)?;
     let act = |record: AuditRecord| {
         Ok(Act {
@@ -55,20 +55,10 @@ pub(super) async fn of(
             address: record.origin.address,
         })
     };
-    records.into_iter().map(act).collect()
+    found.into_iter().flat_map(|found| found.records).map(act).collect()
 }
 
-/// The same records as they are stored.
-async fn records(
-    about: &About<'_>,
-    log: &Permit<ReadAudit>,
-    deadline: Instant,
-) -> Result<Vec<AuditRecord>, Problem> {
-    let found = read(about, log, vec![involving(about)], Order::NewestFirst, SHOWN, deadline).await?;
-    Ok(found.into_iter().flat_map(|found| found.records).collect())
-}
-
-/// A page of all these records, also of those in files. It starts after the record `after`.
+/// A page of these records as they are stored, also of those in files. It starts after the record `after`.
 pub(super) async fn records_behind(
     about: &About<'_>,
     log: &Permit<ReadAudit>,
