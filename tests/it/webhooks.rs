@@ -312,6 +312,8 @@ async fn after_a_restore_nothing_is_sent_until_somebody_wants_it_and_all_hear_of
     let account = Account::open(&client).await;
     let receiver = Receiver::open(&[]).await;
     let (id, _) = webhook(&client, &account, &receiver, &[]).await;
+    let header = json!({"header": {"name": "Authorization", "value": "Bearer s3cret"}});
+    account.send(&client, 0, "PATCH", &format!("/webhooks/{id}"), header).await.is(200);
     let folder = tempfile::tempdir().unwrap();
     let file = text(&folder.path().join("all.backup"));
     told(&["backup", "save", &file, "--config", &text(processes.settings(0)), "--json"]);
@@ -347,6 +349,7 @@ async fn after_a_restore_nothing_is_sent_until_somebody_wants_it_and_all_hear_of
     })
     .await;
     assert_eq!(after[0].body["type"], "reset");
+    assert_eq!(after[0].authorization.as_deref(), Some("Bearer s3cret"));
     // What was sent before the backup may come again. No id stands for two events.
     for got in &after {
         assert!(before.iter().all(|other| other.id != got.id || other.body == got.body), "{got:?}");

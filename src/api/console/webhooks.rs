@@ -75,6 +75,8 @@ struct WebhookPage {
     health: Health,
     /// The problem and the next step, in one sentence.
     explanation: String,
+    /// Why the test event of this request was not delivered.
+    failed_test: Option<String>,
     behind: String,
     is_active: bool,
     last_success: Option<Moment>,
@@ -192,6 +194,10 @@ async fn list(page: &Page<'_>) -> Answer {
 }
 
 async fn webhook_page(page: &Page<'_>) -> Answer {
+    show(page, None).await
+}
+
+async fn show(page: &Page<'_>, failed_test: Option<String>) -> Answer {
     let permit = page.permit::<ReadWebhooks>()?;
     let (rows, account, now) = (permit.rows(), permit.account(), page.now());
     let webhook = existing(&permit, page.call)?.value;
@@ -210,6 +216,7 @@ async fn webhook_page(page: &Page<'_>) -> Answer {
         header: webhook::header(rows, account, webhook.id)?.map(|header| header.name.to_string()),
         health: Health::new(&state),
         explanation: explanation(&state, now),
+        failed_test,
         behind: lag_label(behind),
         is_active: state.status == WebhookStatus::Active,
         last_success: state.last_success.map(|at| Moment::new(at, now)),
@@ -255,11 +262,10 @@ async fn test(page: &Page<'_>) -> Answer {
     let tried = page.app.try_webhook(page.caller, id, &request).await;
     let (tried, _) = tried.map_err(|failure| page.problem(failure))?;
     let response = quoted(tried.answer.as_str());
-    let message = if tried.is_taken {
-        format!("The test event was delivered. Response: {response}.")
-    } else {
-        format!("The test event was not delivered: {response}.")
-    };
+    if !tried.is_taken {
+        return show(page, Some(response)).await;
+    }
+    let message = format!("The test event was delivered. Response: {response}.");
     page.done(&page_of(page.account, id), &message, None)
 }
 

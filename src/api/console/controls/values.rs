@@ -202,7 +202,11 @@ fn check<T>(
     let Some(error) = error_of(value.clone()).map(|problem| field_error(&problem)) else { return Ok(value) };
     let mut entries = value.as_array().into_iter().flatten().filter_map(Value::as_str);
     let named = entries.find_map(|entry| Some((entry, field_error(&error_of(json!([entry]))?))));
-    Err(named.map_or(error, |(entry, error)| format!("{}: {error}", quoted(entry))))
+    Err(named.map_or(error, |(entry, error)| {
+        let is_named = error.contains(&format!("`{entry}`"))
+            || error.contains(&format!(" {entry} ")) && entry.contains('/');
+        if is_named { error } else { format!("{}: {error}", quoted(entry)) }
+    }))
 }
 
 #[cfg(test)]
