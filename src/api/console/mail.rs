@@ -20,10 +20,10 @@ use crate::api::{Answer, Route};
 use crate::domain::authority::permission;
 use crate::domain::mail;
 use crate::domain::mail::outbox::MailCommand;
-use crate::domain::{Action, Label, operator};
+use crate::domain::{Action, Label, Rejection, operator};
 use crate::http::problem::Problem;
 use delivery::{Deliveries, TestResult};
-use support::SupportPanel;
+use support::{SupportInput, SupportPanel};
 use texts::{TextRow, Topic};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -84,7 +84,8 @@ struct TabQuery {
 
 #[derive(Deserialize)]
 struct TestInput {
-    language: Option<String>,
+    #[serde(default)]
+    language: String,
 }
 
 #[derive(Deserialize)]
@@ -131,7 +132,7 @@ async fn mail_page(page: &Page<'_>) -> Answer {
     let TabQuery { tab } = page.call.query()?;
     let tab = match tab.as_deref() {
         Some("templates") => Tab::Templates(texts::list(page)?),
-        Some("support") => Tab::Support(SupportPanel::new(page, String::new())?),
+        Some("support") => Tab::Support(SupportPanel::new(page, SupportInput::default())?),
         Some(_) | None => Tab::Deliveries(Deliveries::new(page)?),
     };
     page.show(&MailPage::new(page, tab, Errors::default())?)
@@ -141,11 +142,15 @@ fn home(page: &Page<'_>) -> String {
     format!("/console/{}/mail", page.account)
 }
 
+/// The language that a form has chosen; `None` for the default.
+fn known_language(chosen: &str) -> Result<Option<Label>, Rejection> {
+    named_languages().find(|(tag, _)| *tag == chosen).map(|(tag, _)| Label::parse(tag)).transpose()
+}
+
 /// Sends a test email to the signed-in user.
 async fn test(page: &Page<'_>) -> Answer {
     let TestInput { language } = page.form()?;
-    let language = named_languages().find(|(tag, _)| language.as_deref() == Some(*tag));
-    match delivery::test(page, language.map(|(tag, _)| Label::parse(tag)).transpose()?).await? {
+    match delivery::test(page, known_language(&language)?).await? {
         TestResult::Good(message) => page.done(&home(page), &message, None),
         TestResult::Undelivered(error) => page.show(&MailPage::failed(page, error)?),
         TestResult::Invalid(error) => page.invalid(&MailPage::failed(page, error)?),

@@ -66,7 +66,7 @@ async fn a_text_is_looked_at_saved_and_taken_back() {
     let html = String::from_utf8_lossy(&preview.body);
     assert!(html.contains("See you") && !html.contains("<b>"), "{html}");
     let wrong = ada.browser.send("POST", &path, &typed("<i>{{team}}", &seen)).await.is(422);
-    assert!(String::from_utf8_lossy(&wrong.body).contains("unknown: {{team}}"));
+    assert!(String::from_utf8_lossy(&wrong.body).contains("missing: {{link}}"));
     let stored = ada.browser.send("GET", &path, &[]).await.is(200);
     assert!(String::from_utf8_lossy(&stored.body).contains("You are invited"));
     // A text goes to a confirmed address only.
@@ -98,7 +98,8 @@ async fn a_support_address_is_requested_and_removed() {
     let client = sending();
     let account = Account::open(&client).await;
     let mut ada = Visitor::enter(&client, &account, &account.email).await;
-    let wrong = ada.post("/mail/support", &[("email", "a/b@stories.test")]).await;
+    let wrong = ada.post("/mail/support", &[("email", "a/b@stories.test"), ("language", "fr")]).await;
+    assert!(wrong.text.contains("lang=\"fr\" selected"), "{}", wrong.text);
     wrong.answers(422, "only letters, digits").answers(422, "value=\"a/b@stories.test\"");
     ada.post("/mail/support", &[("email", " help@stories.test ")])
         .await

@@ -133,3 +133,22 @@ async fn names_are_filled_in_unless_they_form_a_link() {
         post.letter(&email, &format!("Hello {shown}")).await;
     }
 }
+
+#[tokio::test]
+async fn an_email_has_the_color_and_the_logo_of_the_brand() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    // The header of a PNG file of 96 by 48 pixels.
+    let logo = "iVBORw0KGgoAAAANSUhEUgAAAGAAAAAw";
+    let brand = json!({"brand": {"name": "Acme", "color": "#ffee00", "logo": logo}});
+    account.send(&post, 0, "PATCH", "/openid", brand).await.is(200);
+    let email = address("ann");
+    account.send(&post, 1, "POST", "/invitations", json!({"emails": [email]})).await.is(201);
+    let letter = post.letter(&email, "Acme").await;
+    for part in
+        [format!("base64,{logo}\" alt=\"Acme\" width=\"80\" height=\"40\""), "bgcolor=\"#ffee00\"".to_owned()]
+    {
+        assert!(letter.html.contains(&part), "{part} in {}", letter.html);
+    }
+    post.get(2, link_in(&letter)).await.is(200);
+}

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::{MailPage, Tab};
+use super::{MailPage, Tab, known_language};
 use crate::api::Answer;
 use crate::api::console::forms::{Errors, ask_first, by_api, rule};
 use crate::api::console::frame::{Frame, Section};
@@ -20,24 +20,26 @@ pub(super) struct SupportPanel {
     pub(super) confirmed: Option<String>,
     /// The address that is not confirmed yet, and when its link expires.
     pub(super) pending: Option<(String, Moment)>,
-    pub(super) typed: String,
+    pub(super) input: SupportInput,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct SupportInput {
-    email: String,
+pub(super) struct SupportInput {
+    pub(super) email: String,
+    /// Of the confirmation email; empty for the default of the account.
+    pub(super) language: String,
 }
 
 impl SupportPanel {
-    pub(super) fn new(page: &Page<'_>, typed: String) -> Result<Self, Problem> {
+    pub(super) fn new(page: &Page<'_>, input: SupportInput) -> Result<Self, Problem> {
         let permit = page.current_permit::<ReadSettings>()?;
         let (rows, now) = (permit.rows(), page.now());
         let pending = support::pending(rows, page.account, now)?;
         Ok(Self {
             confirmed: support::find(rows, page.account)?.map(String::from),
             pending: pending.map(|link| (link.email.to_string(), Moment::new(link.expires_at, now))),
-            typed,
+            input,
         })
     }
 }
@@ -47,11 +49,12 @@ fn home(page: &Page<'_>) -> String {
 }
 
 pub(super) async fn ask(page: &Page<'_>) -> Answer {
-    let SupportInput { email: typed } = page.form()?;
-    let error = match Email::parse(&visible(&typed)) {
+    let input: SupportInput = page.form()?;
+    let language = known_language(&input.language)?;
+    let error = match Email::parse(&visible(&input.email)) {
         Ok(email) => {
             let message = format!("A confirmation link was sent to {email}.");
-            let action = Action::Link(LinkCommand::AskSupport { email, language: None });
+            let action = Action::Link(LinkCommand::AskSupport { email, language });
             match page.submit(&page.request()?, action).await {
                 Ok(_) => return page.done(&home(page), &message, None),
                 Err(failure) => rule_of(&failure).ok_or_else(|| page.problem(failure))?,
@@ -61,7 +64,7 @@ pub(super) async fn ask(page: &Page<'_>) -> Answer {
     };
     page.invalid(&MailPage::new(
         page,
-        Tab::Support(SupportPanel::new(page, typed)?),
+        Tab::Support(SupportPanel::new(page, input)?),
         Errors::one("email", error),
     )?)
 }
