@@ -67,6 +67,7 @@ pub(super) fn cluster_operations() -> Vec<Operation> {
             .gives::<ClusterMailView>(),
         route!(DELETE "/v1/cluster/mail", operator => remove_server)
             .local("removeMailServer", "Removes the SMTP server, which disables email")
+            .about("Until one is configured again, administrators pass invitation and reset links on themselves.")
             .stamped()
             .refuses(&[400, 503])
             .gives::<Changed>(),
@@ -217,7 +218,7 @@ struct MailServerView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     oauth_token_url: Option<String>,
-    /// The OAuth client ID.
+    /// The client ID with which the nodes request OAuth tokens. Missing if OAuth is not used.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     oauth_client_id: Option<String>,

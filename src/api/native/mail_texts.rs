@@ -123,7 +123,7 @@ struct TriedMailText {
 #[derive(Serialize, ToSchema)]
 #[schema(as = MailPreview)]
 struct MailPreviewView {
-    /// The subject.
+    /// The subject line, with the placeholders filled in.
     subject: String,
     /// The plain-text part.
     text: String,
