@@ -291,5 +291,5 @@ async fn a_user_has_two_exports_or_checks_at_a_time() {
     ada.post("/bulk", &disable).await.answers(429, "name=\"do\" value=\"disable\"");
     ada.get("/audit").await.says("Audit log");
     drop(running);
-    ada.get("/audit/verify").await.says("The log is unbroken");
+    ada.get("/audit/verify").await.says("The log is intact");
 }

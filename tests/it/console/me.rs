@@ -47,8 +47,9 @@ async fn people_change_their_names_and_see_if_somebody_else_has() {
     assert!(page.status == 422 && page.text.contains("Somebody else has changed this"), "{}", page.text);
     assert!(page.text.contains("Bobby") && page.text.contains("Bo &#60;b&#62;"), "{}", page.text);
     let again = [("first_name", "Bobby"), ("name", "bob"), ("revision", &page.field("revision"))];
-    let saved = bob.post("/me/edit", &again).await.says("Welcome, Bobby");
-    undo(&mut bob, &saved).await.says("Welcome, Bo &#60;b&#62;");
+    bob.post("/me/edit", &again).await.says("Welcome, Bobby");
+    let saved = bob.post("/me/edit", &[("first_name", "Rob"), ("name", "bob")]).await.says("Welcome, Rob");
+    undo(&mut bob, &saved).await.says("Welcome, Bobby");
 }
 
 #[tokio::test]

@@ -79,7 +79,7 @@ async fn whoever_loses_an_address_to_somebody_else_takes_it_back() {
     assert!(post.open_often(&undo).await.contains(&format!("Use {old} again")));
     post.get(0, account.at("/users/me")).by(&ann.token).await.is(200);
     let undone = text(&post.use_link(2, &undo, "undo", &[]).await.is(200));
-    assert!(undone.contains(&format!("the mail to {old}")), "{undone}");
+    assert!(undone.contains(&format!("the email to {old}")), "{undone}");
     for node in 0..3 {
         assert_eq!(post.shown(node, &account, "ann").await, (json!(old), json!(true)));
         post.get(node, account.at("/users/me")).by(&ann.token).await.is(401);
@@ -117,7 +117,7 @@ async fn a_person_changes_the_address_on_a_page() {
     );
     // Programs paste more than one sees.
     let page = text(&send(0, &[("email", &format!("\u{202a}{new}\u{202c} "))]).await.is(200));
-    assert!(page.contains(&format!("the mail to {new}")), "{page}");
+    assert!(page.contains(&format!("the email to {new}")), "{page}");
     assert_eq!(post.shown(1, &account, "ann").await, (json!(old), json!(false)));
     let letter = post.letter(&new, "Confirm your email address").await;
     let is_code = |line: &&str| line.len() == 6 && line.bytes().all(|byte| byte.is_ascii_digit());

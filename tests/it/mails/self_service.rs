@@ -110,10 +110,10 @@ async fn an_administrator_verifies_one_address_in_the_console() {
     let ann = account.send(&world, 0, "POST", "/users", new).await.is(201).json;
     let page = format!("/users/{}", ann["id"].as_str().unwrap());
     let mut root = Visitor::sign_in(&world, &account, &account.email).await;
-    root.get(&page).await.says("not confirmed").says("Mark as verified");
+    root.get(&page).await.says("Not verified").says("Mark as verified");
     let verify = format!("{page}/verify-email");
     root.post(&verify, &[("email", "old@stories.test")]).await.answers(400, "current email address");
-    let done = root.post(&verify, &[("email", &email)]).await.says("verified by an administrator");
-    assert!(!done.says("Email address marked as verified").text.contains("Mark as verified"));
+    let done = root.post(&verify, &[("email", &email)]).await.says("Verified by an administrator");
+    assert!(!done.says("is now marked as verified").text.contains("Mark as verified"));
     assert_eq!(account.ask(&world, 2, "GET", "/users/ann").await.is(200).json["email_verified"], true);
 }

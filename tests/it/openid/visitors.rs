@@ -58,7 +58,7 @@ async fn people_register_by_a_form_where_the_account_lets_them() {
     let fields = hidden(&page);
     let grace = [("email", "grace@stories.test"), ("name", "grace"), ("new", NEW_PASSWORD)];
     for (name, value, fault) in [
-        ("email", "grace", "Enter an address"),
+        ("email", "grace", "Enter an email address"),
         ("name", "Grace H", "Use only the letters"),
         ("new", "short", "Use at least"),
     ] {

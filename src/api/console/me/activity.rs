@@ -62,10 +62,10 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
     };
     let shown = records.iter().filter(|record| !OMITTED.contains(&record.action.as_str()));
     let mut entries: Vec<_> = shown.map(entry).collect();
-    // One change may have several records.
+    // One change, such as adding an authenticator app, may have several records. Every failure stays visible.
     entries.dedup_by(|one, other| {
-        (one.at.exact(), &one.application, &one.event) == (other.at.exact(), &other.application, &other.event)
-            && !one.event.is_failure
+        let is_same = one.application == other.application && one.event == other.event;
+        is_same && !one.event.is_failure && one.at.minute() == other.at.minute()
     });
     me.page.show(&ActivityPage { frame: Frame::new(me, Tab::Activity)?, entries, next })
 }

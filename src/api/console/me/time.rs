@@ -28,6 +28,11 @@ impl When {
     pub(super) fn exact(&self) -> &str {
         &self.exact
     }
+
+    /// The exact time without its seconds.
+    pub(super) fn minute(&self) -> &str {
+        self.exact.rsplit_once(':').map_or(self.exact.as_str(), |(minute, _)| minute)
+    }
 }
 
 impl fmt::Display for When {

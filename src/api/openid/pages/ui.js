@@ -28,12 +28,12 @@ for (const button of document.querySelectorAll("[data-print]")) {
   button.hidden = false;
 }
 
-// Copies the text before the button. The attribute has the confirmation for screen readers.
+// Copies the key before the button, without its spaces. The attribute has the confirmation for screen readers.
 for (const button of document.querySelectorAll("[data-copy]")) {
   const text = button.previousElementSibling;
   button.addEventListener("click", async () => {
     try {
-      await navigator.clipboard.writeText(text.textContent);
+      await navigator.clipboard.writeText(text.textContent.replaceAll(" ", ""));
       button.querySelector("use").setAttribute("href", "#i-check");
       button.nextElementSibling.textContent = button.dataset.copy;
     } catch {
