@@ -200,7 +200,7 @@ async fn live(
 ) -> Result<(), DevError> {
     nodes.ready(READY_WITHIN).await?;
     let first = nodes.started().first().ok_or(DevError::AllGone)?.http;
-    let (credentials, application) = if sample::exists(folder) {
+    let (credentials, application) = if sample_password.is_some() || sample::exists(folder) {
         sample::credentials(first, folder, sample_password).await?
     } else {
         sign_up(first, folder).await?
@@ -324,9 +324,10 @@ async fn sign_up(node: SocketAddr, folder: &Path) -> Result<(String, Option<Appl
             );
             Ok((text, Some(application)))
         }
-        409 => {
+        // 403: sign-up has been closed since.
+        403 | 409 => {
             let text = format!(
-                "\n  The root user {ROOT_EMAIL} was created at an earlier start, which showed the password.\n  \
+                "\n  This cluster was created at an earlier start, which showed the password of {ROOT_EMAIL}.\n  \
                  To start over, stop all nodes and delete {}:\n  all accounts and users in it are lost.\n",
                 folder.display()
             );

@@ -21,7 +21,7 @@ pub type FillSample = fn(Config, Secret<String>) -> LocalBoxFuture<'static, Resu
 /// The username of the company's first administrator.
 pub const SAMPLE_ADMINISTRATOR: &str = "maya.lindqvist";
 
-/// The file that marks a directory whose company is complete.
+/// The file that marks a directory whose company is complete, and whose password was shown.
 const MARKER: &str = "sample";
 
 pub(super) fn exists(directory: &Path) -> bool {
@@ -51,8 +51,7 @@ pub(super) async fn create(folder: &Folder, port: u16, fill: FillSample) -> Resu
     let settings = settings.map(|(name, value)| (name.into(), value.into()));
     let filling = async {
         let config = Config::load(Flags::default(), Some(&folder.settings(1)), settings)?;
-        fill(config, password.clone()).await?;
-        Ok::<_, Failure>(fs::write(folder.path().join(MARKER), "")?)
+        fill(config, password.clone()).await
     };
     filling.await.map_err(DevError::Sample)?;
     Ok(password)
@@ -74,6 +73,7 @@ pub(super) async fn credentials(
     let application =
         Application::create(node, directory, account.as_str(), SAMPLE_ADMINISTRATOR, &password).await;
     let application = application.map_err(|error| DevError::Sample(error.into()))?;
+    fs::write(directory.join(MARKER), "").map_err(|error| DevError::Sample(error.into()))?;
     let text = format!(
         "\n  The administrator of Fernway. All sample users have this password; it is shown only now:\n    \
          account   {account}\n    email     {SAMPLE_ADMINISTRATOR}@example.com\n    password  {}\n",
