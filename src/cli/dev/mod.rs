@@ -142,7 +142,8 @@ pub enum DevError {
 
 /// The difference between the port of the demo application and the HTTP port of the first node.
 const DEMO_ABOVE: u16 = 20;
-const READY_WITHIN: Duration = Duration::from_mins(1);
+/// Joining nodes first apply the whole history of the sample company, which is slow in a debug build.
+const READY_WITHIN: Duration = Duration::from_mins(4);
 const ROOT_EMAIL: &str = "root@dev.conclave.internal";
 
 /// Runs the cluster until `stop`.
