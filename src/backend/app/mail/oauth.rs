@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use aws_lc_rs::constant_time::verify_slices_are_equal;
 use serde::Deserialize;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -35,8 +36,11 @@ pub struct NewOAuthClient {
 pub(super) struct TokenCache(Mutex<Option<CachedToken>>);
 
 struct CachedToken {
-    /// The settings that the result belongs to.
-    of: (OAuthClient, Sealed),
+    oauth: OAuthClient,
+    /// The encoded secrets that the rows had at the time of the request.
+    stored: Secret<String>,
+    /// The same, with the refresh token of the response. The provider may accept no other.
+    latest: Secret<String>,
     result: Result<Secret<String>, String>,
     requested_at: Instant,
     lifetime: Duration,
@@ -59,6 +63,8 @@ struct TokenResponse {
     error_description: String,
 }
 
+/// How often a rotated refresh token is written, before the next email tries again.
+const STORE_ATTEMPTS: usize = 3;
 const MAX_SECRET_BYTES: usize = 8_192;
 /// The least time between two token requests. It is below the first retry of an email.
 const MIN_LIFETIME: Duration = Duration::from_secs(4);
@@ -75,6 +81,15 @@ impl NewOAuthClient {
         let secrets =
             [&self.client_secret, &self.refresh_token].map(|secret| secret.as_ref().map(Secret::expose));
         texts.into_iter().chain(secrets).flatten().all(|text| text.trim().is_empty())
+    }
+}
+
+impl CachedToken {
+    /// Whether it belongs to these settings. The rows can have the old refresh token, if a write failed or was overwritten.
+    fn belongs_to(&self, oauth: &OAuthClient, stored: &Secret<String>) -> bool {
+        let is_same_client =
+            self.oauth.token_url == oauth.token_url && self.oauth.client_id == oauth.client_id;
+        is_same_client && (is_same(&self.stored, stored) || is_same(&self.latest, stored))
     }
 }
 
@@ -140,83 +155,105 @@ impl App {
         Ok((OAuthClient { token_url, client_id, scope, grant }, sealed))
     }
 
-    /// Gives the SMTP client a valid access token, if it needs one.
+    /// Gives the SMTP client a valid access token, if it needs one. Do not cancel this: a rotated refresh token would be lost.
     pub(super) async fn authorize_smtp(&self, transport: &Transport) -> Result<(), String> {
         let Some(oauth) = &transport.settings.oauth else { return Ok(()) };
         let mut cache = self.mails.token.0.lock().await;
-        let of = (oauth.clone(), self.current_secrets(transport)?);
-        let is_rejected = transport.client.take_token_rejection();
-        let known = cache.take().filter(|cached| cached.of == of);
-        let known =
-            known.map(
-                |cached| if is_rejected { CachedToken { lifetime: MIN_LIFETIME, ..cached } } else { cached },
-            );
-        let cached = match known.filter(|cached| cached.requested_at.elapsed() < cached.lifetime) {
-            Some(cached) => cached,
-            None => self.refresh_smtp_token(of).await,
+        let (_, stored) = self.current_secrets(transport)?;
+        let mut known = cache.take().filter(|cached| cached.belongs_to(oauth, &stored));
+        if transport.client.take_token_rejection()
+            && let Some(cached) = &mut known
+        {
+            cached.lifetime = MIN_LIFETIME;
+        }
+        let cached = match known {
+            Some(cached) if cached.oauth == *oauth && cached.requested_at.elapsed() < cached.lifetime => {
+                cached
+            }
+            Some(cached) => self.refresh_smtp_token(oauth, stored, &cached.latest).await,
+            None => self.refresh_smtp_token(oauth, stored.clone(), &stored).await,
         };
-        transport.client.use_token(cache.insert(cached).result.clone()?);
+        let cached = cache.insert(cached);
+        self.store_rotated(transport, cached).await;
+        transport.client.use_token(cached.result.clone()?);
         Ok(())
     }
 
-    /// The sealed secrets as they are now: the refresh token may have been rotated since the transport was created.
-    fn current_secrets(&self, transport: &Transport) -> Result<Sealed, String> {
+    /// The secrets as they are now, sealed and open: the refresh token may have been rotated since the transport was created.
+    fn current_secrets(&self, transport: &Transport) -> Result<(Sealed, Secret<String>), String> {
         let (rows, known) = (self.cluster.view(), &transport.settings);
         let server = server::find(&rows).map_err(|rejection| rejection.to_string())?;
         let oauth = server::find_oauth(&rows).map_err(|rejection| rejection.to_string())?;
         let server = server.filter(|server| server.url == known.server.url && oauth == known.oauth);
-        server
-            .and_then(|server| server.password)
-            .ok_or_else(|| "the SMTP settings have just changed".to_owned())
+        let sealed =
+            server.and_then(|server| server.password).ok_or("the SMTP settings have just changed")?;
+        let opened = self.open_credentials(&sealed).map_err(|failure| failure.to_string())?;
+        Ok((sealed, opened))
     }
 
-    async fn refresh_smtp_token(&self, mut of: (OAuthClient, Sealed)) -> CachedToken {
-        let requested = self.request_smtp_token(&of.0, &mut of.1).await;
+    async fn refresh_smtp_token(
+        &self,
+        oauth: &OAuthClient,
+        stored: Secret<String>,
+        latest: &Secret<String>,
+    ) -> CachedToken {
+        let mut secrets = Secrets::decode(latest);
+        let requested = self.request_smtp_token(oauth, &mut secrets).await;
         let lifetime = requested.as_ref().map_or(MIN_LIFETIME, |(_, lifetime)| *lifetime);
         let result = requested.map(|(token, _)| token).map_err(|why| format!("no OAuth access token: {why}"));
-        CachedToken { of, result, requested_at: Instant::now(), lifetime }
+        CachedToken {
+            oauth: oauth.clone(),
+            stored,
+            latest: secrets.encode(),
+            result,
+            requested_at: Instant::now(),
+            lifetime,
+        }
     }
 
-    /// Requests a token. If the provider rotates the refresh token, stores the new one, also in `sealed`.
+    /// Requests a token. If the provider rotates the refresh token, puts the new one into `secrets`.
     async fn request_smtp_token(
         &self,
         oauth: &OAuthClient,
-        sealed: &mut Sealed,
+        secrets: &mut Secrets,
     ) -> Result<(Secret<String>, Duration), String> {
-        let mut secrets =
-            Secrets::decode(&self.open_credentials(sealed).map_err(|failure| failure.to_string())?);
-        let fetched = self.outbound.post_operator_form(oauth.token_url.as_str(), form(oauth, &secrets)).await;
+        let fetched = self.outbound.post_operator_form(oauth.token_url.as_str(), form(oauth, secrets)).await;
         let Fetched { status, body, .. } = fetched.map_err(|error| error.to_string())?;
         let response: TokenResponse = serde_json::from_slice(&body).unwrap_or_default();
-        let lifetime = lifetime(&response.expires_in);
-        let Some(token) = response.access_token.filter(|token| status == 200 && is_printable(token.expose()))
-        else {
+        let (is_ok, lifetime) = (status == 200, lifetime(&response.expires_in));
+        let Some(token) = response.access_token.filter(|token| is_ok && is_printable(token.expose())) else {
             let said =
                 secrets.redact(format!("HTTP {status} {} {}", response.error, response.error_description));
             return Err(super::one_line(&said).map(String::from).unwrap_or_default());
         };
-        let is_rotated = |new: &Secret<String>| {
-            is_printable(new.expose())
-                && secrets.refresh_token.as_ref().is_some_and(|old| old.expose() != new.expose())
-        };
-        if let Some(new) = response.refresh_token.filter(is_rotated) {
+        if let Some(new) = response.refresh_token.filter(|new| is_printable(new.expose()))
+            && secrets.refresh_token.is_some()
+        {
             secrets.refresh_token = Some(new);
-            match self.store_rotated(sealed, &secrets).await {
-                Ok(now) => *sealed = now,
-                Err(failure) => {
-                    tracing::warn!(%failure, "cannot store the rotated refresh token for the SMTP server")
-                }
-            }
         }
         Ok((token, lifetime))
     }
 
-    async fn store_rotated(&self, was: &Sealed, secrets: &Secrets) -> Result<Sealed, Failure> {
-        let now = self.seal_credentials(&secrets.encode())?;
-        let command = MailCommand::RotateToken { was: was.clone(), now: now.clone() };
-        self.change_mail_server(command, &Self::own_request(super::STEP_TIMEOUT)).await?;
-        Ok(now)
+    /// Writes the latest refresh token, if the rows still have the one before it.
+    async fn store_rotated(&self, transport: &Transport, cached: &CachedToken) {
+        for _ in 0..STORE_ATTEMPTS {
+            let Ok((was, stored)) = self.current_secrets(transport) else { return };
+            if is_same(&stored, &cached.latest) || !cached.belongs_to(&cached.oauth, &stored) {
+                return;
+            }
+            let writing = async {
+                let command = MailCommand::RotateToken { was, now: self.seal_credentials(&cached.latest)? };
+                self.change_mail_server(command, &Self::own_request(super::STEP_TIMEOUT)).await
+            };
+            if let Err(failure) = writing.await {
+                tracing::warn!(%failure, "cannot store the rotated refresh token for the SMTP server yet");
+            }
+        }
     }
+}
+
+pub(super) fn is_same(one: &Secret<String>, other: &Secret<String>) -> bool {
+    verify_slices_are_equal(one.expose().as_bytes(), other.expose().as_bytes()).is_ok()
 }
 
 fn missing(field: &str) -> Rejection {
@@ -272,6 +309,26 @@ mod tests {
         ] {
             assert_eq!(lifetime(&expires_in).as_secs(), seconds, "{expires_in}");
         }
+    }
+
+    #[test]
+    fn a_rotated_refresh_token_is_kept_until_an_operator_enters_other_secrets() {
+        let secret = |text: &str| Secret::new(text.to_owned());
+        let label = |text: &str| crate::domain::Label::parse(text).unwrap();
+        let (token_url, client_id) = (label("https://login.example.com"), label("c"));
+        let oauth = OAuthClient { token_url, client_id, scope: None, grant: OAuthGrant::RefreshToken };
+        let cached = CachedToken {
+            oauth: oauth.clone(),
+            stored: secret("old"),
+            latest: secret("rotated"),
+            result: Ok(secret("access")),
+            requested_at: Instant::now(),
+            lifetime: MIN_LIFETIME,
+        };
+        for (stored, is_kept) in [("old", true), ("rotated", true), ("entered", false)] {
+            assert_eq!(cached.belongs_to(&oauth, &secret(stored)), is_kept, "{stored}");
+        }
+        assert!(!cached.belongs_to(&OAuthClient { client_id: label("other"), ..oauth }, &secret("old")));
     }
 
     #[test]

@@ -7,7 +7,7 @@
 use conclave_cluster::state::View;
 
 use super::look::Look;
-use super::safe_text::{has_foreign_link, person_name};
+use super::safe_text::{has_foreign_link, has_link, person_name};
 use super::texts::{self, Texts, fill};
 use super::{device, preview};
 use crate::app::openid::IssuerUrls;
@@ -364,13 +364,13 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
 
 /// The name of a factor in quotation marks, unless it is empty or contains an address.
 fn quoted(texts: &Texts, name: &Label) -> Option<String> {
-    let is_shown = !name.as_str().is_empty() && text::address_in(name.as_str()).is_none();
+    let is_shown = !name.as_str().is_empty() && !has_link(name.as_str());
     is_shown.then(|| fill(texts.get("quoted"), &[("name", name.as_str())]))
 }
 
 /// The name of the organization, unless it contains an address. Otherwise the host of the cluster.
 fn site(name: Option<String>, endpoints: &str) -> String {
-    name.filter(|name| text::address_in(name).is_none()).unwrap_or_else(|| host_of(endpoints).to_owned())
+    name.filter(|name| !has_link(name)).unwrap_or_else(|| host_of(endpoints).to_owned())
 }
 
 /// `id.example.com` in `https://id.example.com/oidc/123456789012`
@@ -389,7 +389,9 @@ mod tests {
         for name in ["Acme Inc.", "Node.js Club"] {
             assert_eq!(shown(Some(name)), name);
         }
-        for name in [None, Some("Acme: open evil.example now")] {
+        for name in
+            [None, Some("Acme: open evil.example now"), Some("www。evil。com"), Some("evil.c\u{ad}om")]
+        {
             assert_eq!(shown(name), "id.example.com", "{name:?}");
         }
     }

@@ -31,21 +31,33 @@ pub(super) fn has_foreign_link(text: &MailText, values: &[(&str, &str)], own: &[
         let bare = bare.strip_suffix("'s").or_else(|| bare.strip_suffix("’s")).unwrap_or(bare);
         address_in(word).is_some() && !own.contains(&word) && !own.contains(&bare)
     };
-    let has_foreign = |filled: String| {
-        // A full stop ends a word only if no host name can continue after it.
-        let mut sentences = String::with_capacity(filled.len());
-        for (at, c) in filled.char_indices() {
-            let is_continued = || {
-                filled
-                    .get(at + c.len_utf8()..)
-                    .is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_alphabetic()))
-            };
-            let ends_word = SEPARATORS.contains(c) || (FULL_STOPS.contains(&c) && !is_continued());
-            sentences.push(if ends_word { ' ' } else { c });
-        }
-        sentences.split_whitespace().any(is_foreign)
-    };
-    [&text.subject, &text.text].into_iter().any(|part| has_foreign(fill(part, values)))
+    let parts = [&text.subject, &text.text].map(|part| as_read(&fill(part, values)));
+    parts.iter().any(|part| part.split_whitespace().any(is_foreign))
+}
+
+/// Whether a name has a link, an address or a host.
+pub(super) fn has_link(name: &str) -> bool {
+    address_in(name).is_some() || address_in(&as_read(name)).is_some()
+}
+
+/// The text as a browser would read a host name in it: without invisible characters, and with `.` for a full-width stop between
+/// ASCII letters or digits. Other full-width punctuation ends a word.
+fn as_read(text: &str) -> String {
+    let mut read = String::with_capacity(text.len());
+    let mut visible = text.chars().filter(|c| !is_invisible(*c)).peekable();
+    while let Some(c) = visible.next() {
+        let is_stop = FULL_STOPS.contains(&c);
+        let is_inside = read.ends_with(|c: char| c.is_ascii_alphanumeric())
+            && visible.peek().is_some_and(char::is_ascii_alphanumeric);
+        read.push(if is_stop && is_inside {
+            '.'
+        } else if is_stop || SEPARATORS.contains(c) {
+            ' '
+        } else {
+            c
+        });
+    }
+    read
 }
 
 /// The first and last name of a user, or else the username. `None` if an email must not repeat it: users choose their names.
@@ -60,10 +72,9 @@ fn is_plain_name(name: &str) -> bool {
     // Persian and the scripts of India need joiners.
     let is_odd =
         |c: char| FULL_STOPS.contains(&c) || (is_invisible(c) && !matches!(c, '\u{200c}' | '\u{200d}'));
-    let visible: String = name.chars().filter(|c| !is_invisible(*c)).collect();
     // Phones turn a longer number into a link.
     let digits = name.chars().filter(|c| c.is_numeric()).count();
-    name.chars().count() <= MAX_NAME && digits < 5 && !name.contains(is_odd) && address_in(&visible).is_none()
+    name.chars().count() <= MAX_NAME && digits < 5 && !name.contains(is_odd) && !has_link(name)
 }
 
 /// The header for a subject. lettre passes ASCII on as it is, and email programs would decode what looks like an encoded word
@@ -118,6 +129,9 @@ mod tests {
             ("{{address}}/login", "Acme", true),
             ("{{site}}へようこそ。連絡先：{{address}}。", "id.example.com", false),
             ("{{site}}。example", "id.example.com", true),
+            ("{{site}}", "www。evil。com", true),
+            ("evil.c\u{ad}om", "Acme", true),
+            ("ください。{{site}} の", "id.example.com", false),
             ("Node.js{{site}}", "", false),
             ("Node.j{{site}}", "obs", true),
         ] {

@@ -1,5 +1,6 @@
 //! The SMTP server of the cluster: its settings, and the client that the leader uses.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use conclave_cluster::state::View;
@@ -137,14 +138,24 @@ impl App {
     ///
     /// # Errors
     /// If a row does not decode, or the stored settings cannot be used.
-    pub async fn try_mail_server(&self, rows: &View, deadline: Instant) -> Result<Option<String>, Failure> {
+    pub async fn try_mail_server(
+        self: &Arc<Self>,
+        rows: &View,
+        deadline: Instant,
+    ) -> Result<Option<String>, Failure> {
         let Some(settings) = MailServerSettings::find(rows)? else { return Ok(None) };
         let left = || deadline.saturating_duration_since(Instant::now()).saturating_sub(FOR_THE_REPLY);
         let transport = self.transport(settings)?;
-        Ok(match timeout(left(), self.authorize_smtp(&transport)).await {
-            Ok(Ok(())) => transport.client.fault(left().min(TRIAL_TIMEOUT)).await,
-            Ok(Err(why)) => Some(why),
-            Err(_) => Some("the OAuth token endpoint did not respond in time".to_owned()),
+        // The task continues after the timeout, so that a rotated refresh token is stored.
+        let app = Arc::clone(self);
+        let authorizing = tokio::spawn(async move {
+            app.authorize_smtp(&transport).await?;
+            Ok::<_, String>(transport)
+        });
+        Ok(match timeout(left(), authorizing).await {
+            Ok(Ok(Ok(transport))) => transport.client.fault(left().min(TRIAL_TIMEOUT)).await,
+            Ok(Ok(Err(why))) => Some(why),
+            Ok(Err(_)) | Err(_) => Some("the OAuth token endpoint did not respond in time".to_owned()),
         })
     }
 

@@ -24,6 +24,7 @@ use lettre::transport::smtp::response::Response;
 use tokio::time::{Instant, timeout};
 
 use super::line_by_line::LineByLine;
+use super::oauth::is_same;
 use crate::domain::Rejection;
 use crate::secret::Secret;
 
@@ -212,7 +213,7 @@ impl SmtpClient {
     /// Sets the access token. Connections with an earlier token are dropped, because servers reject them when it expires.
     pub(super) fn use_token(&self, new: Secret<String>) {
         let mut token = self.token.lock().unwrap_or_else(PoisonError::into_inner);
-        if token.expose() != new.expose() {
+        if !is_same(&token, &new) {
             *token = new;
             self.lock().clear();
         }
