@@ -8,7 +8,7 @@ use crate::harness::World;
 use crate::requests::{Sample, Things};
 
 /// Members that may be left out of the sample requests.
-const OPTIONAL: [&str; 13] = [
+const OPTIONAL: [&str; 14] = [
     "base",
     "home_page",
     "resources",
@@ -22,6 +22,7 @@ const OPTIONAL: [&str; 13] = [
     "expires_in_s",
     "to",
     "types",
+    "slug",
 ];
 
 /// Routes that answer any text with a 200 that says no, or with what they say to everybody.
