@@ -110,7 +110,7 @@ async fn an_administrator_verifies_one_address_in_the_console() {
     let ann = account.send(&world, 0, "POST", "/users", new).await.is(201).json;
     let page = format!("/users/{}", ann["id"].as_str().unwrap());
     let mut root = Visitor::sign_in(&world, &account, &account.email).await;
-    root.get(&page).await.says("Not verified").says("Mark as verified");
+    root.get(&format!("{page}?tab=security")).await.says("Not verified").says("Mark as verified");
     let verify = format!("{page}/verify-email");
     root.post(&verify, &[("email", "old@stories.test")]).await.answers(400, "current email address");
     let done = root.post(&verify, &[("email", &email)]).await.says("Verified by an administrator");

@@ -4,7 +4,7 @@ use askama::Template;
 use serde::Deserialize;
 
 use super::parts::Button;
-use super::{About, edit, page_of, user_in};
+use super::{About, edit, page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::frame::{Frame, Section};
@@ -95,7 +95,7 @@ pub(super) async fn mail_confirmation(page: &Page<'_>) -> Answer {
     let text = format!("A verification link is on its way to {email}.");
     let sent = page.app.ask_address(page.caller, about.user.id, email, None, &request).await;
     sent.map_err(|failure| page.problem(failure))?;
-    page.done(&about.path, &text, None)
+    page.done(&tab_of(page, about.user.id, "security"), &text, None)
 }
 
 pub(super) async fn verify_email(page: &Page<'_>) -> Answer {
@@ -103,5 +103,5 @@ pub(super) async fn verify_email(page: &Page<'_>) -> Answer {
     let email = openid::email::as_stored(page.view, page.account, user, &seen)?;
     let text = format!("{seen} is now marked as verified.");
     page.execute(Action::Link(LinkCommand::VerifyAddress { user, email })).await?;
-    page.done(&page_of(page, user), &text, None)
+    page.done(&tab_of(page, user, "security"), &text, None)
 }
