@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Where a comparison may stand that looks like one of a secret: file, what the line holds, why.
-const COMPARED: [(&str, &str, &str); 13] = [
+const COMPARED: [(&str, &str, &str); 14] = [
     ("auth/cache.rs", "entry.token", "keyed hashes of whole tokens, which nobody can steer"),
     ("domain/audit/", "", "the chain is shown to its readers"),
     ("cli/audit/verify.rs", "", "the chain is shown to its readers"),
@@ -13,6 +13,7 @@ const COMPARED: [(&str, &str, &str); 13] = [
         "token.secret == *secret",
         "digests of random secrets, in the log's order and not in a reply's time",
     ),
+    ("domain/mail/server.rs", "server.password.as_ref() == Some(was)", "ciphertexts, both of them from rows"),
     ("domain/restore/merge.rs", "hash", "digests, both of them from rows"),
     ("domain/user/events.rs", "before.password != after.password", "hashes, both of them from rows"),
     ("domain/tests/properties", "", "tests of the rules"),
