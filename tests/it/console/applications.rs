@@ -154,7 +154,7 @@ async fn applications_are_for_those_who_may_see_them() {
     let account = world.account().await;
     account.user(&world, "ben", &[]).await;
     let mut ben = Visitor::sign_in(&world, &account, "ben").await;
-    assert!(!ben.get("/me").await.text.contains("/applications\""));
+    assert!(!ben.get("/me").await.text.contains(&format!("/console/{}/applications", account.id)));
     for path in ["/applications", "/consents"] {
         ben.get(path).await.answers(403, "iam:clients:read");
     }
