@@ -30,6 +30,7 @@ pub(super) use event::{Day, days};
 use filters::Filters;
 pub(super) use names::{Names, capitalized};
 use query::AuditQuery;
+pub(super) use query::FAILED_SIGN_INS;
 pub(super) use sentence::Sentence;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -90,6 +91,7 @@ async fn list(page: &Page<'_>) -> Answer {
             Err(failure) => return Err(failure.into()),
         }
     }
+    found.records.retain(|record| query.keeps(record));
     let can_follow = query.live && query.after.is_none() && !query.is_checks();
     // If a page refreshes itself, its first request and its event stream are already in the audit log.
     if !(can_follow && is_refresh(page.call)) {

@@ -13,7 +13,7 @@ use super::calendar::Date;
 use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
-use super::statistics::{Figure, Tile};
+use super::statistics::{Figure, Tile, failed_sign_ins};
 use super::time::Moment;
 use crate::api::openid::visit::host_of;
 use crate::api::{Answer, Route};
@@ -45,6 +45,8 @@ struct Overview {
     is_counting: bool,
     tiles: Vec<Tile>,
     issues: Vec<Issue>,
+    /// How many users were checked for issues, unless all were.
+    checked: Option<String>,
     /// `None` if the user may not read the audit log, or if it cannot be read now.
     recent: Option<Vec<Change>>,
 }
@@ -101,10 +103,11 @@ async fn overview(page: &Page<'_>) -> Answer {
         None => format!("Your account at {host}"),
     };
     let tile = |found: &Statistics, figure| {
-        let path = if figure == Figure::Failed { "audit?success=false" } else { "statistics" };
+        let path = if figure == Figure::Failed { failed_sign_ins(found) } else { "statistics".to_owned() };
         Tile::new(figure, found, Some(format!("/console/{}/{path}", page.account)))
     };
     let figures = [Figure::ActiveUsers, Figure::SignIns, Figure::Failed, Figure::Mfa];
+    let (issues, checked) = attention::issues(page).await?;
     let template = Overview {
         context,
         may_invite: frame.leads_to(Section::Users) && page.holds(permission::WRITE_USERS)?,
@@ -112,7 +115,8 @@ async fn overview(page: &Page<'_>) -> Answer {
         steps: FirstSteps::new(page)?,
         is_counting,
         tiles: statistics.iter().flat_map(|found| figures.map(|figure| tile(found, figure))).collect(),
-        issues: attention::issues(page).await?,
+        issues,
+        checked,
         recent: if page.holds(permission::READ_AUDIT)? { recent(page).await? } else { None },
         frame,
     };

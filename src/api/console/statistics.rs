@@ -12,6 +12,7 @@ use serde::Deserialize;
 use warp::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, HeaderValue};
 use warp::reply::Response;
 
+use super::audit::FAILED_SIGN_INS;
 use super::calendar::Date;
 use super::csv;
 use super::frame::{Frame, Section};
@@ -24,6 +25,7 @@ use crate::app::statistics::{Counts, Statistics, shares};
 use crate::domain::Timestamp;
 use crate::domain::authority::permission;
 use crate::http::problem::Problem;
+use crate::http::query::encode;
 use chart::{Chart, Series};
 use ranking::Ranking;
 pub(super) use tile::{Figure, Tile};
@@ -152,6 +154,12 @@ fn context(statistics: &Statistics, period: Choice, labels: &[String]) -> String
         }
         (None, None, None) => format!("{span}. The audit log is too short for a comparison."),
     }
+}
+
+/// The audit log with the failed sign-ins that the statistics count. The path follows `/console/{account}/`.
+pub(super) fn failed_sign_ins(statistics: &Statistics) -> String {
+    let since = statistics.parts.first().map(|(start, _)| reply::time(*start)).unwrap_or_default();
+    format!("audit?{}", encode(&[("action", FAILED_SIGN_INS), ("since", &since)]))
 }
 
 fn passkey_share(counts: &Counts) -> Option<u64> {

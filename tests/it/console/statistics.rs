@@ -48,6 +48,15 @@ async fn sign_ins_are_counted_as_they_happen_on_every_node() {
     let tile = "Failed sign-ins</span><p><strong>1</strong>";
     let is_told = async || ada.get("").await.text.contains(tile).then_some(());
     eventually("the overview has them too", is_told).await;
+    // The tile leads to the events that it counts, without other failures.
+    let member = account.member(&world, "ann").await;
+    world.get(0, account.at("/users")).by(&member.token).await.is(403);
+    let is_denied =
+        async || ada.get("/audit?success=false").await.text.contains("denied access").then_some(());
+    eventually("the denial is recorded", is_denied).await;
+    ada.get("").await.says("/audit?action=failed-sign-ins&#38;since=");
+    ada.get("/audit?action=failed-sign-ins").await.says("1 matching event").says("wrong password");
+    assert_eq!(ada.get("/audit/export?action=failed-sign-ins").await.text.lines().count(), 2);
 }
 
 #[tokio::test]

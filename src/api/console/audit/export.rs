@@ -50,6 +50,7 @@ struct Export {
     session: SessionId,
     chain: Chain,
     trail: TrailName,
+    query: AuditQuery,
     filter: Wanted,
     format: Format,
     to: mpsc::Sender<io::Result<Bytes>>,
@@ -70,7 +71,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     let (to, parts) = mpsc::channel(2);
     let chain = Chain { account, trail: trail.into() };
     let (app, session) = (Arc::clone(page.app), page.caller.session());
-    let export = Export { app, session, chain, trail, filter, format, to };
+    let export = Export { app, session, chain, trail, query, filter, format, to };
     tokio::spawn(export.run(reading));
     let (content_type, extension) = match format {
         Format::Csv => ("text/csv; charset=utf-8", "csv"),
@@ -129,7 +130,9 @@ impl Export {
                 Err(failure) => return Err(io::Error::other(failure)),
             };
             let names = Names::new(&rows, account, caller.principal()).map_err(io::Error::other)?;
-            for record in found.records.into_iter().filter(|record| record.sequence <= end) {
+            for record in
+                found.records.into_iter().filter(|record| record.sequence <= end && self.query.keeps(record))
+            {
                 text += &self.line(record, &names)?;
             }
             drop(names);

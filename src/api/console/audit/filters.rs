@@ -2,7 +2,7 @@
 
 use super::labels;
 use super::names::Names;
-use super::query::{AuditQuery, moment};
+use super::query::{AuditQuery, FAILED_SIGN_INS, moment};
 use crate::api::console::calendar::Date;
 use crate::domain::{Lifetime, Principal, Timestamp};
 use crate::http::problem::Problem;
@@ -42,13 +42,11 @@ impl Filters {
             chosen: chosen.map(str::to_owned),
             choices: choices.iter().map(|(value, label)| choice(label, query.list(id, value))).collect(),
         };
+        let events =
+            [[("", "All events"), (FAILED_SIGN_INS, "Failed sign-ins")].as_slice(), &labels::KINDS].concat();
         let event = query.action.as_deref().map(|action| {
-            labels::KINDS
-                .iter()
-                .find(|(kind, _)| *kind == action)
-                .map_or(labels::done(action), |(_, label)| label)
+            events.iter().find(|(kind, _)| *kind == action).map_or(labels::done(action), |(_, label)| *label)
         });
-        let events = [[("", "All events")].as_slice(), &labels::KINDS].concat();
         let results = [("", "Any result"), ("true", "Succeeded"), ("false", "Failed")];
         let result = query.success.map(|success| if success { "Succeeded" } else { "Failed" });
         let logs = [("", "Changes and sign-ins"), ("checks", "Permission checks")];

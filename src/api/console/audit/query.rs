@@ -13,6 +13,7 @@ use crate::app::permit::ReadUsers;
 use crate::app::record::TrailName;
 use crate::app::{Failure, user_list};
 use crate::clock::{self, DATE_LENGTH};
+use crate::domain::audit::AuditRecord;
 use crate::domain::audit::search::Wanted;
 use crate::domain::authority::permission;
 use crate::domain::openid::client;
@@ -46,6 +47,8 @@ pub(super) struct AuditQuery {
     pub(super) live: bool,
 }
 
+/// A value of `action` that only the console has: the two actions that the statistics count as failed sign-ins.
+pub(in crate::api::console) const FAILED_SIGN_INS: &str = "failed-sign-ins";
 /// The most users that a search offers.
 const CANDIDATES: usize = 8;
 /// The most applications among which a name is searched.
@@ -62,6 +65,24 @@ impl AuditQuery {
 
     pub(super) fn is_filtered(&self) -> bool {
         self.pairs().iter().any(|(name, _)| *name != "trail")
+    }
+
+    fn wants_failed_sign_ins(&self) -> bool {
+        self.action.as_deref() == Some(FAILED_SIGN_INS)
+    }
+
+    /// Whether a record that [`AuditQuery::filter`] has found is shown. A search takes only one action.
+    pub(super) fn keeps(&self, record: &AuditRecord) -> bool {
+        !self.wants_failed_sign_ins() || matches!(record.action.as_str(), "session.refuse" | "factor.refuse")
+    }
+
+    /// The same with all failures in place of failed sign-ins, as searches and the API understand it.
+    fn widened(&self) -> Self {
+        if self.wants_failed_sign_ins() {
+            Self { action: None, success: self.success.or(Some(false)), ..self.clone() }
+        } else {
+            self.clone()
+        }
     }
 
     /// The date in the format of a date field.
@@ -118,7 +139,7 @@ impl AuditQuery {
 
     /// The URL of the event stream that starts after this position. It may send more events than the page shows.
     pub(super) fn stream(&self, account: AccountId, after: &str) -> String {
-        let filters = Self { involves: None, since: None, until: None, ..self.clone() };
+        let filters = Self { involves: None, since: None, until: None, ..self.widened() };
         filters.link(&format!("/console/{account}/events"), "after", after)
     }
 
@@ -129,7 +150,7 @@ impl AuditQuery {
         };
         let (since, until) = (time(self.since.as_deref(), Lifetime(0))?, time(self.until.as_deref(), DAY)?);
         let about = self.about.clone().or_else(|| self.involves.clone());
-        Ok(Self { since, until, about, involves: None, ..self.clone() }.link("", "order", "desc"))
+        Ok(Self { since, until, about, involves: None, ..self.widened() }.link("", "order", "desc"))
     }
 
     /// The search for these filters.
@@ -139,11 +160,12 @@ impl AuditQuery {
         let about = self.about.as_deref().map(|text| {
             named::user(rows, account, caller, text).map_or_else(|_| text.to_owned(), |id| id.to_string())
         });
+        let Self { action, success, .. } = self.widened();
         let filters = Filters {
-            action: self.action.as_deref(),
+            action: action.as_deref(),
             target: self.target.as_deref(),
             by: self.by.as_deref(),
-            success: self.success,
+            success,
             since: self.since.as_deref().map(|text| moment(text, Lifetime(0))).transpose()?,
             until: self.until.as_deref().map(|text| moment(text, DAY)).transpose()?,
             about: about.as_deref(),

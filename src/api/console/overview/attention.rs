@@ -48,13 +48,16 @@ const TWO_DAYS: Lifetime = Lifetime::from_secs(2 * 86_400);
 const WEEK: Lifetime = Lifetime::from_secs(7 * 86_400);
 const TWO_WEEKS: Lifetime = Lifetime::from_secs(14 * 86_400);
 
-pub(super) async fn issues(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
+/// The issues, and the number of users that were checked if the account may have more.
+pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String>), Problem> {
     let (view, account, now) = (page.view, page.account, page.now());
-    let mut issues = Vec::new();
+    let (mut issues, mut checked) = (Vec::new(), None);
     if page.holds(permission::READ_USERS)? {
         let rows = view.clone();
         let counting = tokio::task::spawn_blocking(move || People::count(&rows, account, now));
-        issues = counting.await.map_err(|_| Failure::Internal("counting users panicked"))??.issues();
+        let people = counting.await.map_err(|_| Failure::Internal("counting users panicked"))??;
+        issues = people.issues();
+        checked = people.is_part.then(|| counted(USERS, "user", "users"));
         issues.extend(invitations(view, account, now)?);
         issues.extend(emails(view, account, now)?);
     }
@@ -65,7 +68,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
         issues.extend(webhooks(view, account)?);
     }
     issues.sort_by_key(|issue| ["bad", "warn", "info"].iter().position(|tone| *tone == issue.tone));
-    Ok(issues)
+    Ok((issues, checked))
 }
 
 impl Issue {
@@ -123,7 +126,8 @@ impl People {
 fn invitations(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issue>, Rejection> {
     let all = invitation::list(view, account, None, OTHERS, now)?;
     let count = all.iter().filter(|one| one.by.is_some() && one.expires_at < now.plus(TWO_DAYS)).count();
-    let title = format!("{} within 2 days", at_least(count, "invitation expires", "invitations expire"));
+    let title =
+        format!("{} within 2 days", at_least(count, all.len(), "invitation expires", "invitations expire"));
     Ok((count > 0).then(|| Issue {
         button: "Resend",
         ..Issue::new("info", "mail", title, "Not accepted yet", "invitations")
@@ -138,22 +142,27 @@ fn emails(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issu
         MailState::Failed { at } | MailState::Expired { at } => now < at.plus(WEEK),
         MailState::Queued { .. } | MailState::Sent { .. } | MailState::Shown { .. } => false,
     };
-    let count = outbox::list(view, account, None, OTHERS)?.iter().filter(|mail| is_lost(&mail.state)).count();
-    let title = format!("{} not delivered", at_least(count, "email was", "emails were"));
+    let all = outbox::list(view, account, None, OTHERS)?;
+    let count = all.iter().filter(|mail| is_lost(&mail.state)).count();
+    let title = format!("{} not delivered", at_least(count, all.len(), "email was", "emails were"));
     Ok((count > 0)
         .then(|| Issue::new("bad", "mail", title, "Rejected by the SMTP server, or expired", "mail")))
 }
 
-/// A count among the first [`OTHERS`].
-fn at_least(count: usize, one: &str, many: &str) -> String {
+/// A count among `read` rows. If these are [`OTHERS`], the list was cut.
+fn at_least(count: usize, read: usize, one: &str, many: &str) -> String {
     let text = counted(count, one, many);
-    if count == OTHERS { format!("At least {text}") } else { text }
+    if read == OTHERS { format!("At least {text}") } else { text }
 }
 
 /// Applications whose last secret expires soon, or has expired lately.
 fn secrets(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Issue>, Rejection> {
     let mut expiring = Vec::new();
     for client in client::list(view, account, None, OTHERS)?.into_iter().map(|row| row.value) {
+        // With keys (`private_key_jwt`), an application gets tokens without a secret.
+        if client.keys != client::ClientKeys::None {
+            continue;
+        }
         let secrets = secret::list(view, account, &client.id)?;
         let last = secrets.iter().map(|secret| secret.expires_at.unwrap_or(Timestamp(u64::MAX))).max();
         let last =

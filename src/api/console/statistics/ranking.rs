@@ -7,7 +7,6 @@ use super::tile::share;
 use crate::api::console::audit::{self, capitalized, phrases};
 use crate::api::console::numbers::grouped;
 use crate::api::console::page::Page;
-use crate::api::reply;
 use crate::app::statistics::Statistics;
 use crate::domain::authority::permission;
 use crate::http::problem::Problem;
@@ -34,10 +33,7 @@ const TOP: usize = 5;
 /// The rankings that have entries.
 pub(super) fn all(page: &Page<'_>, statistics: &Statistics) -> Result<Vec<Ranking>, Problem> {
     let (sum, base) = (statistics.sum(), format!("/console/{}", page.account));
-    let since = statistics.parts.first().map(|(start, _)| reply::time(*start)).unwrap_or_default();
-    let failures = |name: &str, value: &str| {
-        format!("{base}/audit?{}", encode(&[(name, value), ("success", "false"), ("since", &since)]))
-    };
+    let failures = format!("{base}/{}", super::failed_sign_ins(statistics));
     let names = audit::names(page)?;
     let mut applications = ranks(sum.applications.clone(), sum.applications.values().sum(), TOP);
     for rank in &mut applications {
@@ -47,7 +43,7 @@ pub(super) fn all(page: &Page<'_>, statistics: &Statistics) -> Result<Vec<Rankin
     }
     let mut addresses = ranks(statistics.addresses.iter().cloned(), sum.all_refused(), TOP);
     for rank in &mut addresses {
-        rank.to = Some(failures("address", &rank.label));
+        rank.to = Some(format!("{failures}&{}", encode(&[("address", &rank.label)])));
     }
     let method = |detail: &str| phrases::method(detail).map_or("Unknown", |(label, _)| label).to_owned();
     let reason = |detail: &str| capitalized(phrases::reason(detail));
@@ -64,7 +60,7 @@ pub(super) fn all(page: &Page<'_>, statistics: &Statistics) -> Result<Vec<Rankin
         Ranking {
             title: "Why sign-ins failed",
             class: "bad",
-            link: Some(("View events", failures("action", "session.refuse"))),
+            link: Some(("View events", failures)),
             ranks: ranks(relabeled(&sum.refused, reason), sum.all_refused(), usize::MAX),
         },
         Ranking { title: "Failed sign-ins by IP address", class: "bad", link: None, ranks: addresses },
