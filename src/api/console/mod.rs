@@ -28,6 +28,7 @@ mod members;
 mod navigation;
 mod numbers;
 mod overview;
+mod own_names;
 mod page;
 mod picker;
 mod roles;

@@ -93,7 +93,8 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
     let may_add = |kind| allows(view, visit.account, kind);
     let user = user_of(visit, browser)?;
     let is_on = match &user {
-        Some(user) => factor::is_required(view, visit.account, user, app.now(view))?,
+        // An account may require MFA of a user who has no factor yet.
+        Some(user) => !list.is_empty() && factor::is_required(view, visit.account, user, app.now(view))?,
         None => false,
     };
     let email = user

@@ -26,8 +26,13 @@ pub(in crate::api) fn preferred(
     stored: Option<&Label>,
 ) -> &'static Texts {
     let chosen = cookie(call, &cookie_name(is_secure, LANGUAGE));
+    known(&[requested, chosen, stored.map(Label::as_str)]).unwrap_or_else(|| fallback(call, rows, account))
+}
+
+/// The language for a user who has chosen none: one that the browser prefers, or that of the account.
+pub(in crate::api) fn fallback(call: &Call, rows: &dyn Read, account: AccountId) -> &'static Texts {
     let accepted = call.headers().get(ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
-    known(&[requested, chosen, stored.map(Label::as_str), accepted]).unwrap_or_else(|| {
+    known(&[accepted]).unwrap_or_else(|| {
         // A damaged row is reported when the page is rendered.
         let usual = settings::of(rows, account).ok().and_then(|settings| settings.language);
         choose(&[usual.as_ref().map(Label::as_str)])

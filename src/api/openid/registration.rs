@@ -152,8 +152,15 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
         Ok(pending) => pending,
         Err(invalid) => return invalid_request_page(&visit, &invalid),
     };
-    if visit.is_foreign || !is_open(&visit)? {
+    if visit.is_foreign {
         return first_page(&visit, &pending);
+    }
+    // It may have closed while the form was open.
+    if !is_open(&visit)? {
+        let (t, on) = (visit.texts, pending.through(&visit, "sign-in"));
+        let page =
+            MessagePage { title: t.registration_closed, text: t.if_invited, on: Some((&on, t.sign_in)) };
+        return visit.message_page(StatusCode::FORBIDDEN, page);
     }
     let (names, _): (Names, _) = call.form_with_resources()?;
     let email = address(&visit, &names.email)?;

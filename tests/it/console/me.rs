@@ -91,6 +91,18 @@ async fn every_tab_notice_and_error_is_in_the_chosen_language() {
 }
 
 #[tokio::test]
+async fn required_mfa_is_not_on_before_the_user_has_a_factor() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut root = Visitor::sign_in(&world, &account, &account.email).await;
+    let required = json!({"second_factor": {"required": true, "grace_days": 0}, "confirm": true});
+    account.send(&world, 0, "PATCH", "/settings", required).await.is(200);
+    for page in ["/me", "/me/security", &format!("/oidc/{}/factors", account.id)] {
+        root.get(page).await.says("verification is off");
+    }
+}
+
+#[tokio::test]
 async fn the_pages_have_the_brand_and_lead_administrators_to_the_console() {
     let world = World::new();
     let account = world.account().await;

@@ -75,7 +75,7 @@ async fn the_first_sign_in_the_menu_and_me_set_the_language() {
     for (typed, stored, page) in [("de", json!("de"), "de"), ("none", Value::Null, "en")] {
         tab.go("POST", &edit, &[("name", "ann"), ("email", &email), ("language", typed)])
             .await
-            .says("role=\"status\"")
+            .says(if page == "de" { "status\">Gespeichert<" } else { "status\">Saved<" })
             .says(&format!("<html lang=\"{page}\""));
         assert_eq!(post.language(&account, "ann").await, stored);
         tab.open(&format!("{issuer}/apps")).await.says(&format!("<html lang=\"{page}\""));

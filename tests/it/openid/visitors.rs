@@ -52,6 +52,8 @@ async fn people_register_by_a_form_where_the_account_lets_them() {
     let mut browser = Browser::new(&cluster);
     let page = browser.go("GET", &path, &[]).await.unwrap();
     assert!(page.contains("<h1>Sign in</h1>") && !page.contains("Create an account"), "{page}");
+    let late = text(&browser.send("POST", &path, &[("email", "grace@stories.test")]).await.is(403));
+    assert!(late.contains("Registration is closed"), "{late}");
 
     account.send(&cluster, 0, "PATCH", "/settings", json!({"registration": {"open": true}})).await.is(200);
     let page = browser.go("GET", &format!("{path}?page=factors"), &[]).await.unwrap();

@@ -11,9 +11,9 @@ use crate::api::Answer;
 use crate::api::console::user::own::records;
 use crate::api::openid::texts::Texts;
 use crate::domain::audit::AuditRecord;
-use crate::domain::audit::search::Found;
+use crate::domain::authority::permission;
 use crate::domain::openid::client::ClientId;
-use crate::domain::{Actor, Principal, UserId};
+use crate::domain::{Actor, Principal, SessionId, UserId, session};
 
 #[derive(Template)]
 #[template(path = "my_activity.html", config = "src/api/console/me/pages/askama.toml")]
@@ -51,17 +51,34 @@ struct Cursor {
 /// Steps on the way to another event, or housekeeping.
 const OMITTED: [&str; 3] = ["session.challenge", "session.refresh", "user.rehash-password"];
 
+/// The most pages of the log that one request reads, and the number of records after which it stops earlier.
+const MAX_READS: usize = 5;
+const ENOUGH: usize = 20;
+
 pub(super) async fn show(me: &Me<'_>) -> Answer {
     let Cursor { after } = me.page.call.query()?;
-    let Found { records, next } = records(me.page, after).await?;
+    let (mut shown, mut next) = (Vec::new(), after);
+    // Omitted records may fill whole pages of the log.
+    for _ in 0..MAX_READS {
+        let found = records(me.page, next).await?;
+        shown.extend(found.records.into_iter().filter(|record| !OMITTED.contains(&record.action.as_str())));
+        next = found.next;
+        if next.is_none() || shown.len() >= ENOUGH {
+            break;
+        }
+    }
+    let ends_others = me.page.holds(permission::END_SESSIONS)?;
     let entry = |record: &AuditRecord| {
         let client =
             record.target.split(' ').find_map(|part| ClientId::parse(part.strip_prefix("client/")?).ok());
         let application = client.and_then(|client| name_of(me, &client));
-        Entry { at: me.when(record.at), application, event: Event::new(me.t, me.user.id, record) }
+        Entry {
+            at: me.when(record.at),
+            application,
+            event: Event::new(me.t, me.user.id, record, ends_others && ends_foreign_session(me, record)),
+        }
     };
-    let shown = records.iter().filter(|record| !OMITTED.contains(&record.action.as_str()));
-    let mut entries: Vec<_> = shown.map(entry).collect();
+    let mut entries: Vec<_> = shown.iter().map(entry).collect();
     // One change, such as adding an authenticator app, may have several records. Every failure stays visible.
     entries.dedup_by(|one, other| {
         let is_same = one.application == other.application && one.event == other.event;
@@ -70,8 +87,17 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
     me.page.show(&ActivityPage { frame: Frame::new(me, Tab::Activity)?, entries, next })
 }
 
+/// Whether the record ends a session that is not known to be the user's. Its target names no user.
+fn ends_foreign_session(me: &Me<'_>, record: &AuditRecord) -> bool {
+    let target = record.target.strip_prefix("session/").filter(|_| record.action == "session.end");
+    let Some(Ok(id)) = target.map(str::parse::<SessionId>) else { return false };
+    let found = session::find(me.page.view, me.page.account, id).ok().flatten();
+    let is_own = found.is_some_and(|row| row.value.principal == Principal::User(me.user.id));
+    !is_own && !matches!(record.by, Actor::SignedIn { session, .. } if session == id)
+}
+
 impl Event {
-    fn new(t: &Texts, user: UserId, record: &AuditRecord) -> Self {
+    fn new(t: &Texts, user: UserId, record: &AuditRecord, is_foreign: bool) -> Self {
         let (is_own, is_by_administrator) = match &record.by {
             Actor::SignedIn { principal, .. } => {
                 (*principal == Principal::User(user), *principal != Principal::User(user))
@@ -85,7 +111,7 @@ impl Event {
         let mut parts = record.target.split(' ');
         let is_about_other =
             parts.any(|part| part != own && (part.starts_with("user/") || part.starts_with("service")));
-        let kind = kind(t, &record.action).filter(|_| !is_about_other);
+        let kind = kind(t, &record.action).filter(|_| !is_about_other && !is_foreign);
         let (icon, text) = kind.unwrap_or(("log", t.other_activity));
         // Where others work is private, and an application redeems its code from its own server.
         let origin = Some(&record.origin).filter(|_| is_own && record.action != "client.sign-in");
@@ -144,7 +170,7 @@ mod tests {
 
     use super::*;
     use crate::api::openid::texts::choose;
-    use crate::domain::{Origin, SessionId, Timestamp};
+    use crate::domain::{Origin, Timestamp};
 
     #[test]
     fn users_see_only_their_own_ip_addresses_and_changes() {
@@ -164,7 +190,7 @@ mod tests {
                 previous: [0; 32],
                 hash: [0; 32],
             };
-            let event = Event::new(choose(&[]), ann, &record);
+            let event = Event::new(choose(&[]), ann, &record, false);
             (event.text, event.is_by_administrator, event.ip_address.is_some())
         };
         assert_eq!(event(ann, ann), ("Profile changed", false, true));

@@ -11,17 +11,17 @@ use super::{Me, Tab, language};
 use crate::api::Answer;
 use crate::api::console::forms::Errors;
 use crate::api::console::frame::Undo;
+use crate::api::console::own_names::Limits;
 use crate::api::console::page::is_conflict;
 use crate::api::console::undo::offered;
 use crate::api::names::NamePatch;
+use crate::api::openid::language::fallback;
 use crate::api::openid::texts::{ALL, fill, known};
 use crate::api::openid::visit::{LANGUAGE, set_cookie};
 use crate::app::users::NameChanges;
 use crate::app::{Done, Failure, Request};
 use crate::domain::user::UserChanges;
-use crate::domain::{
-    Action, Email, Expectation, Label, Rejection, Resource, UserName, mail, readable, self_service,
-};
+use crate::domain::{Action, Email, Expectation, Label, Rejection, Resource, UserName, mail, readable};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 
@@ -58,15 +58,6 @@ struct Form {
     revision: Option<u64>,
 }
 
-/// What the account lets users change about themselves.
-#[derive(Clone, Copy)]
-struct Limits {
-    is_name_locked: bool,
-    is_email_locked: bool,
-    /// Whether a new email address gets a link first.
-    sends_link: bool,
-}
-
 /// A form that was not saved.
 struct Rejected<'f> {
     form: &'f Form,
@@ -79,20 +70,6 @@ struct Rejected<'f> {
 const NO_LANGUAGE: &str = "none";
 /// The step of a request that sends the link.
 const LINK: u32 = 110;
-
-impl Limits {
-    fn of(me: &Me<'_>) -> Result<Self, Rejection> {
-        let page = me.page;
-        let may = self_service::of_principal(page.view, page.account, &page.caller.principal())?;
-        let sends_link = mail::is_configured(page.view)?;
-        let changes_email = may.changes_email && (may.changes_names || sends_link);
-        Ok(Self { is_name_locked: !may.changes_names, is_email_locked: !changes_email, sends_link })
-    }
-
-    fn locks(self, field: &str) -> bool {
-        (field == "name" && self.is_name_locked) || (field == "email" && self.is_email_locked)
-    }
-}
 
 impl Form {
     fn sent(&self, field: &str) -> Option<&str> {
@@ -109,19 +86,15 @@ impl Form {
     fn validate(&self, me: &Me<'_>, limits: Limits) -> Result<NameChanges, Errors> {
         let (t, mut errors) = (me.t, Errors::default());
         let patches = stored(me).map(|(field, _, saved)| {
-            let (is_locked, sent) = (limits.locks(field), self.sent(field));
-            let patch = match sent.unwrap_or_default() {
-                // Parsing could respell an old email address, which would look like a change.
-                text if text == saved => Ok(Patch::Keep),
-                _ if is_locked && sent.is_none() => Ok(Patch::Keep),
-                _ if is_locked => Err(t.administrator_only),
-                "" => Ok(Patch::Remove),
-                text => match field {
-                    "name" => UserName::parse(text).map(|_| Patch::Set(text)).or(Err(t.bad_name)),
-                    "email" => Email::parse(text).map(|_| Patch::Set(text)).or(Err(t.bad_email)),
-                    _ => Label::parse(text).map(|_| Patch::Set(text)).or(Err(t.bad_text)),
-                },
-            };
+            let patch = limits.patch(field, self.sent(field), &saved).ok_or(t.administrator_only);
+            let patch = patch.and_then(|patch| match (field, patch) {
+                ("name", Patch::Set(text)) if UserName::parse(text).is_err() => Err(t.bad_name),
+                ("email", Patch::Set(text)) if Email::parse(text).is_err() => Err(t.bad_email),
+                ("first_name" | "last_name", Patch::Set(text)) if Label::parse(text).is_err() => {
+                    Err(t.bad_text)
+                }
+                (_, Patch::Keep | Patch::Remove | Patch::Set(_)) => Ok(patch),
+            });
             errors.check(field, patch)
         });
         let [Some(first_name), Some(last_name), Some(name), Some(email)] = patches else {
@@ -143,7 +116,7 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
 }
 
 pub(super) async fn save(me: &Me<'_>) -> Answer {
-    let (page, t, limits) = (me.page, me.t, Limits::of(me)?);
+    let (page, t, limits) = (me.page, me.t, Limits::own(me.page)?);
     let form: Form = page.form()?;
     let reject = |errors: Errors, is_stale: bool| -> Answer {
         page.invalid(&EditPage::new(me, Some(&Rejected { form: &form, errors, is_stale }))?)
@@ -166,7 +139,12 @@ pub(super) async fn save(me: &Me<'_>) -> Answer {
         }
     };
     // The next page is in the new language.
-    let saved = known(&[language.as_ref().map(Label::as_str)]).unwrap_or(t).saved;
+    let saved = language
+        .as_ref()
+        .map_or(t, |tag| {
+            known(&[Some(tag.as_str())]).unwrap_or_else(|| fallback(page.call, page.view, page.account))
+        })
+        .saved;
     let mut response =
         page.done(&me.url(Tab::Profile), saved, undo(me, &done).filter(|_| email.is_none()))?;
     if language.is_some() {
@@ -248,7 +226,7 @@ fn stored_language<'m>(me: &'m Me<'_>) -> &'m str {
 impl EditPage {
     /// After an error, the form contains the typed values.
     fn new(me: &Me<'_>, rejected: Option<&Rejected<'_>>) -> Result<Self, Problem> {
-        let (t, limits) = (me.t, Limits::of(me)?);
+        let (t, limits) = (me.t, Limits::own(me.page)?);
         let error_at =
             |field: &str| rejected.and_then(|rejected| rejected.errors.at(field)).map(str::to_owned);
         let (form, is_stale) =

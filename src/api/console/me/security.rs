@@ -52,7 +52,7 @@ impl Protection {
         let apps = all.iter().filter(|factor| factor.is_active_totp()).count();
         let passkeys = all.iter().filter(|factor| matches!(factor.kind, FactorKind::Passkey(_))).count();
         Ok(Self {
-            is_on: factor::is_required(rows, account, &me.user, me.now)?,
+            is_on: apps + passkeys > 0 && factor::is_required(rows, account, &me.user, me.now)?,
             takes_app: apps < MAX_TOTP && allows(rows, account, Kind::Totp)?,
             takes_passkey: passkeys < MAX_PASSKEYS
                 && me.page.app.has_passkeys(rows)

@@ -11,6 +11,7 @@ use crate::api::Answer;
 use crate::api::console::forms::Errors;
 use crate::api::console::frame::{Frame, Section, Undo};
 use crate::api::console::members::{called, quoted};
+use crate::api::console::own_names::Limits;
 use crate::api::console::page::{Page, is_conflict};
 use crate::api::console::undo::offered;
 use crate::api::names::NamePatch;
@@ -19,10 +20,7 @@ use crate::app::users::NameChanges;
 use crate::app::{Done, Failure, Request};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::{User, UserChanges};
-use crate::domain::{
-    Action, Email, Expectation, Label, Rejection, Resource, UserId, mail, readable, self_service, sign_in,
-};
-use crate::http::Patch;
+use crate::domain::{Action, Email, Expectation, Label, Rejection, Resource, UserId, readable, sign_in};
 use crate::secret::Secret;
 
 #[derive(Template)]
@@ -54,15 +52,6 @@ struct Field {
     is_locked: bool,
     hint: Option<&'static str>,
     error: Option<String>,
-}
-
-/// The limits of users who edit themselves.
-#[derive(Clone, Copy, Default)]
-struct Limits {
-    is_name_locked: bool,
-    is_email_locked: bool,
-    /// Whether a new address gets a link first.
-    sends_link: bool,
 }
 
 /// An empty field removes the value.
@@ -106,29 +95,15 @@ fn takes_password(about: &About<'_>) -> bool {
     about.user.email.is_none() && !about.is_own()
 }
 
-impl Limits {
-    fn of(about: &About<'_>) -> Result<Self, Rejection> {
-        if !about.is_own() {
-            return Ok(Self::default());
-        }
-        let rows = about.permit.rows();
-        let may = self_service::of_principal(rows, about.permit.account(), &about.principal())?;
-        let sends_link = mail::is_configured(rows)?;
-        let changes_email = may.changes_email && (may.changes_names || sends_link);
-        Ok(Self { is_name_locked: !may.changes_names, is_email_locked: !changes_email, sends_link })
-    }
+fn limits_of(about: &About<'_>) -> Result<Limits, Rejection> {
+    if about.is_own() { Limits::own(about.page) } else { Ok(Limits::default()) }
+}
 
-    fn locks(self, field: &str) -> bool {
-        (field == "name" && self.is_name_locked) || (field == "email" && self.is_email_locked)
+fn hint_at(limits: Limits, field: &str) -> Option<&'static str> {
+    if limits.locks(field) {
+        return Some("Only an administrator can change this.");
     }
-
-    fn hint(self, field: &str) -> Option<&'static str> {
-        if self.locks(field) {
-            return Some("Only an administrator can change this.");
-        }
-        (field == "email" && self.sends_link)
-            .then_some("A new address gets an email, and counts once you confirm it.")
-    }
+    (field == "email" && limits.sends_link).then_some("A new email address takes effect when you confirm it.")
 }
 
 impl Form {
@@ -149,15 +124,8 @@ impl Form {
     /// The changes that take effect at once, and the address that gets a link.
     fn changes(&self, user: &User, limits: Limits) -> Result<(NameChanges, Option<Email>), Rejection> {
         let [first_name, last_name, name, email] = stored(user).map(|(field, _, saved)| {
-            let (is_locked, sent) = (limits.locks(field), self.sent(field));
-            match sent.unwrap_or_default() {
-                // Parsing could respell an old address, which would look like a change.
-                text if text == saved => Ok(Patch::Keep),
-                _ if is_locked && sent.is_none() => Ok(Patch::Keep),
-                _ if is_locked => Err(Rejection::invalid(field, "only an administrator can change this")),
-                "" => Ok(Patch::Remove),
-                text => Ok(Patch::Set(text)),
-            }
+            let patch = limits.patch(field, self.sent(field), &saved);
+            patch.ok_or_else(|| Rejection::invalid(field, "only an administrator can change this"))
         });
         let patch = NamePatch { name: name?, email: email?, first_name: first_name?, last_name: last_name? };
         let mut changes = patch.parse()?;
@@ -200,7 +168,7 @@ pub(super) async fn show_form(page: &Page<'_>) -> Answer {
 /// The form. After an error, it contains the typed values.
 fn edit_page(about: &About<'_>, input: Option<(&Form, &Refusal)>) -> Answer {
     let error_at = |field: &str| input.and_then(|(_, refusal)| refusal.at(field));
-    let limits = Limits::of(about)?;
+    let limits = limits_of(about)?;
     let fields = stored(&about.user).map(|(name, label, saved)| Field {
         name,
         label,
@@ -209,7 +177,7 @@ fn edit_page(about: &About<'_>, input: Option<(&Form, &Refusal)>) -> Answer {
             .map_or_else(|| saved.clone(), |(form, _)| form.text(name).to_owned()),
         saved,
         is_locked: limits.locks(name),
-        hint: limits.hint(name),
+        hint: hint_at(limits, name),
         error: error_at(name),
     });
     let mut password_error = error_at("password");
@@ -283,7 +251,7 @@ async fn apply(
     sent_to: &mut Option<Email>,
 ) -> Result<Done, Failure> {
     let (app, caller, user) = (about.page.app, about.page.caller, about.user.id);
-    let (names, address) = form.changes(&about.user, Limits::of(about)?)?;
+    let (names, address) = form.changes(&about.user, limits_of(about)?)?;
     let names = NameChanges { language, ..names };
     let password = form.new_password(about)?;
     // An outdated form is rejected below, or was sent twice and has had its link.

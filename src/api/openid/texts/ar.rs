@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "إنشاء حساب",
     register_at: "يرجى استخدام عنوان بريد إلكتروني من \u{2066}{domains}\u{2069}.",
+    registration_closed: "إنشاء الحسابات غير متاح",
     registered: "تم إنشاء حسابك",
     wait_for_approval: "يمكنك تسجيل الدخول بعد أن يفعّله المشرف.",
     user_name: "اسم المستخدم",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "نشاط آخر",
     by_administrator: "بواسطة مسؤول",
     failed: "لم ينجح",
+    no_activity: "لا يوجد نشاط لعرضه.",
     older: "الأقدم",
 
     export_hint: "يمكنك تنزيل كل البيانات المحفوظة عنك في ملف واحد.",

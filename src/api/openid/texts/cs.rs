@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Vytvořit účet",
     register_at: "Použijte adresu v doméně {domains}.",
+    registration_closed: "Registrace je uzavřena",
     registered: "Váš účet byl vytvořen",
     wait_for_approval: "Než se budete moct přihlásit, musí ho aktivovat správce.",
     user_name: "Uživatelské jméno",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Jiná aktivita",
     by_administrator: "provedl správce",
     failed: "Nezdařilo se",
+    no_activity: "Žádná aktivita k zobrazení.",
     older: "Starší",
 
     export_hint: "Stáhněte si v jednom souboru vše, co je o vás uloženo.",

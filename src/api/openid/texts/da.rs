@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Opret en konto",
     register_at: "Brug en adresse på {domains}.",
+    registration_closed: "Der er lukket for oprettelse af konti",
     registered: "Din konto er oprettet",
     wait_for_approval: "En administrator skal aktivere den, før du kan logge ind.",
     user_name: "Brugernavn",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Anden aktivitet",
     by_administrator: "af en administrator",
     failed: "Mislykkedes",
+    no_activity: "Ingen aktivitet at vise.",
     older: "Ældre",
 
     export_hint: "Download alt, hvad der er gemt om dig, i én fil.",

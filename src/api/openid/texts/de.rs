@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Konto erstellen",
     register_at: "Verwenden Sie eine Adresse bei {domains}.",
+    registration_closed: "Die Registrierung ist geschlossen",
     registered: "Ihr Konto ist erstellt",
     wait_for_approval: "Ein Administrator muss es noch aktivieren, bevor Sie sich anmelden können.",
     user_name: "Benutzername",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Sonstige Aktivität",
     by_administrator: "durch einen Administrator",
     failed: "Fehlgeschlagen",
+    no_activity: "Keine Aktivität vorhanden.",
     older: "Ältere",
 
     export_hint: "Laden Sie alles, was über Sie gespeichert ist, als eine Datei herunter.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Δημιουργία λογαριασμού",
     register_at: "Χρησιμοποιήστε μια διεύθυνση με τομέα {domains}.",
+    registration_closed: "Οι εγγραφές έχουν κλείσει",
     registered: "Ο λογαριασμός σας δημιουργήθηκε",
     wait_for_approval: "Πρέπει να τον ενεργοποιήσει ένας διαχειριστής για να μπορέσετε να συνδεθείτε.",
     user_name: "Όνομα χρήστη",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Άλλη δραστηριότητα",
     by_administrator: "από διαχειριστή",
     failed: "Απέτυχε",
+    no_activity: "Δεν υπάρχει δραστηριότητα για εμφάνιση.",
     older: "Παλαιότερα",
 
     export_hint: "Κατεβάστε σε ένα αρχείο όλα όσα είναι αποθηκευμένα για εσάς.",

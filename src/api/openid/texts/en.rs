@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Create an account",
     register_at: "Use an email address at {domains}.",
+    registration_closed: "Registration is closed",
     registered: "Your account has been created",
     wait_for_approval: "An administrator has to enable it before you can sign in.",
     user_name: "Username",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Other activity",
     by_administrator: "by an administrator",
     failed: "Failed",
+    no_activity: "No activity to show.",
     older: "Older",
 
     export_hint: "Download everything that is stored about you, in one file.",

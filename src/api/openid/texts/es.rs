@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Crear una cuenta",
     register_at: "Usa una dirección de {domains}.",
+    registration_closed: "El registro está cerrado",
     registered: "Tu cuenta se ha creado",
     wait_for_approval: "Un administrador tiene que activarla antes de que puedas iniciar sesión.",
     user_name: "Nombre de usuario",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Otra actividad",
     by_administrator: "por un administrador",
     failed: "Error",
+    no_activity: "No hay actividad que mostrar.",
     older: "Anteriores",
 
     export_hint: "Descarga en un solo archivo todo lo que hay guardado sobre ti.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Luo tili",
     register_at: "Käytä osoitetta, jonka verkkotunnus on {domains}.",
+    registration_closed: "Rekisteröityminen on suljettu",
     registered: "Tilisi on luotu",
     wait_for_approval: "Järjestelmänvalvojan on otettava se käyttöön, ennen kuin voit kirjautua sisään.",
     user_name: "Käyttäjänimi",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Muu tapahtuma",
     by_administrator: "ylläpitäjän tekemä",
     failed: "Epäonnistui",
+    no_activity: "Ei näytettäviä tapahtumia.",
     older: "Vanhemmat",
 
     export_hint: "Lataa kaikki sinusta tallennetut tiedot yhtenä tiedostona.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Créer un compte",
     register_at: "Utilisez une adresse du domaine {domains}.",
+    registration_closed: "Les inscriptions sont fermées",
     registered: "Votre compte est créé",
     wait_for_approval: "Un administrateur doit l’activer avant que vous puissiez vous connecter.",
     user_name: "Nom d’utilisateur",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Autre activité",
     by_administrator: "par un administrateur",
     failed: "Échec",
+    no_activity: "Aucune activité à afficher.",
     older: "Plus ancien",
 
     export_hint: "Téléchargez en un seul fichier tout ce qui est enregistré à votre sujet.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "יצירת חשבון",
     register_at: "יש להשתמש בכתובת מהדומיין \u{2066}{domains}\u{2069}.",
+    registration_closed: "ההרשמה סגורה",
     registered: "החשבון שלך נוצר",
     wait_for_approval: "אפשר יהיה להיכנס אחרי שאדמין יפעיל אותו.",
     user_name: "שם משתמש",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "פעילות אחרת",
     by_administrator: "על ידי מנהל מערכת",
     failed: "נכשל",
+    no_activity: "אין פעילות להצגה.",
     older: "ישנים יותר",
 
     export_hint: "אפשר להוריד בקובץ אחד את כל המידע ששמור עליך.",

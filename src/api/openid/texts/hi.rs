@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "खाता बनाएं",
     register_at: "{domains} का ईमेल पता इस्तेमाल करें।",
+    registration_closed: "रजिस्ट्रेशन बंद है",
     registered: "आपका खाता बन गया है",
     wait_for_approval: "आपके साइन इन करने से पहले, किसी एडमिन को इसे चालू करना होगा।",
     user_name: "उपयोगकर्ता नाम",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "अन्य गतिविधि",
     by_administrator: "व्यवस्थापक द्वारा",
     failed: "विफल",
+    no_activity: "दिखाने के लिए कोई गतिविधि नहीं है।",
     older: "इससे पुरानी",
 
     export_hint: "आपके बारे में सेव की गई सारी जानकारी एक फ़ाइल में डाउनलोड करें।",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Buat akun",
     register_at: "Gunakan alamat di {domains}.",
+    registration_closed: "Pendaftaran ditutup",
     registered: "Akun Anda telah dibuat",
     wait_for_approval: "Administrator harus mengaktifkannya sebelum Anda dapat masuk.",
     user_name: "Nama pengguna",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Aktivitas lain",
     by_administrator: "oleh administrator",
     failed: "Gagal",
+    no_activity: "Tidak ada aktivitas untuk ditampilkan.",
     older: "Lebih lama",
 
     export_hint: "Unduh semua yang tersimpan tentang Anda dalam satu file.",

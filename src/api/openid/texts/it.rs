@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Crea un account",
     register_at: "Usa un indirizzo di {domains}.",
+    registration_closed: "La registrazione è chiusa",
     registered: "Il tuo account è stato creato",
     wait_for_approval: "Un amministratore deve attivarlo prima che tu possa accedere.",
     user_name: "Nome utente",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Altra attività",
     by_administrator: "da un amministratore",
     failed: "Non riuscito",
+    no_activity: "Nessuna attività da mostrare.",
     older: "Meno recenti",
 
     export_hint: "Scarica in un unico file tutto ciò che è memorizzato su di te.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "アカウントを作成",
     register_at: "{domains} のメールアドレスを使用してください。",
+    registration_closed: "新規登録は受け付けていません",
     registered: "アカウントを作成しました",
     wait_for_approval: "ログインするには、管理者がアカウントを有効にする必要があります。",
     user_name: "ユーザー名",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "その他のアクティビティ",
     by_administrator: "管理者による操作",
     failed: "失敗",
+    no_activity: "表示するアクティビティはありません。",
     older: "さらに前",
 
     export_hint: "保存されているご自身のデータをすべて 1 つのファイルでダウンロードできます。",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "계정 만들기",
     register_at: "{domains} 도메인의 이메일 주소를 사용하세요.",
+    registration_closed: "현재 가입할 수 없습니다",
     registered: "계정이 생성되었습니다",
     wait_for_approval: "관리자가 계정을 활성화해야 로그인할 수 있습니다.",
     user_name: "사용자 이름",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "기타 활동",
     by_administrator: "관리자가 수행함",
     failed: "실패",
+    no_activity: "표시할 활동이 없습니다.",
     older: "이전 활동",
 
     export_hint: "나에 대해 저장된 모든 정보를 파일 하나로 다운로드하세요.",

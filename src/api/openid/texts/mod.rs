@@ -148,6 +148,7 @@ pub(in crate::api) struct Texts {
     // Becoming a user
     pub(in crate::api) register: &'static str,
     pub(in crate::api) register_at: &'static str,
+    pub(in crate::api) registration_closed: &'static str,
     pub(in crate::api) registered: &'static str,
     pub(in crate::api) wait_for_approval: &'static str,
     pub(in crate::api) user_name: &'static str,
@@ -291,6 +292,7 @@ pub(in crate::api) struct Texts {
     pub(in crate::api) other_activity: &'static str,
     pub(in crate::api) by_administrator: &'static str,
     pub(in crate::api) failed: &'static str,
+    pub(in crate::api) no_activity: &'static str,
     pub(in crate::api) older: &'static str,
 
     // My account: export and deletion

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Opprett en konto",
     register_at: "Bruk en adresse hos {domains}.",
+    registration_closed: "Registreringen er stengt",
     registered: "Kontoen din er opprettet",
     wait_for_approval: "En administrator må aktivere den før du kan logge på.",
     user_name: "Brukernavn",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Annen aktivitet",
     by_administrator: "av en administrator",
     failed: "Mislyktes",
+    no_activity: "Ingen aktivitet å vise.",
     older: "Eldre",
 
     export_hint: "Last ned alt som er lagret om deg, i én fil.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Account aanmaken",
     register_at: "Gebruik een e-mailadres van {domains}.",
+    registration_closed: "De registratie is gesloten",
     registered: "Je account is aangemaakt",
     wait_for_approval: "Een beheerder moet het nog inschakelen voordat je kunt inloggen.",
     user_name: "Gebruikersnaam",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Andere activiteit",
     by_administrator: "door een beheerder",
     failed: "Mislukt",
+    no_activity: "Geen activiteit om te tonen.",
     older: "Ouder",
 
     export_hint: "Download alles wat over je is opgeslagen in één bestand.",

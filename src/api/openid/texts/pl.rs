@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Utwórz konto",
     register_at: "Użyj adresu w domenie {domains}.",
+    registration_closed: "Rejestracja jest zamknięta",
     registered: "Konto zostało utworzone",
     wait_for_approval: "Zanim się zalogujesz, administrator musi je włączyć.",
     user_name: "Nazwa użytkownika",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Inna aktywność",
     by_administrator: "przez administratora",
     failed: "Niepowodzenie",
+    no_activity: "Brak aktywności do wyświetlenia.",
     older: "Starsze",
 
     export_hint: "Pobierz w jednym pliku wszystkie zapisane informacje o Tobie.",

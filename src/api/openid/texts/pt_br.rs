@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Criar uma conta",
     register_at: "Use um endereço de {domains}.",
+    registration_closed: "O cadastro está fechado",
     registered: "Sua conta foi criada",
     wait_for_approval: "Um administrador precisa ativá-la antes que você possa entrar.",
     user_name: "Nome de usuário",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Outra atividade",
     by_administrator: "por um administrador",
     failed: "Falhou",
+    no_activity: "Nenhuma atividade para mostrar.",
     older: "Mais antigas",
 
     export_hint: "Baixe em um único arquivo tudo o que está armazenado sobre você.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Creați un cont",
     register_at: "Folosiți o adresă de la {domains}.",
+    registration_closed: "Înregistrarea este închisă",
     registered: "Contul a fost creat",
     wait_for_approval: "Un administrator trebuie să îl activeze înainte să vă puteți conecta.",
     user_name: "Nume de utilizator",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Altă activitate",
     by_administrator: "de către un administrator",
     failed: "Nereușit",
+    no_activity: "Nicio activitate de afișat.",
     older: "Mai vechi",
 
     export_hint: "Descărcați într-un singur fișier tot ce este stocat despre dvs.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Skapa ett konto",
     register_at: "Använd en adress hos {domains}.",
+    registration_closed: "Registreringen är stängd",
     registered: "Ditt konto har skapats",
     wait_for_approval: "En administratör måste aktivera det innan du kan logga in.",
     user_name: "Användarnamn",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Annan aktivitet",
     by_administrator: "av en administratör",
     failed: "Misslyckades",
+    no_activity: "Ingen aktivitet att visa.",
     older: "Äldre",
 
     export_hint: "Ladda ned allt som är sparat om dig i en fil.",

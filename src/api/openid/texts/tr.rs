@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Hesap oluştur",
     register_at: "{domains} uzantılı bir adres kullanın.",
+    registration_closed: "Kayıt kapalı",
     registered: "Hesabınız oluşturuldu",
     wait_for_approval: "Oturum açabilmeniz için önce bir yöneticinin hesabınızı etkinleştirmesi gerekiyor.",
     user_name: "Kullanıcı adı",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Diğer etkinlik",
     by_administrator: "bir yönetici tarafından",
     failed: "Başarısız",
+    no_activity: "Gösterilecek etkinlik yok.",
     older: "Daha eski",
 
     export_hint: "Hakkınızda saklanan her şeyi tek bir dosya olarak indirin.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Створити обліковий запис",
     register_at: "Використайте адресу в домені {domains}.",
+    registration_closed: "Реєстрацію закрито",
     registered: "Обліковий запис створено",
     wait_for_approval: "Перш ніж ви зможете ввійти, його має ввімкнути адміністратор.",
     user_name: "Ім’я користувача",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Інша активність",
     by_administrator: "виконано адміністратором",
     failed: "Не вдалося",
+    no_activity: "Немає активності для показу.",
     older: "Старіші",
 
     export_hint: "Завантажте одним файлом усе, що про вас збережено.",

@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "Tạo tài khoản",
     register_at: "Hãy dùng địa chỉ thuộc {domains}.",
+    registration_closed: "Đã đóng đăng ký",
     registered: "Tài khoản của bạn đã được tạo",
     wait_for_approval: "Quản trị viên cần kích hoạt tài khoản trước khi bạn có thể đăng nhập.",
     user_name: "Tên người dùng",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "Hoạt động khác",
     by_administrator: "do quản trị viên thực hiện",
     failed: "Không thành công",
+    no_activity: "Không có hoạt động nào để hiển thị.",
     older: "Cũ hơn",
 
     export_hint: "Tải xuống mọi thông tin được lưu về bạn trong một tệp.",

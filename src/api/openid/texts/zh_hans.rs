@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "创建账号",
     register_at: "请使用 {domains} 的电子邮件地址。",
+    registration_closed: "注册已关闭",
     registered: "账号已创建",
     wait_for_approval: "管理员启用此账号后，您才能登录。",
     user_name: "用户名",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "其他活动",
     by_administrator: "由管理员操作",
     failed: "失败",
+    no_activity: "没有可显示的活动。",
     older: "更早",
 
     export_hint: "将与您有关的所有已存储信息下载为一个文件。",

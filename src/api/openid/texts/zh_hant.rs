@@ -110,6 +110,7 @@ pub(super) const TEXTS: Texts = Texts {
 
     register: "建立帳戶",
     register_at: "請使用 {domains} 的電子郵件地址。",
+    registration_closed: "註冊已關閉",
     registered: "帳戶已建立",
     wait_for_approval: "管理員啟用這個帳戶後，您才能登入。",
     user_name: "使用者名稱",
@@ -243,6 +244,7 @@ pub(super) const TEXTS: Texts = Texts {
     other_activity: "其他活動",
     by_administrator: "由管理員操作",
     failed: "失敗",
+    no_activity: "沒有可顯示的活動。",
     older: "更早",
 
     export_hint: "將與您有關的所有已儲存資料下載為一個檔案。",
