@@ -14,20 +14,22 @@ use crate::http::problem::Problem;
 /// Puts the account's ID into the call, and returns the redirect if the route needs one. An unknown name stays, so that the
 /// handler treats it like an unknown ID.
 pub(super) async fn resolve(api: &Api, call: &mut Call) -> Result<Option<Response>, Problem> {
-    let name = call.parameter("account");
-    let known = match Slug::parse(name) {
+    let (typed, is_api) = (call.parameter("account"), call.route.contains(" /v1/"));
+    // People type the URLs of pages, in any case.
+    let name = if is_api { typed.to_owned() } else { typed.to_ascii_lowercase() };
+    let known = match Slug::parse(&name) {
         // A slug never moves, so an answer from this node's rows is final.
         Ok(slug) => slug::owner(&api.app.cluster.view(), &slug)?,
-        Err(_) if name == slug::MAIN => None,
+        Err(_) if name == slug::MAIN || name != typed => None,
         Err(_) => return Ok(None),
     };
     let account = match known {
         Some(account) => Some(account),
-        None => slug::resolve(&api.view_for_authorization(call).await?, name)?,
+        None => slug::resolve(&api.view_for_authorization(call).await?, &name)?,
     };
     let Some(account) = account else { return Ok(None) };
     call.set_parameter("account", account.as_str());
-    if call.route.contains(" /v1/") {
+    if is_api {
         return Ok(None);
     }
     let mut response = match call.query_text() {
@@ -41,5 +43,5 @@ pub(super) async fn resolve(api: &Api, call: &mut Call) -> Result<Option<Respons
 
 /// Whether the call may name an account by something else than its ID. Most calls end here, without an allocation.
 pub(super) fn is_named(call: &Call) -> bool {
-    call.parameter("account").starts_with(|c: char| c.is_ascii_lowercase())
+    call.parameter("account").starts_with(|c: char| c.is_ascii_alphabetic())
 }

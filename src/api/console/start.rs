@@ -28,6 +28,8 @@ use crate::secret::Secret;
 pub(super) fn routes() -> Vec<Route> {
     vec![
         route!(GET "/", open => start),
+        route!(GET "/console", open => to_start),
+        route!(GET "/me", open => to_start),
         route!(POST "/", open => sign_in_as_root),
         page!(GET "/console/{account}/signed-in", signed_in => signed_in),
     ]
@@ -98,6 +100,11 @@ async fn start(api: &Api, call: &Call) -> Answer {
         Some(id) => redirect(&sign_in_page(address, id)),
         None => ask(StatusCode::OK, &Start::default()),
     }
+}
+
+/// For a URL without an account.
+async fn to_start(_: &Api, _: &Call) -> Answer {
+    redirect("/")
 }
 
 fn ask(status: StatusCode, page: &Start<'_>) -> Answer {
