@@ -77,6 +77,9 @@ async fn events_name_what_still_exists_and_mark_what_was_deleted() {
     let page = page.says(&format!("invited {}", name("elif@example.com")));
     let page = page.says(&format!("Sign-in failed for {}: wrong password", name("ann")));
     assert!(!page.text.contains("Anonymous"), "{}", page.text);
+    // While a search is ambiguous, an export would ignore it.
+    let page = ada.get("/audit?q=n").await.says("Several users match");
+    assert!(!page.text.contains("Export CSV"), "{}", page.text);
     ada.get("/audit?q=on-call").await.says("Target: On-call").says("2 matching events");
 
     account

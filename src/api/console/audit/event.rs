@@ -107,10 +107,15 @@ fn parse_changes(detail: &str) -> Option<Vec<Change>> {
     for part in detail.split(", ") {
         if let Some((name, values)) = part.split_once(": ") {
             let (old, new) = values.split_once(" -> ")?;
-            if old != "none" {
-                changes.push(Change { is_added: false, text: format!("{name}: {old}") });
+            // A record stores a missing brand color as black, so that value says nothing.
+            let is_set = |value: &str| {
+                !matches!((name, value), (_, "none") | ("brand.color", "#000000") | ("brand.logo", "0 bytes"))
+            };
+            for (is_added, value) in [(false, old), (true, new)] {
+                if is_set(value) {
+                    changes.push(Change { is_added, text: format!("{name}: {value}") });
+                }
             }
-            changes.push(Change { is_added: true, text: format!("{name}: {new}") });
         } else {
             let text = part.strip_prefix(['+', '-'])?.to_owned();
             changes.push(Change { is_added: part.starts_with('+'), text });
@@ -131,6 +136,8 @@ mod tests {
             lines,
             [(false, "a:read"), (true, "b"), (false, "lockout.failures: 5"), (true, "lockout.failures: 10")]
         );
+        let first_color = parse_changes("brand.color: #000000 -> #1f5f4a").unwrap();
+        assert_eq!(first_color, [Change { is_added: true, text: "brand.color: #1f5f4a".to_owned() }]);
         for other in ["", "description: none -> Reads, and writes", "+a, description: no..."] {
             assert_eq!(parse_changes(other), None, "{other}");
         }
