@@ -60,7 +60,7 @@ impl Mailbox {
         self.state.lock().unwrap().mails.clone()
     }
 
-    /// The `AUTH` commands that it has got.
+    /// The `AUTH` commands that it has got, and their separate responses.
     pub(crate) fn logins(&self) -> Vec<String> {
         self.state.lock().unwrap().logins.clone()
     }
@@ -76,6 +76,11 @@ impl Mailbox {
                 "EHLO" => "250-mailbox\r\n250 AUTH PLAIN XOAUTH2".to_owned(),
                 "AUTH" => {
                     self.state.lock().unwrap().logins.push(command.trim_end().to_owned());
+                    if command == "AUTH XOAUTH2\r\n" {
+                        stream.write_all(b"334 \r\n").await.ok()?;
+                        let response = line(&mut stream).await?;
+                        self.state.lock().unwrap().logins.push(response.trim_end().to_owned());
+                    }
                     self.answer_to("AUTH")
                 }
                 "DATA" => {

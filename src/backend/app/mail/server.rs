@@ -16,7 +16,7 @@ use crate::app::{App, Done, Failure, Request};
 use crate::auth::seal::AssociatedData;
 use crate::domain::mail::outbox::MailCommand;
 use crate::domain::mail::server::{self, MailServer, OAuthClient};
-use crate::domain::{AccountId, Action, Label, Rejection, Sealed, openid};
+use crate::domain::{AccountId, Action, Email, Label, Rejection, Sealed, openid};
 use crate::replica::Consistency;
 use crate::secret::Secret;
 
@@ -257,12 +257,23 @@ fn with_quoted_name(sender: String) -> String {
 
 fn mailbox(field: &str, text: &str) -> Result<Mailbox, Rejection> {
     let rule = "a sender looks like login@example.com or Example <login@example.com>";
-    text.parse().map_err(|_| Rejection::invalid(field, rule))
+    let mailbox: Mailbox = text.parse().map_err(|_| Rejection::invalid(field, rule))?;
+    // With its host in ASCII, the address needs no SMTPUTF8.
+    let ascii = Email::parse(&mailbox.email.to_string()).ok().and_then(|email| email.as_str().parse().ok());
+    Ok(Mailbox::new(mailbox.name, ascii.unwrap_or(mailbox.email)))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_host_of_a_sender_is_sent_in_ascii() {
+        assert_eq!(
+            mailbox("from", "id@bücher.example").unwrap().email.to_string(),
+            "id@xn--bcher-kva.example"
+        );
+    }
 
     #[test]
     fn the_name_of_a_sender_needs_no_quotes() {

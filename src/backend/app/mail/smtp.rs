@@ -13,6 +13,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use hyper::Uri;
 use lettre::Message;
 use lettre::transport::smtp::Error;
@@ -188,6 +190,8 @@ const REPLY_TIMEOUT: Duration = Duration::from_mins(1);
 const TAKING_TIMEOUT: Duration = Duration::from_mins(10);
 /// The timeout for a reset, a test or the end of a connection.
 const PARTING_TIMEOUT: Duration = Duration::from_secs(2);
+/// A longer `AUTH` command must send its response separately (RFC 4954, section 4).
+const MAX_COMMAND_BYTES: usize = 512;
 /// An unused connection is closed after this time.
 const KEPT_FOR: Duration = Duration::from_secs(30);
 
@@ -340,14 +344,26 @@ impl SmtpClient {
             return Err("the server does not offer XOAUTH2".to_owned());
         }
         let token = self.token.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let credentials = Credentials::new(user.to_owned(), token.expose().clone());
-        let Err(error) = connection.auth(&[Mechanism::Xoauth2], &credentials).await else { return Ok(()) };
+        let response = STANDARD.encode(format!("user={user}\x01auth=Bearer {}\x01\x01", token.expose()));
+        let line = format!("AUTH XOAUTH2 {response}\r\n");
+        let reply = if line.len() <= MAX_COMMAND_BYTES {
+            connection.command(line).await
+        } else {
+            match connection.command("AUTH XOAUTH2\r\n").await {
+                Ok(reply) if reply.has_code(334) => connection.command(format!("{response}\r\n")).await,
+                other => other,
+            }
+        };
+        let why = match reply {
+            Ok(reply) if !reply.has_code(334) => return Ok(()),
+            // Gmail rejects a token with a challenge.
+            Ok(_) => "the server rejects the OAuth access token".to_owned(),
+            Err(error) => {
+                server_reply(&error).replace(&response, "...").replace(token.expose().as_str(), "...")
+            }
+        };
         self.is_token_rejected.store(true, Ordering::Relaxed);
-        // Gmail rejects a token with a challenge, which lettre reports as a fault of the client.
-        if error.is_client() {
-            return Err("the server rejects the OAuth access token".to_owned());
-        }
-        Err(server_reply(&error).replace(token.expose().as_str(), "..."))
+        Err(why)
     }
 
     fn keep(&self, connection: AsyncSmtpConnection) {
@@ -549,6 +565,18 @@ mod tests {
             let fault = client.fault(Duration::from_secs(20)).await.unwrap();
             assert!(fault.ends_with(why) && client.take_token_rejection(), "{fault}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_long_token_is_sent_after_the_command() {
+        let mailbox = Mailbox::open().await;
+        let server = SmtpAddress::parse(&mailbox.url()).unwrap();
+        let client = SmtpClient::new(server, "id.example.com", Login::Token { user: "a".to_owned() });
+        let token = "x".repeat(2_000);
+        client.use_token(Secret::new(token.clone()));
+        assert!(matches!(client.send(&message()).await, Attempt::Sent(_)));
+        let response = STANDARD.encode(format!("user=a\x01auth=Bearer {token}\x01\x01"));
+        assert_eq!(mailbox.logins(), ["AUTH XOAUTH2", response.as_str()]);
     }
 
     #[test]
