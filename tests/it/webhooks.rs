@@ -202,7 +202,7 @@ async fn what_a_receiver_does_not_take_comes_again_until_it_is_gone() {
             show(&cluster, &account, id).await["last_error"].as_str().map(str::to_owned)
         })
         .await;
-        let expected = if *answer == SILENCE { "no answer within 15 s" } else { "seen" };
+        let expected = if *answer == SILENCE { "no response within 15 s" } else { "seen" };
         assert!(error.contains(expected), "{error}");
     }
     assert!(begun.elapsed() > Duration::from_secs(15));

@@ -82,7 +82,7 @@ async fn crawl(visitor: &mut Visitor) -> Vec<Form> {
             .iter()
             .any(|part| path.contains(part));
         let is_view = query.is_empty()
-            || (["tab=", "type="].iter().any(|name| query.starts_with(name)) && !query.contains('&'));
+            || (["tab=", "type=", "factor="].iter().any(|name| query.starts_with(name)) && !query.contains('&'));
         if is_file || !is_view || !seen.insert(link.clone()) {
             continue;
         }
@@ -98,6 +98,7 @@ async fn crawl(visitor: &mut Visitor) -> Vec<Form> {
             page.text.split(" href=\"").skip(1).map(|rest| unescape(rest.split(['"', '#']).next().unwrap()))
         {
             queue.extend(href.starts_with('?').then(|| format!("{path}{href}")));
+            queue.extend(href.starts_with("users/").then(|| format!("{own}/{href}")));
             queue.extend(href.starts_with("/console/").then_some(href));
         }
         // A button with a URL of its own counts as a form.
