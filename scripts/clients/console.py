@@ -364,13 +364,13 @@ def ask(visitor: Visitor) -> None:
 
 def see_cluster(visitor: Visitor) -> None:
     """See whether the cluster is healthy."""
-    visitor.press("Cluster Online", "link", "nav.side")
+    visitor.press("Cluster", "link", "nav.side")
     visitor.is_told("Node 3")
 
 
 def set_mail_server(visitor: Visitor) -> None:
     """Set up the mail server."""
-    visitor.press("Cluster Online", "link", "nav.side")
+    visitor.press("Cluster", "link", "nav.side")
     visitor.press("Email", "link", "main nav")
     visitor.fill(**{"from": "Acme <login@example.com>"})
     visitor.press("Save")
@@ -379,7 +379,7 @@ def set_mail_server(visitor: Visitor) -> None:
 
 def add_node(visitor: Visitor) -> None:
     """Add a node, with one command there."""
-    visitor.press("Cluster Online", "link", "nav.side")
+    visitor.press("Cluster", "link", "nav.side")
     visitor.fill(reason="more room")
     visitor.press("Create join token")
     visitor.is_told("conclave join")
@@ -387,7 +387,7 @@ def add_node(visitor: Visitor) -> None:
 
 def replace_node(visitor: Visitor) -> None:
     """Replace a node, with one command there."""
-    visitor.press("Cluster Online", "link", "nav.side")
+    visitor.press("Cluster", "link", "nav.side")
     visitor.press("Replace", "link", "main")
     visitor.fill(reason="its disk is broken")
     visitor.press("Create join token")

@@ -44,6 +44,8 @@ pub(super) type Tabs = [(&'static str, &'static str, bool); 7];
 
 /// How long a page waits for the leader before it shows the state that this node knows.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the overview waits for the state of the nodes.
+const POLL_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -144,6 +146,23 @@ pub(super) fn exposure(page: &Page<'_>, section: Section) -> Result<Option<Strin
             && (page.holds(permission::WRITE_SETTINGS)?
                 || operator::rights(page.view, page.account, &page.caller.principal())?.is_some()));
     Ok(if warns { Exposure::describe(&page.app.exposures(page.view)?) } else { None })
+}
+
+/// For operators, the title and text of a warning if the cluster is degraded. It polls the nodes, so only the overview uses it.
+pub(super) async fn degradation(page: &Page<'_>) -> Result<Option<(&'static str, String)>, Problem> {
+    let is_operator = operator::rights(page.view, page.account, &page.caller.principal())?.is_some();
+    if !is_operator || page.app.cluster.status().members.len() < 2 {
+        return Ok(None);
+    }
+    let soon = page.deadline.min(Instant::now() + POLL_TIMEOUT);
+    let Ok(overview) = page.app.cluster_overview(soon).await else {
+        return Ok(Some((
+            "The state of the cluster is unknown",
+            "The nodes did not respond in time.".to_owned(),
+        )));
+    };
+    let summary = labels::summary(&overview);
+    Ok(labels::is_degraded(&overview).then_some((summary.title, summary.text)))
 }
 
 /// The page to add a factor, for an operator who could change the cluster with one.

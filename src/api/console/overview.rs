@@ -15,10 +15,10 @@ use super::numbers::grouped;
 use super::page::{Page, page};
 use super::statistics::{Figure, Tile, failed_sign_ins};
 use super::time::Moment;
-use crate::api::openid::visit::host_of;
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::{Period, Statistics};
+use crate::domain::Actor;
 use crate::domain::audit::search::{NotHere, Records};
 use crate::domain::audit::{self, AuditHead, AuditRecord, Trail};
 use crate::domain::authority::permission;
@@ -91,16 +91,15 @@ async fn overview(page: &Page<'_>) -> Answer {
     let statistics = statistics(page).await;
     let is_counting = statistics.as_ref().is_some_and(|found| found.counted_until.is_some());
     let statistics = statistics.filter(|_| !is_counting);
-    let host = host_of(&page.issuer.endpoints);
     let context = match &statistics {
         Some(Statistics { previous: Some(_), .. }) => {
-            format!("The last 30 days at {host}, against the 30 days before")
+            "The last 30 days, against the 30 days before".to_owned()
         }
         Some(Statistics { begins_at: Some(begins), .. }) => {
-            format!("Since {} at {host}", Date::new(*begins).day())
+            format!("Since {}", Date::new(*begins).day())
         }
-        Some(_) => format!("The last 30 days at {host}"),
-        None => format!("Your account at {host}"),
+        Some(_) => "The last 30 days".to_owned(),
+        None => "Your account".to_owned(),
     };
     let tile = |found: &Statistics, figure| {
         let path = if figure == Figure::Failed { failed_sign_ins(found) } else { "statistics".to_owned() };
@@ -180,7 +179,10 @@ fn is_change(record: &AuditRecord) -> bool {
     // Such a record repeats the action that its detail names.
     let is_echo =
         || labels::actions().any(|action| action == record.detail) || record.detail == "email_verified";
+    // Setup deletes the built-in roles that an organization does not need.
+    let is_cleanup = matches!(record.by, Actor::System) && record.action == "role.delete";
     record.success
+        && !is_cleanup
         && CHANGES.iter().any(|prefix| record.action.starts_with(prefix))
         && !matches!(
             record.action.as_str(),

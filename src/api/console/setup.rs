@@ -22,6 +22,7 @@ use crate::app::setup::NewOrganization;
 use crate::app::sign_in_link::SignInLink;
 use crate::app::{Failure, Request};
 use crate::domain::policy::PasswordPolicy;
+use crate::domain::slug::Slug;
 use crate::domain::{AccountId, Email, Rejection, UserName};
 use crate::http::problem::Problem;
 use crate::http::{form, response};
@@ -61,6 +62,7 @@ struct Input {
     /// The setup link, or its token.
     token: String,
     organization: String,
+    slug: String,
     url: String,
     name: String,
     email: String,
@@ -118,6 +120,8 @@ async fn submit(api: &Api, call: &Call) -> Answer {
     } else if matches!(failure, Failure::Rejected(Rejection::UrlAlreadySet(_))) {
         input.url = api.app.suggested_url();
         Errors::one("url", problem.detail())
+    } else if failure == Failure::Rejected(Rejection::SlugTaken) {
+        Errors::one("slug", "Another account has or had this slug.")
     } else {
         Errors::of_user(&failure).unwrap_or_else(|| Errors::one("", problem.detail()))
     };
@@ -145,6 +149,7 @@ impl Input {
         let organization = NewOrganization::parse_name(&self.organization);
         let organization =
             errors.check("organization", organization.or(Err("Enter a name of at most 200 characters.")));
+        let slug = errors.check("slug", given(Some(&self.slug), Slug::parse).map_err(rule));
         let how = "Enter a URL that begins with https:// and has no path. http:// works only for localhost.";
         let url = errors.check("url", NewOrganization::parse_url(&self.url).or(Err(how)));
         let name = errors.check("name", UserName::parse(&self.name).map_err(rule));
@@ -160,7 +165,7 @@ impl Input {
             last_name: None,
             password: password?,
         };
-        Some((person, NewOrganization { name: organization?, slug: None, url: Some(url?) }))
+        Some((person, NewOrganization { name: organization?, slug: slug?, url: Some(url?) }))
     }
 }
 

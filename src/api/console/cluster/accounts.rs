@@ -25,7 +25,7 @@ use crate::domain::policy::PasswordPolicy;
 use crate::domain::rows::Ungated;
 use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
-use crate::domain::{AccountId, Email, Noun, Read, Rejection, Timestamp, user};
+use crate::domain::{AccountId, Email, Label, Noun, Read, Rejection, Timestamp, UserName, user};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
@@ -57,8 +57,7 @@ struct Row {
 struct NewForm {
     frame: Frame,
     add_factor: Option<String>,
-    slug: String,
-    email: String,
+    input: Input,
     errors: Errors,
 }
 
@@ -82,6 +81,9 @@ struct Input {
     slug: String,
     main: bool,
     email: String,
+    name: String,
+    first_name: String,
+    last_name: String,
     password: Option<Secret<String>>,
 }
 
@@ -162,13 +164,7 @@ pub(super) async fn list(page: &Page<'_>, operator: &Operator) -> Answer {
 impl NewForm {
     fn new(page: &Page<'_>, operator: &Operator, input: Input, errors: Errors) -> Result<Self, Problem> {
         let frame = Frame::new(page, Section::Cluster, "Create account")?;
-        Ok(Self {
-            frame,
-            add_factor: add_factor(page, operator),
-            slug: input.slug,
-            email: input.email,
-            errors,
-        })
+        Ok(Self { frame, add_factor: add_factor(page, operator), input, errors })
     }
 }
 
@@ -185,11 +181,16 @@ pub(super) async fn create(page: &Page<'_>, operator: &Operator) -> Answer {
     let password =
         input.password.take().and_then(|text| WantedPassword::parse(text, PasswordPolicy::MODERN).ok());
     let password = errors.check("password", password.ok_or("Enter a password of at most 128 characters."));
-    let (Some(slug), Some(email), Some(password)) = (slug, email, password) else {
+    let name = errors.check("name", given(Some(&input.name), UserName::parse).map_err(rule));
+    let first_name = errors.check("first_name", given(Some(&input.first_name), Label::parse).map_err(rule));
+    let last_name = errors.check("last_name", given(Some(&input.last_name), Label::parse).map_err(rule));
+    let (Some(slug), Some(email), Some(password), Some(name), Some(first_name), Some(last_name)) =
+        (slug, email, password, name, first_name, last_name)
+    else {
         return page.invalid(&NewForm::new(page, operator, input, errors)?);
     };
     let request = sign(page, format!("create an account {}", input.slug).trim_end().to_owned()).await?;
-    let root = Person { name: None, email: Some(email), first_name: None, last_name: None, password };
+    let root = Person { name, email: Some(email), first_name, last_name, password };
     match page.app.create_account(root, slug, &request).await {
         Ok((id, ..)) => page.done(HOME, &format!("Account {id} was created for {}.", input.email), None),
         Err(failure) => page.invalid(&NewForm::new(page, operator, input, errors_of(page, failure)?)?),

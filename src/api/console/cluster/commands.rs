@@ -57,6 +57,7 @@ struct CommandForm {
     /// The address of the form.
     to: String,
     reason: String,
+    expires_in_s: u64,
     errors: Errors,
     /// The equivalent shell command and API request.
     same: String,
@@ -77,6 +78,8 @@ struct Join {
 #[derive(Default, Deserialize)]
 struct Form {
     reason: Option<String>,
+    /// The lifetime of a join token.
+    expires_in_s: Option<u64>,
     #[serde(default)]
     learner: bool,
     /// The typed number of the node.
@@ -91,7 +94,7 @@ struct FormErrors {
     refusal: Option<String>,
 }
 
-/// How long a join token is valid.
+/// How long a join token is valid by default.
 const GOOD_FOR: Lifetime = Lifetime::from_secs(3_600);
 const HOME: &str = "/console/cluster";
 
@@ -263,6 +266,7 @@ async fn ask_for(
         is_final: matches!(command, ClusterCommand::Remove(_) | ClusterCommand::Revoke(_)),
         to: page.call.path(),
         reason: form.reason.clone().unwrap_or_default(),
+        expires_in_s: form.expires_in_s.unwrap_or_default(),
         errors: errors.fields,
         same: command.command(),
     };
@@ -301,8 +305,8 @@ pub(super) async fn execute(page: &Page<'_>, operator: &Operator, verb: &str) ->
     let signing = page.app.sign_order(page.caller, page.browser, command.recorded(), &reason, &request);
     signing.await.map_err(|failure| page.problem(failure))?;
     let result = match command {
-        ClusterCommand::Add => return join(page, None, form.learner).await,
-        ClusterCommand::Replace(node) => return join(page, Some(node), false).await,
+        ClusterCommand::Add => return join(page, None, form.learner, form.expires_in_s).await,
+        ClusterCommand::Replace(node) => return join(page, Some(node), false, None).await,
         ClusterCommand::Remove(node) => {
             let changed = page.app.change_members(Change::Remove { node }, deadline).await;
             changed.map(|left| {
@@ -344,10 +348,11 @@ pub(super) async fn execute(page: &Page<'_>, operator: &Operator, verb: &str) ->
 }
 
 /// Creates a join token, and shows the command that uses it. If the form is sent again, it shows the same token.
-async fn join(page: &Page<'_>, replaces: Option<u64>, is_learner: bool) -> Answer {
+async fn join(page: &Page<'_>, replaces: Option<u64>, is_learner: bool, seconds: Option<u64>) -> Answer {
+    let good_for = seconds.map_or(GOOD_FOR, Lifetime::from_secs);
     let role = if is_learner { MemberRole::Learner } else { MemberRole::Voter };
     let request = page.request()?;
-    let made = page.app.create_join_token(GOOD_FOR, role, replaces, &request).await;
+    let made = page.app.create_join_token(good_for, role, replaces, &request).await;
     let (token, _) = made.map_err(|failure| page.problem(failure))?;
     let title = replaces.map_or_else(|| "Add node".to_owned(), |node| format!("Replace node {node}"));
     let template = Join {

@@ -35,17 +35,20 @@ pub(super) struct Summary {
     pub(super) text: String,
 }
 
-pub(super) fn summary(overview: &Overview) -> Summary {
-    let all = voters(overview);
-    let kind = if overview.members.iter().all(|member| member.is_voter) { "nodes" } else { "voters" };
-    let is_degraded = overview.states != Health::Good
+pub(super) fn is_degraded(overview: &Overview) -> bool {
+    overview.states != Health::Good
         || overview
             .members
             .iter()
-            .any(|member| member.report.is_err() || member.health.worst() == Health::Bad);
+            .any(|member| member.report.is_err() || member.health.worst() == Health::Bad)
+}
+
+pub(super) fn summary(overview: &Overview) -> Summary {
+    let all = voters(overview);
+    let kind = if overview.members.iter().all(|member| member.is_voter) { "nodes" } else { "voters" };
     let (class, title) = match overview.tolerance {
         None => ("bad", "The cluster has no leader"),
-        Some(_) if is_degraded => ("warn", "The cluster is degraded"),
+        Some(_) if is_degraded(overview) => ("warn", "The cluster is degraded"),
         Some(0) => ("warn", "The cluster is not highly available"),
         Some(_) => ("good", "The cluster is healthy"),
     };

@@ -4,6 +4,8 @@ use conclave_cluster::state::View;
 
 use super::counted;
 use crate::api::console::calendar::Date;
+use crate::api::console::cluster::degradation;
+use crate::api::console::navigation::CLUSTER;
 use crate::api::console::page::Page;
 use crate::app::Failure;
 use crate::app::user_list::State;
@@ -21,7 +23,7 @@ pub(super) struct Issue {
     pub(super) icon: &'static str,
     pub(super) title: String,
     pub(super) hint: String,
-    /// What follows `/console/{account}/`.
+    /// What follows `/console/{account}/`, or an absolute path.
     pub(super) path: String,
     pub(super) button: &'static str,
 }
@@ -66,6 +68,9 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     }
     if page.holds(permission::READ_WEBHOOKS)? {
         issues.extend(webhooks(view, account)?);
+    }
+    if let Some((title, hint)) = degradation(page).await? {
+        issues.insert(0, Issue::new("bad", "cluster", title.to_owned(), &hint, CLUSTER));
     }
     issues.sort_by_key(|issue| ["bad", "warn", "info"].iter().position(|tone| *tone == issue.tone));
     Ok((issues, checked))

@@ -69,7 +69,7 @@ impl FirstSteps {
         let email =
             |hint: &str, to| Step { title: "Set up email", hint: hint.to_owned(), to, is_done: false };
         if needs_smtp && is_operator {
-            steps.insert(0, email("Invitations need SMTP", format!("{CLUSTER}/mail")));
+            steps.insert(0, email("For password resets", format!("{CLUSTER}/mail")));
         }
         let Some(current) = steps.iter().position(|step| !step.is_done) else { return Ok(None) };
         // This user cannot take the step, so it does not keep the list on the page.
