@@ -1,6 +1,8 @@
 //! `conclave join`: joins a cluster with a join token, and runs the node.
 
+use std::fs::DirBuilder;
 use std::io::{self, Read as _};
+use std::os::unix::fs::DirBuilderExt as _;
 use std::time::Duration;
 
 use conclave_cluster::SystemClock;
@@ -64,6 +66,9 @@ pub(super) async fn enrol_here(config: &Config, token: &JoinToken, stop: &mut St
                 .into(),
         );
     }
+    // Only the owner may read the data, as on the first node.
+    let created = DirBuilder::new().recursive(true).mode(0o700).create(&config.data_dir);
+    created.map_err(|error| format!("{} cannot be created: {error}", config.data_dir.display()))?;
     let keys = KeySource::of(config);
     let own = tokio::select! {
         own = enrol(&config.data_dir, &keys, Ticket::Token(token), &SystemClock, JOIN_TIMEOUT) => own?,

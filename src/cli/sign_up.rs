@@ -66,10 +66,12 @@ impl SignUp {
         };
         let is_open = exposures.contains(&Exposure::Registration);
         format!(
-            "accounts:                {}\nkey accounts:            {}\nregistration in default: {}",
+            "create an account with a root user:      {}\n\
+             create an account owned by a client key: {}\n\
+             register in the account default:         {}",
             state(Exposure::Accounts, self.accounts),
             state(Exposure::KeyAccounts, self.key_accounts),
-            if is_open { "open" } else { "closed or restricted" },
+            if is_open { "open" } else { "closed to the public" },
         )
     }
 }

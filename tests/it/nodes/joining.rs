@@ -1,6 +1,7 @@
 //! Machines come in by a token, once each; whatever is wrong changes nothing.
 
 use std::fs::{self, File};
+use std::os::unix::fs::PermissionsExt as _;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -22,6 +23,7 @@ async fn one_command_starts_a_cluster_and_one_a_machine_makes_it_grow() {
         let token = crew.token(0, &[]);
         crew.join(machine, &token);
         crew.ready(machine).await;
+        assert_eq!(fs::metadata(crew.data(machine)).unwrap().permissions().mode() & 0o777, 0o700);
         tokens.push(token);
     }
     let all = crew.voters(2, 3).await;
