@@ -28,7 +28,7 @@ after 'conclave setup' strangers_are_rejected
 
 first_steps() {
   echo 'backup_folder = "backups"' >> node-1.toml
-  kill %conclave\ start && wait %conclave\ start
+  kill "$(cat node-1.pid)" && wait "$(cat node-1.pid)"
   run_node 1
   eventually members_show '^3 voters, can lose 1'
   eventually compgen -G 'backups/*.backup'
