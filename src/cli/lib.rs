@@ -453,7 +453,7 @@ impl StartArgs {
                 );
             }
             Err(error) => {
-                tracing::error!(%error, "SIGHUP: cannot read the configuration; the log level is unchanged")
+                tracing::error!(%error, "SIGHUP: cannot read the configuration; the log level is unchanged");
             }
         });
         Ok(stop)

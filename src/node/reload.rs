@@ -43,8 +43,7 @@ pub(super) async fn files(sources: &Sources) {
             );
         }
         Err(error) => {
-            tracing::error!(%error, "SIGHUP: the new key file cannot be used; the previous keys stay in \
-            use")
+            tracing::error!(%error, "SIGHUP: the new key file cannot be used; the previous keys stay in use");
         }
     }
 }

@@ -188,7 +188,7 @@ impl Things {
             ("POST", "password-reset" | "sign-in/email") => json!({"login": self.user.name}),
             ("POST", "sign-in/email/code") => json!({"flow": "none", "code": "00000000"}),
             ("POST", "password-reset/complete") => json!({"token": "none", "password": NEW_PASSWORD}),
-            ("PUT", "users/{user}/email") => json!({"email": email}),
+            ("PUT", "users/{user}/email" | "mail/support") => json!({"email": email}),
             ("POST", "users/{user}/email/verify") => {
                 json!({"email": format!("{}@stories.test", self.user.name)})
             }
@@ -196,7 +196,6 @@ impl Things {
             ("PUT", "mail/texts/{kind}/{language}") | ("POST", "mail/texts/{kind}/{language}/preview") => {
                 json!({"subject": "Welcome", "text": "{{link}}"})
             }
-            ("PUT", "mail/support") => json!({"email": email}),
             ("POST", "invitations") => json!({"emails": [email]}),
             ("POST", "invitations/accept") => json!({"token": "none", "password": PASSWORD}),
             _ => return None,

@@ -86,7 +86,7 @@ async fn list(page: &Page<'_>) -> Answer {
         match find(page, &permit, &query, head, filter.clone()).await {
             Ok(records) => found = records,
             Err(Failure::RecordsLost { first, last }) => {
-                (lost, found.next) = (Some((first, last)), Some(first))
+                (lost, found.next) = (Some((first, last)), Some(first));
             }
             Err(failure) => return Err(failure.into()),
         }

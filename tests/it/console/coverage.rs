@@ -82,7 +82,8 @@ async fn crawl(visitor: &mut Visitor) -> Vec<Form> {
             .iter()
             .any(|part| path.contains(part));
         let is_view = query.is_empty()
-            || (["tab=", "type=", "factor="].iter().any(|name| query.starts_with(name)) && !query.contains('&'));
+            || (["tab=", "type=", "factor="].iter().any(|name| query.starts_with(name))
+                && !query.contains('&'));
         if is_file || !is_view || !seen.insert(link.clone()) {
             continue;
         }

@@ -86,7 +86,7 @@ impl People {
     fn count(view: &View, account: AccountId, now: Timestamp) -> Result<Self, Rejection> {
         let (policy, users) = (sign_in::of(view, account)?, user::list(view, account, None, USERS)?);
         let (is_part, is_mfa_required) = (users.len() == USERS, policy.demand.is_some());
-        let (mut people, mut is_mfa_used) = (Self { is_part, is_mfa_required, ..Self::default() }, false);
+        let (mut people, mut is_mfa_used) = (Self { is_mfa_required, is_part, ..Self::default() }, false);
         for user in users.into_iter().map(|row| row.value) {
             if user.is_active() {
                 people.locked += usize::from(State::Locked.is_of(view, account, &user, now)?);

@@ -39,7 +39,7 @@ const LONGEST_TOKEN: Lifetime = Lifetime::from_secs(MAX_ACCESS_SECS);
 pub(super) fn list(rows: &View, account: AccountId, now: Timestamp) -> Result<Vec<KeyRow>, Rejection> {
     let mut found = Vec::new();
     let mut add = |id, purpose, algorithm, (state, at)| {
-        found.push(KeyRow { id, purpose, algorithm, state, at: Moment::new(at, now) })
+        found.push(KeyRow { id, purpose, algorithm, state, at: Moment::new(at, now) });
     };
     for key in key::list(rows, account)?.into_iter().filter(|key| key.verifies(now)) {
         let state = match key.state {

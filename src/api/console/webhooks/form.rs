@@ -243,7 +243,7 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
         HeaderChange::Keep => {}
         HeaderChange::Remove => commands.push(WebhookCommand::SetHeader { webhook, header: None }),
         HeaderChange::Set(header) => {
-            commands.push(page.app.set_webhook_header(page.account, webhook, Some(header))?)
+            commands.push(page.app.set_webhook_header(page.account, webhook, Some(header))?);
         }
     }
     let action = as_action(commands);

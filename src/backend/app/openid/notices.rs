@@ -129,8 +129,7 @@ impl App {
                     Ok(Some((_, BrowserState::Live | BrowserState::Expired))) => {}
                     Ok(None) => notices.push(key),
                     Err(rejection) => {
-                        tracing::debug!(%account, %rejection, "a back-channel logout request is \
-                        unreadable")
+                        tracing::debug!(%account, %rejection, "a back-channel logout request is unreadable");
                     }
                 }
             }

@@ -134,8 +134,7 @@ impl App {
                 return Err(io::Error::other("another node sent an unexpected block"));
             }
             blobs.put(&name_of(account, trail, number), &bytes).inspect_err(|error| {
-                tracing::warn!(%error, %account, "archived audit records from a backup cannot be written \
-                    here")
+                tracing::warn!(%error, %account, "archived audit records from a backup cannot be written here");
             })
         })
         .await
