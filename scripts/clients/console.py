@@ -67,7 +67,7 @@ def walk(visitor: Visitor, of: str = "/") -> list[str]:
             visitor.look(f"{visitor.login}-{named(address, visitor.cluster)}")
             if depth == 0:
                 near += [(link, 1) for link in visitor.links("main td.name a")[:1]]
-                near += [(link, 1) for link in visitor.links("main .head a.button:not([download]), main nav a")]
+                near += [(link, 1) for link in visitor.links("main .head a.button:not([download], [href$='/export']), main nav a")]
             elif depth == 1:
                 near += [(link, 2) for link in visitor.links("main nav.tabs a")]
     return sections
