@@ -224,6 +224,9 @@ def differences(want: Any, got: Any, now: float, at: str = "") -> Iterator[str]:
                 yield from differences(value, got[key], now, f"{at}.{key}")
             else:
                 yield f"{at}.{key} is missing, was {short(value)}"
+    elif at.endswith(".placeholders") and isinstance(got, list):
+        # They are the binary's and not stored, so a release may add some.
+        yield from (f"{at} lacks {name}" for name in want if name not in got)
     elif isinstance(want, list) and isinstance(got, list):
         # A session that has ended by itself is not listed.
         want, got = ([item for item in items if not has_ended(item, now)] for items in (want, got))
