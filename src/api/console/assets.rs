@@ -93,17 +93,11 @@ mod tests {
                     assert!(known.contains(&format!("data-{name}")), "data-{name} in {}", path.display());
                 }
                 // Nor does an error show an icon that does not exist.
-                for rest in text
-                    .split("icon(\"")
-                    .chain(text.split("href=\"#i-"))
-                    .filter(|rest| !text.starts_with(rest))
+                for rest in ["icon(\"", "href=\"#i-"].into_iter().flat_map(|start| text.split(start).skip(1))
                 {
                     let name = rest.split('"').next().unwrap();
-                    assert!(
-                        name.contains('{') || ui::icons::symbol(name).is_some(),
-                        "{name} in {}",
-                        path.display()
-                    );
+                    let exists = name.contains('{') || ui::icons::symbol(name).is_some();
+                    assert!(exists, "{name} in {}", path.display());
                 }
                 pages += 1;
             }

@@ -280,8 +280,11 @@ mod tests {
         let status = |lacks| Some(TrailStatus { lacks, lost: 0 });
         let told = |statuses: [Option<TrailStatus>; 3]| still_copying(7, &(1..).zip(statuses).collect());
         let other = told([status(7), None, status(0)]);
-        assert!(other.contains("7 files") && other.contains("on node 3, or try again later"), "{other}");
-        assert!(told([status(7), None, status(1)]).ends_with("records: try again later"));
+        assert!(
+            other.contains("7 audit archive files") && other.contains("on node 3, or try again later"),
+            "{other}"
+        );
+        assert!(told([status(7), None, status(1)]).ends_with("files: try again later"));
     }
 
     #[test]

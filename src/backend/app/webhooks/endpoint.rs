@@ -345,7 +345,7 @@ mod tests {
             assert_eq!(answer(status), expected);
         }
         let late = Answer::of(Err(NotFetched::TooSlow(Duration::from_secs(15)))).unwrap();
-        let expected = Label::parse("no answer within 15 s").unwrap();
+        let expected = Label::parse("no response within 15 s").unwrap();
         assert_eq!(late, Answer::Away { answer: expected, retry_after: None });
     }
 
