@@ -64,6 +64,9 @@ def walk(visitor: Visitor, of: str = "/") -> list[str]:
             seen.add(page)
             status = visitor.open(address)
             expect(status == 200, f"{visitor.login} gets {status} at {address}")
+            # A redirect would count in the page's budget of requests.
+            if visitor.page.url != address:
+                visitor.open(visitor.page.url)
             visitor.look(f"{visitor.login}-{named(address, visitor.cluster)}")
             if depth == 0:
                 near += [(link, 1) for link in visitor.links("main td.name a")[:1]]
