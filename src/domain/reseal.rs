@@ -63,8 +63,10 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Se
         found.push((SealedSecret::WebhookSecret(webhook.id), webhook.secret));
         let old = webhook.old_secrets.into_iter().map(|old| old.secret);
         found.extend(old.map(|sealed| (SealedSecret::OldWebhookSecret(webhook.id), sealed)));
-        let header = webhook::header(rows, account, webhook.id)?;
-        found.extend(header.map(|header| (SealedSecret::WebhookHeader(webhook.id), header.value)));
+    }
+    for (key, header) in tables::WEBHOOK_HEADER.scan(rows, account, &[], None, usize::MAX)? {
+        let id = uuid::Uuid::from_slice(&key).ok().map(WebhookId::new);
+        found.extend(id.map(|id| (SealedSecret::WebhookHeader(id), header.value.value)));
     }
     Ok(found)
 }

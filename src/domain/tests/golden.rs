@@ -335,7 +335,7 @@ fn rows(text: &mut String) {
         WEBHOOK(b"id") = webhooks::stored_webhook();
         WEBHOOK_STATE(b"id") = webhooks::stored_state();
         DEAD_LETTER(b"path") = webhooks::stored_letter();
-        WEBHOOK_HEADER(b"id") = webhooks::stored_header();
+        WEBHOOK_HEADER(webhooks::webhook().uuid().as_bytes()) = webhooks::stored_header();
         DELETION(sample::user().uuid().as_bytes()) = console::stored_deletion();
         OPENID_KEY(b"kid") = openid::stored_key();
         OPENID_CLIENT(b"id") = openid::stored_client();
