@@ -259,7 +259,7 @@ fn mailbox(field: &str, text: &str) -> Result<Mailbox, Rejection> {
     let rule = "a sender looks like login@example.com or Example <login@example.com>";
     let mailbox: Mailbox = text.parse().map_err(|_| Rejection::invalid(field, rule))?;
     // With its host in ASCII, the address needs no SMTPUTF8.
-    let ascii = Email::parse(&mailbox.email.to_string()).ok().and_then(|email| email.as_str().parse().ok());
+    let ascii = Email::parse(mailbox.email.as_ref()).ok().and_then(|email| email.as_str().parse().ok());
     Ok(Mailbox::new(mailbox.name, ascii.unwrap_or(mailbox.email)))
 }
 
