@@ -257,6 +257,8 @@ def ui_locales(cluster: Cluster) -> None:
     app, person = client(cluster), ada(cluster)
     app.sign_in(person, ui_locales="se fr en")
     expect('<html lang="fr">' in person.pages[0], person.pages[0])
+    # The language has become that of the user, and later checks read English pages.
+    cluster.ask("PATCH", f"/v1/accounts/{cluster.account}/users/ada", {"language": None})
 
 
 def claims_locales(cluster: Cluster) -> None:

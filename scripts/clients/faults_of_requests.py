@@ -161,7 +161,7 @@ LONG = {
     "invalid_target": ["resource"],
     "request_not_supported": ["request"],
     "request_uri_not_supported": ["request_uri"],
-    "a code": ["state", "acr_values", "claims", "login_hint", "id_token_hint", "ui_locales"],
+    "a code": ["state", "acr_values", "claims", "login_hint", "ui_locales"],
 }
 
 
@@ -177,6 +177,9 @@ def long_requests_are_refused(cluster: Cluster) -> None:
             expect(told == error, f"{name}: {told}")
             page = look(person, app.url(**{name: "1" * 5 * 1024}))
             expect(page.status == 414 and not page.location, f"{name}: {page}")
+    # A hint does not count towards the limit. One that is no ID token asks for a sign-in.
+    page = look(person, app.url(id_token_hint="1" * 4_000))
+    expect(page.status == 303 and "/sign-in?" in page.location, page)
 
 
 SCHEMES = [
