@@ -6,18 +6,25 @@
 //! - All users and service accounts may read and change themselves, within [`self_service`].
 //! - Everything else needs a permission of the `iam:` family, held through a role.
 //! - No caller can grant more than it holds. To assign a role, to add a permission to a role, or to take over a
-//!   principal (its password, its keys, enabling it), the caller must hold everything that it would gain.
+//!   principal (its password, its keys, enabling it), the caller must hold or manage everything that it would gain.
+//! - An application that acts for a user has only the permissions in its [`Limit`], and never changes that user.
 
 pub(super) mod administrators;
+mod grants;
 pub mod permission;
 
+use std::cell::OnceCell;
+
+use crate::binding::Target;
+use crate::delegation::{self, Managed};
+use crate::openid::api_access::{self, Limit};
 use crate::rows::Read;
 use crate::rule::Callers;
 use crate::settings::{Registration, SettingsChanges};
 use crate::user::UserStatus;
 use crate::{
-    AccountId, Action, Actor, Noun, Permission, Principal, Rejection, RoleName, SecretHash, SessionId,
-    Timestamp, UserId, account, holder, membership, role, self_service, session, sign_in,
+    AccountId, Action, Actor, Noun, Principal, Rejection, RoleName, SecretHash, SessionId, Timestamp, UserId,
+    account, effective, holder, membership, self_service, session, sign_in,
 };
 
 /// The caller of a command, as found in the rows.
@@ -72,7 +79,7 @@ pub fn caller(rows: &dyn Read, account: AccountId, by: &Actor, at: Timestamp) ->
     }
 }
 
-/// Whether the principal holds `permission`: the root user always does, others through a role.
+/// Whether the principal holds `permission`: the root user always does, others through a role on `*`, their own or a group's.
 ///
 /// # Errors
 /// [`Rejection::NotFound`] if the principal is disabled, deleted or unknown; [`Rejection::Damaged`].
@@ -85,7 +92,20 @@ pub fn holds(
     if principal.standing(rows, account)?.is_root {
         return Ok(true);
     }
-    membership::give(rows, account, principal, permission)
+    effective::give(rows, account, principal, permission)
+}
+
+/// Like [`holds`], for one resource: roles on it and on its type count too, except for administrative permissions.
+pub fn holds_on(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+    (permission, resource): (&str, &Target),
+    now: Timestamp,
+) -> Result<bool, Rejection> {
+    Ok(holds(rows, account, principal, permission)?
+        || (!permission::is_administrative(permission)
+            && effective::give_on(rows, account, principal, (permission, resource), now)?))
 }
 
 /// Whether `caller` may do `action` in `account`.
@@ -112,8 +132,10 @@ pub fn may(rows: &dyn Read, account: AccountId, caller: &Caller, action: &Action
             Caller::Anonymous => Err(Rejection::Unauthenticated),
             Caller::System => existing_account(rows, account),
             Caller::KeyHolder(_) => by_key(action),
-            Caller::SignedIn { principal, is_root, .. } => {
-                Me { rows, account, principal, is_root: *is_root }.may(action)
+            Caller::SignedIn { principal, is_root, session } => {
+                let limit = api_access::limit_of(rows, account, *session)?;
+                Me { rows, account, principal, is_root: *is_root, limit, managed: OnceCell::new() }
+                    .may(action)
             }
         },
     }
@@ -187,12 +209,15 @@ pub(super) struct Me<'a> {
     account: AccountId,
     principal: &'a Principal,
     is_root: bool,
+    limit: Option<Limit>,
+    managed: OnceCell<Managed>,
 }
 
 impl<'a> Me<'a> {
     /// A principal outside of a session. Fails with [`Rejection::NotFound`] if it is disabled or deleted.
     pub(super) fn of(rows: &'a dyn Read, account: AccountId, who: &'a Principal) -> Result<Self, Rejection> {
-        Ok(Self { rows, account, principal: who, is_root: who.standing(rows, account)?.is_root })
+        let is_root = who.standing(rows, account)?.is_root;
+        Ok(Self { rows, account, principal: who, is_root, limit: None, managed: OnceCell::new() })
     }
 
     pub(super) fn rows(&self) -> &dyn Read {
@@ -228,7 +253,7 @@ impl<'a> Me<'a> {
                 self.take_over_user(*user)
             }
             Action::SetUserStatus { user, status: UserStatus::Disabled | UserStatus::Deleted } => {
-                self.manage_user(*user)
+                self.disable_user(*user)
             }
             Action::SetLanguage { user, .. } => self.take_over_user(*user),
             Action::DeleteUser { user } => self.delete_user(*user),
@@ -240,25 +265,28 @@ impl<'a> Me<'a> {
                 self.need(permission::WRITE_SERVICES)?;
                 self.outrank(&Principal::Service(*service))
             }
-            Action::DeleteServiceAccount { .. }
-            | Action::SetServiceStatus { active: false, .. }
-            | Action::SetClient { .. }
-            | Action::RevokeApiKey { .. } => self.need(permission::WRITE_SERVICES),
+            Action::DeleteServiceAccount { service }
+            | Action::SetServiceStatus { service, active: false } => {
+                self.need(permission::WRITE_SERVICES)?;
+                self.outrank_if_strict(&Principal::Service(*service))
+            }
+            Action::SetClient { .. } | Action::RevokeApiKey { .. } => self.need(permission::WRITE_SERVICES),
             Action::CreateRole(new) => {
                 self.need(permission::WRITE_ROLES)?;
-                self.hold_all(new.permissions.iter())
+                self.grant(new.permissions.iter())
             }
-            Action::UpdateRole { changes, .. } => {
+            Action::UpdateRole { role, changes } => {
                 self.need(permission::WRITE_ROLES)?;
-                self.hold_all(changes.add.iter())
+                self.grant(changes.add.iter())?;
+                self.change_role(role)
             }
-            Action::DeleteRole { .. } => self.need(permission::WRITE_ROLES),
-            Action::AssignRole { role, .. } => {
-                self.need(permission::ASSIGN_ROLES)?;
-                self.give(role)
+            Action::DeleteRole { role } => {
+                self.need(permission::WRITE_ROLES)?;
+                self.change_role(role)
             }
-            Action::UnassignRole { principal, .. } => {
-                self.need(permission::ASSIGN_ROLES)?;
+            Action::AssignRole { role, .. } => self.assign(role),
+            Action::UnassignRole { principal, role } => {
+                self.unassign(role)?;
                 self.spare_root(principal)
             }
             Action::SetRoles { principal, roles } => self.set_roles(principal, roles),
@@ -279,11 +307,45 @@ impl<'a> Me<'a> {
 
     /// Rejects all callers except this user.
     pub(super) fn must_be(&self, user: UserId) -> Result<(), Rejection> {
-        if self.is(user) { Ok(()) } else { Err(Rejection::Forbidden("the user itself".to_owned())) }
+        if self.is(user) {
+            self.act_in_person()
+        } else {
+            Err(Rejection::Forbidden("the user itself".to_owned()))
+        }
+    }
+
+    /// Rejects an application that acts for the user.
+    pub(super) fn act_in_person(&self) -> Result<(), Rejection> {
+        if self.limit.is_none() {
+            return Ok(());
+        }
+        Err(Rejection::Forbidden("the user's own session, not the token of an application,".to_owned()))
+    }
+
+    /// Whether the roles and groups of the caller count, and not only some of its permissions.
+    fn uses_own_rights(&self) -> bool {
+        self.limit.as_ref().is_none_or(|limit| limit.covers(permission::EVERYTHING))
+    }
+
+    fn is_unlimited_root(&self) -> bool {
+        self.is_root && self.limit.is_none()
+    }
+
+    fn managed(&self) -> Result<&Managed, Rejection> {
+        if let Some(managed) = self.managed.get() {
+            return Ok(managed);
+        }
+        let managed = if self.uses_own_rights() {
+            delegation::of_principal(self.rows, self.account, self.principal)?
+        } else {
+            Managed::default()
+        };
+        Ok(self.managed.get_or_init(|| managed))
     }
 
     fn holds(&self, permission: &str) -> Result<bool, Rejection> {
-        Ok(self.is_root || membership::give(self.rows, self.account, self.principal, permission)?)
+        Ok(self.limit.as_ref().is_none_or(|limit| limit.covers(permission))
+            && (self.is_root || effective::give(self.rows, self.account, self.principal, permission)?))
     }
 
     /// Rejects callers without this permission.
@@ -293,7 +355,7 @@ impl<'a> Me<'a> {
 
     pub(super) fn take_over_user(&self, user: UserId) -> Result<(), Rejection> {
         if self.is(user) {
-            return Ok(());
+            return self.act_in_person();
         }
         self.need(permission::WRITE_USERS)?;
         self.outrank(&Principal::User(user))
@@ -301,7 +363,15 @@ impl<'a> Me<'a> {
 
     fn manage_user(&self, user: UserId) -> Result<(), Rejection> {
         self.need(permission::WRITE_USERS)?;
+        if self.is(user) {
+            self.act_in_person()?;
+        }
         self.spare_root(&Principal::User(user))
+    }
+
+    fn disable_user(&self, user: UserId) -> Result<(), Rejection> {
+        self.manage_user(user)?;
+        self.outrank_if_strict(&Principal::User(user))
     }
 
     /// With open registration, anyone can get these roles. So the caller must be allowed to assign them.
@@ -318,13 +388,15 @@ impl<'a> Me<'a> {
         self.need(permission::ASSIGN_ROLES)?;
         self.spare_root(principal)?;
         let is_new = |role: &&RoleName| !membership::is_member(self.rows, self.account, principal, role);
-        roles.iter().filter(is_new).try_for_each(|role| self.give(role))
+        roles.iter().filter(is_new).try_for_each(|role| self.give(role))?;
+        let had = membership::roles_of(self.rows, self.account, principal)?;
+        had.iter().filter(|role| !roles.contains(role)).try_for_each(|role| self.change_role(role))
     }
 
     /// The root user may delete itself, which closes the account. Other users can only be deleted by a caller
     /// who manages them.
     pub(super) fn delete_user(&self, user: UserId) -> Result<(), Rejection> {
-        if self.is_root && self.is(user) { Ok(()) } else { self.manage_user(user) }
+        if self.is_unlimited_root() && self.is(user) { Ok(()) } else { self.disable_user(user) }
     }
 
     fn end_session(&self, id: SessionId) -> Result<(), Rejection> {
@@ -342,8 +414,8 @@ impl<'a> Me<'a> {
     }
 
     /// Only the root user may change the root user.
-    fn spare_root(&self, target: &Principal) -> Result<(), Rejection> {
-        if self.is_root {
+    pub(super) fn spare_root(&self, target: &Principal) -> Result<(), Rejection> {
+        if self.is_unlimited_root() {
             return Ok(());
         }
         let is_root = match target {
@@ -353,37 +425,5 @@ impl<'a> Me<'a> {
             Principal::Service(_) | Principal::Subject(_) => false,
         };
         if is_root { Err(Rejection::Forbidden("the root user itself".to_owned())) } else { Ok(()) }
-    }
-
-    /// The caller must hold every permission that the target holds.
-    pub(super) fn outrank(&self, target: &Principal) -> Result<(), Rejection> {
-        self.spare_root(target)?;
-        for role in membership::roles_of(self.rows, self.account, target)? {
-            self.give(&role)?;
-        }
-        Ok(())
-    }
-
-    /// Checks the initial roles of a new principal. They need only the permission to create the principal, if
-    /// the caller holds every permission of these roles.
-    pub(super) fn give_new(&self, roles: &[RoleName]) -> Result<(), Rejection> {
-        roles.iter().try_for_each(|role| self.give(role))
-    }
-
-    /// Only the root user may assign a role that does not exist yet, because that role could later get any
-    /// permission.
-    fn give(&self, name: &RoleName) -> Result<(), Rejection> {
-        if self.is_root {
-            return Ok(());
-        }
-        let found = role::find(self.rows, self.account, name)?.ok_or(Rejection::NotFound(Noun::Role))?;
-        self.hold_all(found.value.permissions.iter())
-    }
-
-    fn hold_all<'p>(&self, permissions: impl Iterator<Item = &'p Permission>) -> Result<(), Rejection> {
-        for permission in permissions {
-            self.need(permission.as_str())?;
-        }
-        Ok(())
     }
 }

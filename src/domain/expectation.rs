@@ -77,7 +77,8 @@ impl Resource {
             Self::Settings => settings::find(rows, account)?
                 .map(|row| row.revision)
                 .max(tables::SIGN_IN.revision(rows, account, &[]))
-                .max(tables::SELF_SERVICE.revision(rows, account, &[])),
+                .max(tables::SELF_SERVICE.revision(rows, account, &[]))
+                .max(tables::STRICT_DELEGATION.revision(rows, account, &[])),
             Self::SetupOffer => cluster::setup_offer(rows)?.map(|row| row.revision),
             Self::WithRoles(principal) => revision_with_roles(rows, account, principal)?,
             Self::Group(id) => group::find(rows, account, *id)?.map(|row| row.revision),

@@ -1,16 +1,22 @@
-//! Groups: named sets of users and service accounts. Applications can read them; a group grants no permissions.
+//! Groups: named sets of users, service accounts and other groups. A group gives its members the roles that are bound to it, and
+//! access to the applications that name it.
+
+pub mod nested;
 
 use std::collections::BTreeSet;
+use std::slice;
 
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
+use crate::binding::{self, Filter, Grantee};
 use crate::membership::Membership;
+use crate::openid::options;
 use crate::rows::tables;
 use crate::rule::{Callers, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
-    address, level,
+    address, delegation, level,
 };
 
 /// A group. Its name is unique in the account, without regard to case.
@@ -42,10 +48,18 @@ pub enum GroupCommand {
         group: GroupId,
         member: Principal,
     },
-    /// Replaces all members by these.
+    /// Replaces all users and service accounts by these. Groups inside the group stay.
     SetMembers {
         group: GroupId,
         members: Vec<Principal>,
+    },
+    AddGroup {
+        group: GroupId,
+        member: GroupId,
+    },
+    RemoveGroup {
+        group: GroupId,
+        member: GroupId,
     },
 }
 
@@ -81,23 +95,38 @@ impl Rule for GroupCommand {
             | Self::AddMember { .. }
             | Self::RemoveMember { .. }
             | Self::SetMembers { .. } => Spec::new(level::GROUPS, Callers::SignedIn),
+            Self::AddGroup { .. } | Self::RemoveGroup { .. } => Spec::new(level::BINDINGS, Callers::SignedIn),
         }
     }
 
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
-            Self::Create(_)
-            | Self::Update { .. }
-            | Self::Delete { .. }
-            | Self::AddMember { .. }
-            | Self::RemoveMember { .. }
-            | Self::SetMembers { .. } => me.need(permission::WRITE_GROUPS),
+            Self::Create(_) => me.need(permission::WRITE_GROUPS),
+            Self::Update { group, changes } => may_update(me, *group, changes),
+            Self::Delete { group } => {
+                me.write_group(*group)?;
+                me.remove_from_group(*group)
+            }
+            Self::AddMember { group, .. } | Self::AddGroup { group, .. } => me.add_to_group(*group),
+            Self::RemoveMember { group, member } => may_remove(me, *group, slice::from_ref(member)),
+            Self::RemoveGroup { group, .. } => me.remove_from_group(*group),
+            Self::SetMembers { group, members } => may_set_members(me, *group, members),
         }
     }
 
-    /// A group grants no permissions.
-    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
-        Ok(false)
+    /// A new member or a new name, if the group gives rights.
+    fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
+        let (rows, account) = (&*context.rows, context.account);
+        let (group, is_changed) = match self {
+            Self::Update { group, changes } => (group, is_renamed(rows, account, *group, changes)?),
+            Self::AddMember { group, member } => (group, !is_member(rows, account, *group, member)),
+            Self::SetMembers { group, members } => (group, adds_any(rows, account, *group, members)),
+            Self::AddGroup { group, member } => (group, !nested::is_child(rows, account, *group, *member)),
+            Self::Create(_) | Self::Delete { .. } | Self::RemoveMember { .. } | Self::RemoveGroup { .. } => {
+                return Ok(false);
+            }
+        };
+        Ok(is_changed && gives_rights(rows, account, *group)?)
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
@@ -108,6 +137,8 @@ impl Rule for GroupCommand {
             Self::AddMember { group, member } => add_member(context, *group, member),
             Self::RemoveMember { group, member } => remove_member(context, *group, member),
             Self::SetMembers { group, members } => set_members(context, *group, members),
+            Self::AddGroup { group, member } => nested::add(context, *group, *member),
+            Self::RemoveGroup { group, member } => nested::remove(context, *group, *member),
         }
     }
 
@@ -120,6 +151,12 @@ impl Rule for GroupCommand {
             Self::AddMember { group, member } => ("group.add-member", format!("{} {member}", target(group))),
             Self::RemoveMember { group, member } => {
                 ("group.remove-member", format!("{} {member}", target(group)))
+            }
+            Self::AddGroup { group, member } => {
+                ("group.add-member", format!("{} {}", target(group), target(member)))
+            }
+            Self::RemoveGroup { group, member } => {
+                ("group.remove-member", format!("{} {}", target(group), target(member)))
             }
             Self::SetMembers { group, members } => {
                 let named: Vec<_> = members.iter().take(NAMED_MEMBERS).map(ToString::to_string).collect();
@@ -208,6 +245,66 @@ pub fn groups_of(
     found.iter().map(|(key, _)| id(key).ok_or(Rejection::Damaged)).collect()
 }
 
+/// Whether membership gives something: the group, or one that contains it, has a binding or is named by a client.
+pub fn gives_rights(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<bool, Rejection> {
+    let above = nested::above(rows, account, group)?;
+    Ok(above.ids().any(|one| binding::has_any(rows, account, &Grantee::Group(one)))
+        || !options::clients_naming(rows, account, |one| above.contains(one))?.is_empty())
+}
+
+/// Rejects an unknown group in the field of another resource.
+pub(crate) fn must_exist(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+    field: &str,
+) -> Result<(), Rejection> {
+    find(rows, account, group)?
+        .map(drop)
+        .ok_or_else(|| Rejection::invalid(field, &format!("there is no group {group}")))
+}
+
+/// Applications know a group by its name, so a new name can give its members other rights there.
+fn may_update(me: &Me<'_>, group: GroupId, changes: &GroupChanges) -> Result<(), Rejection> {
+    me.need(permission::WRITE_GROUPS)?;
+    if !is_renamed(me.rows(), me.account(), group, changes)? {
+        return Ok(());
+    }
+    me.write_group(group)?;
+    me.manage_all_if_strict()
+}
+
+fn is_renamed(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+    changes: &GroupChanges,
+) -> Result<bool, Rejection> {
+    let Some(name) = &changes.name else { return Ok(false) };
+    Ok(find(rows, account, group)?.is_some_and(|row| row.value.name != *name))
+}
+
+fn may_remove(me: &Me<'_>, group: GroupId, members: &[Principal]) -> Result<(), Rejection> {
+    me.remove_from_group(group)?;
+    if gives_rights(me.rows(), me.account(), group)? {
+        members.iter().try_for_each(|member| me.spare_root(member))?;
+    }
+    Ok(())
+}
+
+/// Only real changes count: a member who stays gains nothing.
+fn may_set_members(me: &Me<'_>, group: GroupId, members: &[Principal]) -> Result<(), Rejection> {
+    let kept: BTreeSet<_> = members.iter().collect();
+    let mut removed = members_of(me.rows(), me.account(), group, None, usize::MAX)?;
+    removed.retain(|member| !kept.contains(member));
+    may_remove(me, group, &removed)?;
+    if adds_any(me.rows(), me.account(), group, members) { me.add_to_group(group) } else { Ok(()) }
+}
+
+fn adds_any(rows: &dyn Read, account: AccountId, group: GroupId, members: &[Principal]) -> bool {
+    members.iter().any(|member| !is_member(rows, account, group, member))
+}
+
 /// Removes a deleted principal from all its groups.
 pub(super) fn remove_from_all(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
     for group in groups_of(context.rows, context.account, principal)? {
@@ -250,6 +347,10 @@ fn update(context: &mut Context<'_>, id: GroupId, changes: &GroupChanges) -> Res
 
 fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Rejection> {
     let group = existing(context, id)?;
+    nested::forget(context, id)?;
+    binding::forget(context, &Filter::of_grantee(Grantee::Group(id)))?;
+    delegation::forget_group(context, id)?;
+    options::forget_group(context, id)?;
     for member in members_of(context.rows, context.account, id, None, usize::MAX)? {
         remove(context, id, &member);
     }

@@ -76,6 +76,14 @@ pub const EMAIL_OPTIONS: u32 = 6;
 pub const STEPPED_RESTORE: u32 = 6;
 /// The setup for an organization, closed sign-up, slugs and the main account.
 pub const SETUP: u32 = 6;
+/// Groups in groups, and role bindings.
+pub const BINDINGS: u32 = 6;
+/// Roles that manage other roles and groups, and `strict_delegation`.
+pub const DELEGATION: u32 = 6;
+/// Attributes of users.
+pub const ATTRIBUTES: u32 = 6;
+/// Access rules, the launcher, forward auth, claim mappings and API access of clients.
+pub const CLIENT_OPTIONS: u32 = 6;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

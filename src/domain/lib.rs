@@ -11,8 +11,11 @@ mod address;
 mod apply;
 pub mod audit;
 pub mod authority;
+pub mod binding;
 pub mod cluster;
 pub mod console;
+pub mod delegation;
+pub mod effective;
 mod expectation;
 pub mod factor;
 pub mod group;
@@ -69,8 +72,10 @@ pub use address::{is_invisible, is_same as is_same_address, readable};
 pub(crate) use apply::Context;
 pub use apply::{MAX_TRANSACTION, apply};
 use audit::{Observation, TrailCommand};
+use binding::BindingCommand;
 use cluster::ClusterSecrets;
 use console::ConsoleCommand;
+use delegation::DelegationCommand;
 pub use expectation::{Expectation, Resource};
 use factor::FactorCommand;
 use group::GroupCommand;
@@ -101,7 +106,7 @@ use subject_key::NewSubjectKey;
 pub use text::{Email, Label, Permission, RoleName, UserName};
 pub use time::{Lifetime, Timestamp};
 use upkeep::Leftovers;
-use user::{Login, NewUser, UserChanges, UserStatus};
+use user::{Login, NewUser, UserChanges, UserCommand, UserStatus};
 
 /// A request to change one account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -352,6 +357,11 @@ pub enum Action {
     Restore(RestoreCommand),
     /// The setup of the cluster, and commands of operators about sign-up and accounts.
     Setup(SetupCommand),
+    /// Roles for groups, and roles on resources.
+    Binding(BindingCommand),
+    /// Managers of roles and groups.
+    Delegation(DelegationCommand),
+    User(UserCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -1,11 +1,12 @@
-//! Memberships: which principal has which role.
-
-use std::collections::BTreeSet;
+//! Memberships: the roles that were assigned to a principal directly. [`crate::effective`] adds those of its groups.
 
 use serde::{Deserialize, Serialize};
 
+use crate::binding::{self, Filter, Grantee};
+use crate::openid::options;
 use crate::operator;
 use crate::rows::{joined, tables};
+use crate::user::attributes;
 use crate::{
     AccountId, Context, Noun, Permission, Principal, Read, Rejection, Reply, RoleName, Timestamp, group,
     role, subject,
@@ -149,21 +150,6 @@ pub fn members_of(
     members.map(|member| member.ok_or(Rejection::Damaged)).collect()
 }
 
-/// All permissions of the principal's roles, as they are written in the roles.
-pub fn permissions_of(
-    rows: &dyn Read,
-    account: AccountId,
-    principal: &Principal,
-) -> Result<BTreeSet<Permission>, Rejection> {
-    let mut permissions = BTreeSet::new();
-    for name in roles_of(rows, account, principal)? {
-        if let Some(role) = role::find(rows, account, &name)? {
-            permissions.extend(role.value.permissions);
-        }
-    }
-    Ok(permissions)
-}
-
 pub(super) fn assign(
     context: &mut Context<'_>,
     principal: &Principal,
@@ -232,11 +218,14 @@ pub(super) fn add(
     Ok(true)
 }
 
-/// Removes a deleted principal from all roles and groups, and from the operators.
+/// Removes a deleted principal from all roles, groups and access rules, and from the operators.
 pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
     group::remove_from_all(context, principal)?;
+    binding::forget(context, &Filter::of_grantee(Grantee::Principal(*principal)))?;
     if let Principal::User(user) = principal {
         operator::forget(context, *user);
+        attributes::forget(context, *user)?;
+        options::forget_user(context, *user)?;
     }
     for role in roles_of(context.rows, context.account, principal)? {
         remove(context, principal, &role)?;
@@ -273,12 +262,14 @@ fn principal_exists(context: &Context<'_>, principal: &Principal) -> Result<(), 
     if is_there { Ok(()) } else { Err(Rejection::NotFound(principal.noun())) }
 }
 
-fn key(principal: &Principal, role: &RoleName) -> Vec<u8> {
+pub(super) fn key(principal: &Principal, role: &RoleName) -> Vec<u8> {
     [principal.key().as_slice(), role.as_str().as_bytes()].concat()
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use proptest::prelude::*;
 
     use super::*;
@@ -307,7 +298,7 @@ mod tests {
                     .unwrap();
             }
         }
-        let held = permissions_of(&rows, account, &principal).unwrap();
+        let held = crate::effective::permissions_of(&rows, account, &principal).unwrap();
         assert_eq!(held.iter().map(Permission::as_str).collect::<Vec<_>>(), ["a", "b", "c:*"]);
     }
 

@@ -107,6 +107,9 @@ pub enum Rejection {
          administrator with `conclave admin create` instead"
     )]
     ClusterInUse,
+    /// A group would be inside itself.
+    #[error("a group cannot contain itself, or a group that it is in")]
+    GroupCycle,
 }
 
 /// The kinds of resources that can be missing.
@@ -129,6 +132,7 @@ pub enum Noun {
     Invitation,
     Device,
     Webhook,
+    Binding,
 }
 
 impl std::fmt::Display for Noun {
@@ -151,6 +155,7 @@ impl std::fmt::Display for Noun {
             Self::Invitation => "invitation",
             Self::Device => "remembered device",
             Self::Webhook => "webhook",
+            Self::Binding => "binding",
         })
     }
 }
@@ -210,6 +215,7 @@ impl Rejection {
             Self::SlugTaken => "slug_taken",
             Self::UrlAlreadySet(_) => "url_already_set",
             Self::ClusterInUse => "cluster_in_use",
+            Self::GroupCycle => "group_cycle",
         }
     }
 }

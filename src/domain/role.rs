@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::binding::{self, Filter};
+use crate::openid::options;
 use crate::rows::{joined, tables};
 use crate::{
-    AccountId, Context, Label, Noun, Permission, Read, Rejection, Reply, RoleName, Stored, Timestamp, level,
-    mail, membership, settings,
+    AccountId, Context, Label, Noun, Permission, Read, Rejection, Reply, RoleName, Stored, Timestamp,
+    delegation, level, mail, membership, settings,
 };
 
 /// A named set of permissions.
@@ -104,6 +106,29 @@ pub(super) fn has(rows: &dyn Read, account: AccountId, role: &RoleName, permissi
     tables::PERMISSION_ROLE.has(rows, account, &joined(permission.as_bytes(), role.as_str().as_bytes()))
 }
 
+/// Whether the role grants `permission`, directly or by a `*`.
+pub fn grants(rows: &dyn Read, account: AccountId, role: &RoleName, permission: &str) -> bool {
+    Permission::covering(permission).any(|held| has(rows, account, role, &held))
+}
+
+/// Rejects an unknown role in the field of another resource.
+pub(crate) fn must_exist(
+    rows: &dyn Read,
+    account: AccountId,
+    role: &RoleName,
+    field: &str,
+) -> Result<(), Rejection> {
+    find(rows, account, role)?
+        .map(drop)
+        .ok_or_else(|| Rejection::invalid(field, &format!("there is no role `{role}`")))
+}
+
+/// Gives the role a new revision, after a change of a row that the API shows as a part of it.
+pub(crate) fn touch(context: &mut Context<'_>, name: &RoleName) -> Result<(), Rejection> {
+    let role = existing(context, name)?;
+    save(context, role, &BTreeSet::new(), &BTreeSet::new()).map(drop)
+}
+
 pub(super) fn create(context: &mut Context<'_>, new: &NewRole) -> Result<Reply, Rejection> {
     if find(context.rows, context.account, &new.name)?.is_some() {
         return Err(Rejection::RoleExists);
@@ -140,12 +165,15 @@ pub(super) fn update(
     Ok(Reply::Changed(true))
 }
 
-/// Deletes the role with its permissions and memberships, and removes it from registration and invitations, so that a new role
+/// Deletes the role with its permissions, memberships and bindings, and removes it wherever else it is named, so that a new role
 /// with the same name is empty. The name stays in the MFA requirement, where an empty list would mean everybody.
 pub(super) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply, Rejection> {
     let role = existing(context, name)?;
     let permissions = role.permissions.clone();
     membership::remove_members(context, name)?;
+    binding::forget(context, &Filter::of_role(name.clone()))?;
+    delegation::forget_role(context, name)?;
+    options::forget_role(context, name)?;
     if context.level >= level::INVITATIONS {
         settings::remove_role(context, name)?;
         mail::invitation::remove_role(context, name)?;
@@ -155,7 +183,7 @@ pub(super) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply
     Ok(Reply::Done)
 }
 
-fn existing(context: &Context<'_>, name: &RoleName) -> Result<Role, Rejection> {
+pub(crate) fn existing(context: &Context<'_>, name: &RoleName) -> Result<Role, Rejection> {
     let found = find(context.rows, context.account, name)?;
     found.map(|row| row.value).ok_or(Rejection::NotFound(Noun::Role))
 }

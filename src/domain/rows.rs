@@ -101,6 +101,22 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         rows.delete(&self.key(account, rest));
     }
 
+    /// Writes the row under `rest`, or deletes it if there is no value.
+    pub fn set(
+        &self,
+        rows: &mut dyn Rows,
+        account: AccountId,
+        rest: &[u8],
+        value: Option<&V>,
+    ) -> Result<(), Rejection> {
+        match value {
+            Some(value) => self.put(rows, account, rest, value)?,
+            None if self.has(rows, account, rest) => self.delete(rows, account, rest),
+            None => {}
+        }
+        Ok(())
+    }
+
     /// Deletes the row under `rest`, also for reads of older revisions.
     pub fn forget(&self, rows: &mut dyn Rows, account: AccountId, rest: &[u8]) {
         rows.forget(&self.key(account, rest));

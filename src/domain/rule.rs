@@ -94,6 +94,9 @@ impl Action {
             Self::Console(ConsoleCommand::Deletions(command)) => Some(command),
             Self::Restore(command) => Some(command),
             Self::Setup(command) => Some(command),
+            Self::Binding(command) => Some(command),
+            Self::Delegation(command) => Some(command),
+            Self::User(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

@@ -9,8 +9,8 @@ use crate::rows::tables;
 use crate::settings::{self, Registration};
 use crate::user::User;
 use crate::{
-    AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, RoleName, Timestamp, level,
-    membership, self_service,
+    AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, RoleName, Timestamp, effective,
+    level, self_service,
 };
 
 /// The sign-in policy of an account. By default, only users who have a second factor need one, and everyone may register whom
@@ -169,8 +169,8 @@ pub fn demanded_from(
 ) -> Result<Option<Timestamp>, Rejection> {
     let Some(demand) = of(rows, account)?.demand else { return Ok(None) };
     let principal = Principal::User(user.id);
-    let is_meant = demand.roles.is_empty()
-        || demand.roles.iter().any(|role| membership::is_member(rows, account, &principal, role));
+    let is_meant =
+        demand.roles.is_empty() || effective::any_of(rows, account, &principal, &demand.roles)?.is_some();
     Ok(is_meant.then(|| demand.since.max(user.created_at).plus(demand.grace)))
 }
 

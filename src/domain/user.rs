@@ -1,5 +1,7 @@
 //! Users: the root user of an account, and all people who sign in to it.
 
+pub mod attributes;
+mod command;
 pub mod deletion;
 pub(crate) mod events;
 pub mod list;
@@ -17,6 +19,7 @@ use crate::{
     Stored, Timestamp, UserId, UserName, account, address, factor, level, lockout, mail, membership, openid,
     self_service, session,
 };
+pub use command::UserCommand;
 
 /// A person. A user has a `name`, an `email`, or both, and signs in with either.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -267,6 +267,7 @@ impl From<Rejection> for Problem {
             | Rejection::NotKeyBacked
             | Rejection::NodeRemoved
             | Rejection::ClusterInUse
+            | Rejection::GroupCycle
             | Rejection::IdTaken => Self::conflict(code, said),
             Rejection::SlugTaken => Self::conflict(code, said).with("field", "slug"),
             Rejection::UrlAlreadySet(_) => Self::conflict(code, said).with("field", "organization.url"),

@@ -6,6 +6,9 @@ use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::client_options::{
+    AccessBody, ApiAccessPatch, ClaimBody, LauncherPatch, OptionsPatch, ProxyBody, SharedGroupsBody,
+};
 use super::find_service;
 use crate::api::permissions::must_exist;
 use crate::app::Caller;
@@ -188,6 +191,26 @@ pub(super) struct ClientRequest {
     /// The lifetime of refresh tokens, in seconds: 60 to 31622400. Default: the node setting
     /// `refresh_token_lifetime`.
     refresh_token_seconds: Option<u64>,
+    /// Who may use the application. Without it, every user may.
+    access: Option<AccessBody>,
+    /// The groups that the application is told about. Default: those in `access`; all, if it names none.
+    shared_groups: Option<SharedGroupsBody>,
+    /// How the application appears in My apps.
+    launcher: Option<LauncherPatch>,
+    /// Forward auth for an application behind a reverse proxy. It requires `access`.
+    proxy: Option<ProxyBody>,
+    /// Claim mappings: at most 50. Writing them also requires `iam:users:read`, and `*` or a role that manages `"all"`.
+    claims: Option<Vec<ClaimBody>>,
+    /// Which of the client's tokens this API accepts, if they were requested with the scope `conclave`.
+    api_access: Option<ApiAccessPatch>,
+    /// Scopes that are added to every authorization request, for applications whose scopes cannot be configured.
+    always_scopes: Option<Vec<String>>,
+    /// A refresh token expires if it is not used for this many seconds: 60 to 31622400. Default: no such limit.
+    refresh_idle_seconds: Option<u64>,
+    /// Whether the URIs of a confidential client may use `http` on any host, for a private network. Default: `false`.
+    allow_http: Option<bool>,
+    /// The recipe whose instructions the console shows for this client, such as `gitea`. It changes no setting.
+    recipe: Option<String>,
 }
 
 /// The changes. A list replaces the previous one.
@@ -288,6 +311,46 @@ pub(super) struct ClientPatch {
     #[serde(default)]
     #[schema(value_type = Option<u64>)]
     refresh_token_seconds: Patch<u64>,
+    /// Who may use the application. Without it, every user may.
+    #[serde(default)]
+    #[schema(value_type = Option<AccessBody>)]
+    access: Patch<AccessBody>,
+    /// The groups that the application is told about. Default: those in `access`; all, if it names none.
+    #[serde(default)]
+    #[schema(value_type = Option<SharedGroupsBody>)]
+    shared_groups: Patch<SharedGroupsBody>,
+    /// How the application appears in My apps.
+    #[serde(default)]
+    #[schema(value_type = Option<LauncherPatch>)]
+    launcher: Patch<LauncherPatch>,
+    /// Forward auth for an application behind a reverse proxy. It requires `access`.
+    #[serde(default)]
+    #[schema(value_type = Option<ProxyBody>)]
+    proxy: Patch<ProxyBody>,
+    /// Claim mappings: at most 50. Writing them also requires `iam:users:read`, and `*` or a role that manages `"all"`.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<ClaimBody>>)]
+    claims: Patch<Vec<ClaimBody>>,
+    /// Which of the client's tokens this API accepts, if they were requested with the scope `conclave`.
+    #[serde(default)]
+    #[schema(value_type = Option<ApiAccessPatch>)]
+    api_access: Patch<ApiAccessPatch>,
+    /// Scopes that are added to every authorization request, for applications whose scopes cannot be configured.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<String>>)]
+    always_scopes: Patch<Vec<String>>,
+    /// A refresh token expires if it is not used for this many seconds: 60 to 31622400. Default: no such limit.
+    #[serde(default)]
+    #[schema(value_type = Option<u64>)]
+    refresh_idle_seconds: Patch<u64>,
+    /// Whether the URIs of a confidential client may use `http` on any host, for a private network. Default: `false`.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    allow_http: Patch<bool>,
+    /// The recipe whose instructions the console shows for this client, such as `gitea`. It changes no setting.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    recipe: Patch<String>,
     /// Whether users can sign in through the client. Disabling it revokes its tokens.
     #[serde(default)]
     #[schema(value_type = bool)]
@@ -334,6 +397,16 @@ impl From<ClientRequest> for ClientPatch {
             id_token_claims,
             groups_claim,
             refresh_token_seconds,
+            access,
+            shared_groups,
+            launcher,
+            proxy,
+            claims,
+            api_access,
+            always_scopes,
+            refresh_idle_seconds,
+            allow_http,
+            recipe,
         } = new;
         Self {
             name: Patch::Set(name),
@@ -362,6 +435,16 @@ impl From<ClientRequest> for ClientPatch {
             id_token_claims: set(id_token_claims),
             groups_claim: set(groups_claim),
             refresh_token_seconds: set(refresh_token_seconds),
+            access: set(access),
+            shared_groups: set(shared_groups),
+            launcher: set(launcher),
+            proxy: set(proxy),
+            claims: set(claims),
+            api_access: set(api_access),
+            always_scopes: set(always_scopes),
+            refresh_idle_seconds: set(refresh_idle_seconds),
+            allow_http: set(allow_http),
+            recipe: set(recipe),
             enabled: Patch::Keep,
         }
     }
@@ -388,6 +471,7 @@ pub(super) fn settings_of(
     caller: &Caller,
 ) -> Result<Vec<ClientSetting>, Problem> {
     let mut settings = settings_of_tokens(&mut patch)?;
+    settings.extend(options_of(&mut patch)?.settings(rows, caller)?);
     if let Some(name) = patch.name.kept("name")? {
         settings.push(ClientSetting::Name(parse_name(&name)?));
     }
@@ -469,6 +553,23 @@ pub(super) fn settings_of(
     Ok(settings)
 }
 
+fn options_of(patch: &mut ClientPatch) -> Result<OptionsPatch, Problem> {
+    let idle = |seconds| Ok(checked_lifetime(seconds, "refresh_idle_seconds", MAX_REFRESH_SECS)?);
+    Ok(OptionsPatch {
+        access: take(&mut patch.access),
+        shared_groups: take(&mut patch.shared_groups),
+        launcher: take(&mut patch.launcher),
+        proxy: take(&mut patch.proxy),
+        claims: take(&mut patch.claims),
+        api_access: take(&mut patch.api_access),
+        always_scopes: take(&mut patch.always_scopes)
+            .try_map(|scopes| permissions(&scopes, "always_scopes"))?,
+        refresh_idle: take(&mut patch.refresh_idle_seconds).try_map(idle)?,
+        allow_http: take(&mut patch.allow_http),
+        recipe: take(&mut patch.recipe),
+    })
+}
+
 /// The token settings that a request changes.
 fn settings_of_tokens(patch: &mut ClientPatch) -> Result<Vec<ClientSetting>, Problem> {
     let mut settings = Vec::new();
@@ -518,16 +619,18 @@ fn lifetime(
     match asked {
         Patch::Keep => Ok(None),
         Patch::Remove => Ok(Some(setting(None))),
-        Patch::Set(seconds) if (60..=most).contains(&seconds) => {
-            Ok(Some(setting(Some(Lifetime::from_secs(seconds)))))
-        }
-        Patch::Set(_) => {
-            Err(Rejection::invalid(field, &format!("a token lifetime must be 60 to {most} seconds")))
-        }
+        Patch::Set(seconds) => Ok(Some(setting(Some(checked_lifetime(seconds, field, most)?)))),
     }
 }
 
-fn permissions(texts: &[String], field: &str) -> Result<Vec<Permission>, Problem> {
+fn checked_lifetime(seconds: u64, field: &str, most: u64) -> Result<Lifetime, Rejection> {
+    if (60..=most).contains(&seconds) {
+        return Ok(Lifetime::from_secs(seconds));
+    }
+    Err(Rejection::invalid(field, &format!("a token lifetime must be 60 to {most} seconds")))
+}
+
+pub(super) fn permissions(texts: &[String], field: &str) -> Result<Vec<Permission>, Problem> {
     let given = texts.iter().map(|text| Permission::parse(text)).collect::<Result<Vec<_>, _>>()?;
     must_exist(&given, field)?;
     Ok(given)

@@ -4,16 +4,18 @@ use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::client_options::OptionsView;
 use crate::api::reply::time;
-use crate::domain::Lifetime;
 use crate::domain::openid::client::{Client, ClientKeys, ClientType, GroupsClaim};
+use crate::domain::openid::options;
 use crate::domain::openid::redirect::RedirectUri;
+use crate::domain::{AccountId, Lifetime, Read, Rejection};
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = Client)]
 pub(super) struct ClientView {
     /// The client ID (`client_id` in OIDC).
-    id: String,
+    pub(super) id: String,
     /// The name that users see when they sign in: 1 to 200 characters.
     name: String,
     /// `confidential` (has a secret) or `public`.
@@ -96,17 +98,19 @@ pub(super) struct ClientView {
     /// When it was last changed (RFC 3339).
     #[schema(format = DateTime)]
     updated_at: String,
+    #[serde(flatten)]
+    options: OptionsView,
 }
 
 impl ClientView {
-    pub(super) fn new(client: &Client) -> Self {
+    pub(super) fn new(rows: &dyn Read, account: AccountId, client: &Client) -> Result<Self, Rejection> {
         let (jwks, jwks_uri) = match &client.keys {
             ClientKeys::None => (None, None),
             ClientKeys::Inline(keys) => (serde_json::from_str(keys).ok(), None),
             ClientKeys::At(uri) => (None, Some(uri.to_string())),
         };
         let texts = |uris: &[RedirectUri]| uris.iter().map(ToString::to_string).collect();
-        Self {
+        Ok(Self {
             id: client.id.to_string(),
             name: client.name.to_string(),
             r#type: match client.client_type {
@@ -144,11 +148,16 @@ impl ClientView {
             enabled: client.is_enabled,
             created_at: time(client.created_at),
             updated_at: time(client.updated_at),
-        }
+            options: OptionsView::new(&options::of(rows, account, &client.id)?),
+        })
     }
 }
 
 /// The client as `GET` returns it. The console fills its forms from it.
-pub(in crate::api) fn client_json(client: &Client) -> Value {
-    serde_json::json!(ClientView::new(client))
+pub(in crate::api) fn client_json(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &Client,
+) -> Result<Value, Rejection> {
+    Ok(serde_json::json!(ClientView::new(rows, account, client)?))
 }

@@ -144,7 +144,8 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadClients>) -> Answer {
     let limit = page.limit()?;
     let after = page.after::<String>()?.map(|id| client_id(&id)).transpose()?;
     let rows = client::list(permit.rows(), permit.account(), after.as_ref(), limit + 1)?;
-    let page = Page::new(rows, limit, |row| row.value.id.to_string(), |row| ClientView::new(&row.value));
+    let views = rows.iter().map(|row| ClientView::new(permit.rows(), permit.account(), &row.value));
+    let page = Page::new(views.collect::<Result<Vec<_>, _>>()?, limit, |view| view.id.clone(), |view| view);
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 
@@ -163,7 +164,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
     let (minted, done) = api.app.create_openid_client(caller, new, request).await?;
     let stored = client::find(&done.view, caller.account(), &id)?.ok_or_else(bad_id)?;
     let body = Created {
-        client: ClientView::new(&stored.value),
+        client: ClientView::new(&done.view, caller.account(), &stored.value)?,
         secret: minted.as_ref().map(NewSecretView::new),
         issuer: api.app.openid_issuer(&done.view, caller.account())?,
     };
@@ -182,7 +183,7 @@ fn without_new_defaults(api: &Api, mut settings: Vec<ClientSetting>) -> Result<V
 async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
     let Reader { signed, permit } = by;
     let stored = client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?;
-    let body = ClientView::new(&stored.value);
+    let body = ClientView::new(permit.rows(), permit.account(), &stored.value)?;
     Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
 }
 
@@ -197,7 +198,8 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str)
     let command = signed_command(call, caller, request, Some(Resource::Client(client.clone())), action)?;
     let done = api.app.execute(&command, request).await?;
     let stored = client::find(&done.view, caller.account(), &client)?.ok_or_else(bad_id)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &ClientView::new(&stored.value)))
+    let body = ClientView::new(&done.view, caller.account(), &stored.value)?;
+    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {

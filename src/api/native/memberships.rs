@@ -10,7 +10,7 @@ use crate::api::call::bad_id;
 use crate::api::reply::{self, Page, PageQuery};
 use crate::api::signed::{AssignRoles, Reader, ReaderOf, Writer, signed_command};
 use crate::app::permit::{ReadRoles, ReadUsers};
-use crate::domain::{Action, Principal, Reply, RoleName, membership, role};
+use crate::domain::{Action, Principal, Reply, RoleName, effective, membership, role};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -89,7 +89,7 @@ async fn list_permissions(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer
         if standing.is_root {
             items.push("*".to_owned());
         }
-        let held = membership::permissions_of(permit.rows(), permit.account(), about)?;
+        let held = effective::permissions_of(permit.rows(), permit.account(), about)?;
         items.extend(held.iter().map(ToString::to_string));
     }
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))

@@ -11,7 +11,7 @@ use super::permissions::PermissionView;
 use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, names, route};
 use crate::domain::{
-    AccountId, Permission, Principal, Rejection, UserName, authority, membership, role, subject,
+    AccountId, Permission, Principal, Rejection, UserName, authority, effective, membership, role, subject,
 };
 use crate::http::problem::Problem;
 
@@ -121,7 +121,7 @@ async fn list(api: &Api, call: &Call, reader: &Reader, user: &str) -> Answer {
         if subject::is_barred(rows, account, id, reader.now)? {
             return Ok(UserPermissions { reason: Some(NOT_KEY_BACKED), ..UserPermissions::default() });
         }
-        let held = membership::permissions_of(rows, account, &Principal::Subject(id))?;
+        let held = effective::permissions_of(rows, account, &Principal::Subject(id))?;
         let permissions: Vec<_> = held.into_iter().map(|name| PermissionView { name: name.into() }).collect();
         Ok(UserPermissions { count: permissions.len(), permissions, reason: None })
     })?;

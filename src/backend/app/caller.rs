@@ -9,6 +9,9 @@ use super::tokens::{SERVICE, subject};
 use super::{AUDIENCE, App, Failure, Request};
 use crate::auth::claims::Claims;
 use crate::auth::verifier::{Expected, Presented, TokenError};
+use crate::domain::authority::{self, permission};
+use crate::domain::delegation::{self, Managed};
+use crate::domain::openid::api_access;
 use crate::domain::principal::Standing;
 use crate::domain::session::{Live, TokenProfile};
 use crate::domain::{
@@ -183,6 +186,25 @@ impl Caller {
 
     pub const fn is_root(&self) -> bool {
         self.is_root
+    }
+
+    /// Whether the caller holds `permission` in `rows`. Use this, not [`authority::holds`]: the token of an application has a limit.
+    pub fn holds(&self, rows: &View, permission: &str) -> Result<bool, Rejection> {
+        Ok(self.allows(rows, permission)?
+            && authority::holds(rows, self.account, &self.principal, permission)?)
+    }
+
+    /// The roles and groups that the caller manages.
+    pub fn managed(&self, rows: &View) -> Result<Managed, Rejection> {
+        if !self.allows(rows, permission::EVERYTHING)? {
+            return Ok(Managed::default());
+        }
+        delegation::of_principal(rows, self.account, &self.principal)
+    }
+
+    fn allows(&self, rows: &View, permission: &str) -> Result<bool, Rejection> {
+        Ok(api_access::limit_of(rows, self.account, self.session)?
+            .is_none_or(|limit| limit.covers(permission)))
     }
 
     /// The caller, as audit records and commands name it.

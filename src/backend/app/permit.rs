@@ -8,7 +8,7 @@ use std::marker::PhantomData;
 use conclave_cluster::state::View;
 
 use super::{Caller, Failure};
-use crate::domain::authority::{self, permission};
+use crate::domain::authority::permission;
 use crate::domain::{AccountId, Principal, Rejection};
 
 /// A kind of reading that needs a permission.
@@ -73,7 +73,7 @@ impl Caller {
     /// # Errors
     /// [`Rejection::Forbidden`] naming the permission.
     pub fn authorize<R: Reading>(&self, now: &View, rows: &View) -> Result<Permit<R>, Failure> {
-        if authority::holds(now, self.account(), &self.principal(), R::PERMISSION)? {
+        if self.holds(now, R::PERMISSION)? {
             Ok(Permit { account: self.account(), rows: rows.clone(), reading: PhantomData })
         } else {
             Err(Rejection::Forbidden(R::PERMISSION.to_owned()).into())

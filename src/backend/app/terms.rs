@@ -10,7 +10,8 @@ use super::sign_in::RefreshStyle;
 use super::{App, Failure};
 use crate::domain::session::{Grant, TokenProfile};
 use crate::domain::{
-    AccountId, Label, Lifetime, Permission, Principal, Rejection, SessionId, level, membership, role, service,
+    AccountId, Label, Lifetime, Permission, Principal, Rejection, SessionId, effective, level, membership,
+    role, service,
 };
 use crate::leader::Gate;
 
@@ -136,7 +137,7 @@ pub fn scopes_of(
     account: AccountId,
     principal: &Principal,
 ) -> Result<BTreeSet<Permission>, Failure> {
-    let held = membership::permissions_of(view, account, principal)?;
+    let held = effective::permissions_of(view, account, principal)?;
     let is_scope = |held: &Permission| !held.as_str().ends_with('*') && !held.as_str().starts_with("iam:");
     Ok(held.into_iter().filter(is_scope).collect())
 }

@@ -1,7 +1,8 @@
 //! Ensures that the account `default` always has an administrator, a principal that holds `*`. The account has no root user,
 //! who could not be removed.
 
-use super::{Caller, holds};
+use super::Caller;
+use super::permission::EVERYTHING;
 use crate::console::ConsoleCommand;
 use crate::rows::Read;
 use crate::user::UserStatus;
@@ -50,7 +51,7 @@ fn takes_away(action: &Action) -> bool {
         return *status != UserStatus::Active;
     }
     if let Action::UpdateRole { changes, .. } = action {
-        return changes.remove.iter().any(|permission| permission.as_str() == ALL);
+        return changes.remove.iter().any(|permission| permission.as_str() == EVERYTHING);
     }
     matches!(
         action,
@@ -64,12 +65,9 @@ fn takes_away(action: &Action) -> bool {
     )
 }
 
-/// The permission that covers every other.
-const ALL: &str = "*";
-
 fn find(rows: &dyn Read) -> Result<Administrators, Rejection> {
     let mut found = Administrators::Nobody;
-    for role in role::which_hold(rows, AccountId::DEFAULT, ALL)? {
+    for role in role::which_hold(rows, AccountId::DEFAULT, EVERYTHING)? {
         let mut after = None;
         loop {
             let members = membership::members_of(rows, AccountId::DEFAULT, &role, after.as_ref(), AT_ONCE)?;
@@ -89,15 +87,18 @@ fn find(rows: &dyn Read) -> Result<Administrators, Rejection> {
     Ok(found)
 }
 
-/// Whether the principal holds `*`, may act, and is not scheduled for deletion.
+/// Whether the principal holds `*` directly, where no change of a group can remove it, may act, and is not scheduled for deletion.
 fn administers(rows: &dyn Read, principal: &Principal) -> Result<bool, Rejection> {
     if let Principal::User(user) = principal
         && deletion::find(rows, AccountId::DEFAULT, *user)?.is_some()
     {
         return Ok(false);
     }
-    match holds(rows, AccountId::DEFAULT, principal, ALL) {
+    match principal.standing(rows, AccountId::DEFAULT) {
+        Ok(standing) => {
+            Ok(standing.is_root || membership::give(rows, AccountId::DEFAULT, principal, EVERYTHING)?)
+        }
         Err(Rejection::NotFound(_)) => Ok(false),
-        held => held,
+        Err(other) => Err(other),
     }
 }

@@ -1,5 +1,8 @@
 //! The permissions that the native API requires.
 
+/// The permission that covers every other.
+pub const EVERYTHING: &str = "*";
+
 pub const READ_USERS: &str = "iam:users:read";
 pub const WRITE_USERS: &str = "iam:users:write";
 pub const READ_SERVICES: &str = "iam:service-accounts:read";
@@ -22,7 +25,13 @@ pub const WRITE_CLIENTS: &str = "iam:clients:write";
 pub const READ_WEBHOOKS: &str = "iam:webhooks:read";
 pub const WRITE_WEBHOOKS: &str = "iam:webhooks:write";
 
-/// All these permissions.
+/// Whether a permission is about Conclave itself, and not about an application. The routes of Keystone, which work in every
+/// account, require `admin:` permissions.
+pub fn is_administrative(permission: &str) -> bool {
+    permission == EVERYTHING || permission.starts_with("iam:") || permission.starts_with("admin:")
+}
+
+/// All `iam:` permissions.
 pub const ALL: [&str; 21] = [
     READ_USERS,
     WRITE_USERS,

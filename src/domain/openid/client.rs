@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 pub use super::grant::GrantType;
 use super::key::{self, Algorithm};
 use super::logout::{self, Scope};
+use super::options::{self, ClientOption, Options};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
 use super::{cutoff, resource, settings};
@@ -162,10 +163,15 @@ pub enum ClientSetting {
     RepeatsAssertions(bool),
     HasSmallIdTokens(bool),
     GroupsClaim(GroupsClaim),
+    /// A setting that is stored in another row.
+    Option(ClientOption),
 }
 
 /// The feature level that these settings require.
 pub(super) fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(_))) {
+        return level::CLIENT_OPTIONS;
+    }
     let is_new = settings.iter().any(|setting| matches!(setting, ClientSetting::GroupsClaim(_)));
     if is_new { level::CLIENT_SESSIONS } else { level::OPENID }
 }
@@ -284,6 +290,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewClient) -> Result<Reply
         client.set(setting);
     }
     save(context, &client)?;
+    options::save(context, &new.id, &Options::default().with(&new.settings))?;
     if let Some(first) = &new.secret {
         secret::put(context, &new.id, first, &SecretTerms::default())?;
     }
@@ -300,12 +307,17 @@ pub(super) fn update(
     for setting in settings {
         client.set(setting);
     }
-    if client == before {
+    let options_before = options::of(context.rows, context.account, id)?;
+    let options = options_before.with(settings);
+    if client == before && options == options_before {
         return Ok(Reply::Changed(false));
     }
     client.updated_at = context.at;
     resource::release(context, id, &before.resources)?;
     save(context, &client)?;
+    if options != options_before {
+        options::save(context, id, &options)?;
+    }
     if client.is_enabled && !before.is_enabled {
         cutoff::set(context, id)?;
     } else if before.is_enabled && !client.is_enabled {
@@ -379,6 +391,7 @@ impl Client {
             ClientSetting::RepeatsAssertions(repeats) => self.repeats_assertions = repeats,
             ClientSetting::HasSmallIdTokens(has_small) => self.has_small_id_tokens = has_small,
             ClientSetting::GroupsClaim(claim) => self.groups_claim = claim,
+            ClientSetting::Option(_) => {}
         }
     }
 }
@@ -390,6 +403,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
     for one in secret::list(context.rows, context.account, id)? {
         secret::forget(context, id, one.id);
     }
+    options::save(context, id, &Options::default())?;
     tables::OPENID_CLIENT.delete(context.rows, context.account, id.as_str().as_bytes());
     // Without the row that disabled it, a self-registered client is enabled again.
     if id.is_self_made() && !client.is_enabled {
@@ -398,6 +412,12 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
     // This only deletes the targets, so that a new client with the same id does not inherit them.
     logout::notify(context, Scope::Client(id.clone()))?;
     Ok(Reply::Done)
+}
+
+/// Gives the client a new revision, after a change of its options.
+pub(super) fn touch(context: &mut Context<'_>, id: &ClientId) -> Result<(), Rejection> {
+    let client = Client { updated_at: context.at, ..existing(context, id)? };
+    tables::OPENID_CLIENT.put(context.rows, context.account, id.as_str().as_bytes(), &client)
 }
 
 pub(super) fn existing(context: &Context<'_>, id: &ClientId) -> Result<Client, Rejection> {

@@ -5,7 +5,10 @@
 //! OpenID Connect requires RS256, and the older APIs must not accept the token of an application. So these keys have no other
 //! use, and the older key set does not change.
 
+pub mod access;
+pub mod api_access;
 pub mod assertion;
+pub mod assurance;
 pub mod brand;
 pub mod client;
 pub mod consent;
@@ -15,9 +18,13 @@ pub mod email;
 pub(crate) mod expiry;
 mod grant;
 pub mod key;
+pub mod launcher;
 pub mod logout;
+pub mod mapping;
 pub mod notice;
+pub mod options;
 pub mod pattern;
+pub mod proxy;
 pub mod redirect;
 pub mod resource;
 pub mod secret;
@@ -248,7 +255,7 @@ impl Rule for OpenIdCommand {
             Self::SignInBrowser { .. }
             | Self::GiveConsent { .. }
             | Self::Disconnect { .. }
-            | Self::DecideDevice { .. } => Ok(()),
+            | Self::DecideDevice { .. } => me.act_in_person(),
             Self::RotateKeys { .. } => me.need(permission::WRITE_KEYS),
             Self::ChangeSettings(_) => me.need(permission::WRITE_SETTINGS),
             Self::CreateClient(_)
@@ -417,7 +424,11 @@ impl OpenIdCommand {
                 me.need(permission::ASSIGN_ROLES)?;
             }
         }
-        scopes.iter().try_for_each(|scope| me.need(scope.as_str()))?;
+        let before =
+            client.map(|id| options::of(me.rows(), me.account(), id)).transpose()?.unwrap_or_default();
+        let after = before.with(settings);
+        after.may_replace(&before, me)?;
+        me.grant(scopes.iter().chain(before.api_permissions()).chain(after.api_permissions()))?;
         services.iter().try_for_each(|service| {
             me.need(permission::WRITE_SERVICES)?;
             me.outrank(&Principal::Service(*service))

@@ -77,7 +77,8 @@ fn uris_of(setting: &ClientSetting) -> Vec<(&'static str, &str)> {
         | ClientSetting::Refresh(_)
         | ClientSetting::RepeatsAssertions(_)
         | ClientSetting::HasSmallIdTokens(_)
-        | ClientSetting::GroupsClaim(_) => return Vec::new(),
+        | ClientSetting::GroupsClaim(_)
+        | ClientSetting::Option(_) => return Vec::new(),
     };
     uris.into_iter().map(|uri| (field, uri)).collect()
 }

@@ -9,11 +9,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::assurance::Assurance;
 use super::client::{self, Client, ClientId};
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
-use super::{consent, cutoff};
+use super::{access, consent, cutoff};
 use crate::rows::tables;
 use crate::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
 use crate::{
@@ -181,7 +182,7 @@ pub(crate) fn show_more(context: &mut Context<'_>, id: SessionId, factor: Factor
     tables::SESSION_PROOF.put(context.rows, context.account, id.uuid().as_bytes(), &proof)
 }
 
-/// Whether the browser is still signed in, the client still enabled, and the consent still valid. Called at each use of a
+/// Whether the browser is still signed in, the client still enabled, the user still admitted, and the consent still valid. Called at each use of a
 /// token of the session.
 pub(crate) fn is_live(
     rows: &dyn Read,
@@ -212,6 +213,7 @@ fn may_go_on(
     if cutoff::applies(rows, account, &own.client, session.opened_at)? {
         return Err(Rejection::BadCredentials);
     }
+    check_access(rows, account, &session.principal, own, session.id)?;
     let Some(parent) = own.parent else {
         let acts_as = client.and_then(|client| client.acts_as).map(Principal::Service);
         return if acts_as == Some(session.principal) { Ok(()) } else { Err(Rejection::BadCredentials) };
@@ -221,6 +223,21 @@ fn may_go_on(
         check_consent(rows, account, session.principal, client.as_ref(), own)?;
     }
     if own.is_offline() { Ok(()) } else { session::live(rows, account, parent, now).map(drop) }
+}
+
+/// Applies the access rules to a session, with the factors of the session `proven_in`.
+fn check_access(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+    own: &ClientSession,
+    proven_in: SessionId,
+) -> Result<(), Rejection> {
+    let reached = Assurance::of(&factors(rows, account, proven_in)?);
+    match access::denial(rows, account, principal, (&own.client, &own.resources), reached)? {
+        Some(_) => Err(Rejection::BadCredentials),
+        None => Ok(()),
+    }
 }
 
 /// Checks the consent of the user. Clients that were not created by an administrator always need one.
@@ -278,6 +295,7 @@ pub(super) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         is_delegated: false,
     };
     check_consent(context.rows, context.account, browser.session.principal, client.as_ref(), &own)?;
+    check_access(context.rows, context.account, &browser.session.principal, &own, code.browser)?;
     let not_after = if own.is_offline() { Timestamp(u64::MAX) } else { browser.session.expires_at };
     let opening = session::Opening {
         id: code.session,
@@ -326,6 +344,13 @@ pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Resu
         key: program.key.clone(),
         is_delegated: program.subject.is_some(),
     };
+    check_access(
+        context.rows,
+        context.account,
+        &principal,
+        &own,
+        program.subject.unwrap_or(program.session),
+    )?;
     put(context, program.session, &own)?;
     if let Some(subject) = program.subject {
         hand_down_proof(context, subject, program.session)?;

@@ -1,6 +1,7 @@
 //! Decides which changes of a client require step-up authentication.
 
 use super::client::{self, Client, ClientId, ClientSetting};
+use super::options;
 use crate::{Context, Rejection, level};
 
 /// Whether any of the settings changes the client so that it can get more than before.
@@ -9,6 +10,10 @@ pub(super) fn is_needed(
     client: &ClientId,
     settings: &[ClientSetting],
 ) -> Result<bool, Rejection> {
+    let before = options::of(context.rows, context.account, client)?;
+    if before.with(settings).is_wider_than(&before) {
+        return Ok(true);
+    }
     let found = client::find(context.rows, context.account, client)?;
     let counts = |client: &Client, setting: &ClientSetting| {
         widens(client, setting) || (context.level >= level::STEP_UP && loosens(client, setting))
@@ -43,7 +48,8 @@ fn widens(client: &Client, setting: &ClientSetting) -> bool {
         | ClientSetting::DefaultScopes(_)
         | ClientSetting::Refresh(_)
         | ClientSetting::RepeatsAssertions(_)
-        | ClientSetting::HasSmallIdTokens(_) => false,
+        | ClientSetting::HasSmallIdTokens(_)
+        | ClientSetting::Option(_) => false,
     }
 }
 
@@ -75,7 +81,8 @@ fn loosens(client: &Client, setting: &ClientSetting) -> bool {
         | ClientSetting::DefaultResource(_)
         | ClientSetting::DefaultScopes(_)
         | ClientSetting::Refresh(_)
-        | ClientSetting::HasSmallIdTokens(_) => false,
+        | ClientSetting::HasSmallIdTokens(_)
+        | ClientSetting::Option(_) => false,
     }
 }
 

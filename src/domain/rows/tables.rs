@@ -3,15 +3,17 @@
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, from_bytes};
 use crate::account::Account;
 use crate::audit::{AuditHead, AuditRecord, Released};
+use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
+use crate::delegation::Manages;
 use crate::factor::{Factor, FailedAttempts, RememberedDevice, TrustedEmail};
 use crate::group::Group;
 use crate::holder::KeyHolder;
 use crate::hosted::WayBack;
 use crate::key::SigningKey;
 use crate::level::{
-    ADDRESSES, CLIENT_SESSIONS, CONSOLE, EMAIL_OPTIONS, FACTORS, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, MAILS,
-    OPENID, STEP_UP, WEBHOOK_HEADERS,
+    ADDRESSES, ATTRIBUTES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONSOLE, DELEGATION, EMAIL_OPTIONS,
+    FACTORS, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, MAILS, OPENID, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -22,13 +24,19 @@ use crate::mail::server::{MailServer, OAuthClient};
 use crate::mail::text::MailText;
 use crate::membership::Membership;
 use crate::openid::Base;
+use crate::openid::access::Access;
+use crate::openid::api_access::{ApiAccess, ApiSession};
 use crate::openid::assertion::UsedAssertion;
 use crate::openid::client::Client;
 use crate::openid::consent::Consent;
 use crate::openid::cutoff::Cutoff;
 use crate::openid::device::DeviceRequest;
 use crate::openid::key::Key;
+use crate::openid::launcher::Launcher;
 use crate::openid::logout::{Sweep, Target};
+use crate::openid::mapping::Mapping;
+use crate::openid::options::{Integration, SharedGroups};
+use crate::openid::proxy::Proxy;
 use crate::openid::resource::ResourceOwner;
 use crate::openid::secret::ClientSecret;
 use crate::openid::session::{ClientSession, SessionProof};
@@ -46,6 +54,7 @@ use crate::sign_up::SignUp;
 use crate::slug::Slug;
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
+use crate::user::attributes::Attributes;
 use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
 use crate::webhook::{DeadLetter, Header, Webhook, WebhookState};
@@ -227,6 +236,37 @@ tables! {
     USER_WAY_BACK: WayBack = 0xaa, since HOSTED_FLOWS, restore FromBackup, times none;
     /// By webhook id.
     WEBHOOK_HEADER: Header = 0xb8, since WEBHOOK_HEADERS, restore KeepCurrent, times none;
+    /// By group id, then the id of a group inside it.
+    GROUP_CHILD: Membership = 0xc0, since BINDINGS, restore FromBackup, times shift;
+    /// By group id, then the id of a group that contains it.
+    GROUP_PARENT: () = 0xc1, since BINDINGS, restore FromBackup, times none;
+    /// By principal or group, then target, NUL, role.
+    BINDING: Validity = 0xc2, since BINDINGS, restore FromBackup, times shift;
+    /// By role, NUL, the key of the binding.
+    ROLE_BINDING: () = 0xc3, since BINDINGS, restore FromBackup, times none;
+    /// By target, NUL, the key of the binding.
+    TARGET_BINDING: () = 0xc4, since BINDINGS, restore FromBackup, times none;
+    /// By role.
+    ROLE_MANAGES: Manages = 0xc5, since DELEGATION, restore FromBackup, times none;
+    STRICT_DELEGATION: bool = 0xc6, since DELEGATION, restore FromBackup, times none;
+    /// By user id.
+    USER_ATTRIBUTES: Attributes = 0xc7, since ATTRIBUTES, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_ACCESS: Access = 0xc8, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_SHARED_GROUPS: SharedGroups = 0xc9, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_LAUNCHER: Launcher = 0xca, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_PROXY: Proxy = 0xcb, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_CLAIMS: Vec<Mapping> = 0xcc, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_API_ACCESS: ApiAccess = 0xcd, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By client id.
+    CLIENT_INTEGRATION: Integration = 0xce, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By session id.
+    API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;
 }
 
 /// By folded email address of a root user.

@@ -6,6 +6,7 @@
 //! such an addition, run `CONCLAVE_GOLDEN=write cargo test golden` and check the difference: it must contain new
 //! lines, but no changed ones.
 
+mod access;
 mod commands;
 mod console;
 mod factors;
@@ -100,7 +101,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("NewKind", variants::of::<crate::session::NewKind>().len(), 2),
         ("NewRefresh", variants::of::<crate::session::NewRefresh>().len(), 4),
         ("TokenProfile", variants::of::<crate::session::TokenProfile>().len(), 4),
-        ("ClientSetting", variants::of::<crate::openid::client::ClientSetting>().len(), 26),
+        ("ClientSetting", variants::of::<crate::openid::client::ClientSetting>().len(), 27),
         ("KeyAlgorithm", variants::of::<crate::key::KeyAlgorithm>().len(), 1),
         ("Login", variants::of::<crate::user::Login>().len(), 2),
         ("UserStatus", variants::of::<crate::user::UserStatus>().len(), 3),
@@ -129,6 +130,7 @@ fn all_actions() -> Vec<Action> {
         console::actions(),
         sample::restore_commands().into_iter().map(Action::Restore).collect(),
         setup::commands().into_iter().map(Action::Setup).collect(),
+        access::actions(),
     ];
     actions.concat()
 }
@@ -253,8 +255,24 @@ fn lines() -> String {
     one("Command", &sample::command(), &mut text);
     one("Verdict/Ok", &Ok::<_, Rejection>(sample::replies().remove(0)), &mut text);
     one("Verdict/Err", &Err::<crate::Reply, _>(Rejection::Unauthenticated), &mut text);
+    access_lines(&mut text);
     rows(&mut text);
     text
+}
+
+fn access_lines(text: &mut String) {
+    variants_of("BindingCommand", &access::binding_commands(), text);
+    variants_of("Grantee", &access::grantees(), text);
+    variants_of("DelegationCommand", &access::delegation_commands(), text);
+    variants_of("Manages", &access::manages(), text);
+    variants_of("UserCommand", &access::user_commands(), text);
+    variants_of("ClientOption", &access::options(), text);
+    variants_of("Assurance", &crate::openid::assurance::Assurance::ALL, text);
+    variants_of("SharedGroups", &access::shared_groups(), text);
+    variants_of("LauncherSetting", &access::launcher_settings(), text);
+    variants_of("Source", &access::sources(), text);
+    variants_of("Destination", &access::destinations(), text);
+    writeln!(text, "binding-key {}", hex(&access::binding_key().to_bytes())).unwrap();
 }
 
 /// Writes one line for each variant. Fails if a variant has no sample, or if the order differs.
@@ -370,6 +388,22 @@ fn rows(text: &mut String) {
         USER_LANGUAGE(b"id") = sample::label();
         LINK_WAY_BACK(b"serial") = mails::way_back();
         USER_WAY_BACK(b"id") = mails::way_back();
+        GROUP_CHILD(b"key") = Membership { since: sample::at() };
+        GROUP_PARENT(b"key") = ();
+        BINDING(b"key") = access::validity();
+        ROLE_BINDING(b"key") = ();
+        TARGET_BINDING(b"key") = ();
+        ROLE_MANAGES(b"name") = access::manages().remove(1);
+        STRICT_DELEGATION(&[]) = true;
+        USER_ATTRIBUTES(b"id") = access::attributes();
+        CLIENT_ACCESS(b"id") = access::access();
+        CLIENT_SHARED_GROUPS(b"id") = access::shared_groups().remove(1);
+        CLIENT_LAUNCHER(b"id") = access::launcher();
+        CLIENT_PROXY(b"id") = access::proxy();
+        CLIENT_CLAIMS(b"id") = access::claims();
+        CLIENT_API_ACCESS(b"id") = access::api_access();
+        CLIENT_INTEGRATION(b"id") = access::integration();
+        API_SESSION(b"id") = access::api_session();
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };

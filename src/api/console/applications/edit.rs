@@ -91,7 +91,7 @@ async fn save_fields(page: &Page<'_>, hidden: &Hidden, fields: &[Field], typed: 
     let mut undo = undo_of(&saved, format!("{here}/restore"));
     undo.fields.push(("tab".to_owned(), tab.name().to_owned()));
     // The change is saved, even if it cannot be undone.
-    let opposite = opposite(page, &saved.view, before).ok();
+    let opposite = opposite(page, &saved.view, &rows).ok();
     page.done(
         &back,
         "The application was saved.",
@@ -120,10 +120,11 @@ fn validate(
     })
 }
 
-/// The command that turns the client in `rows` back into `before`.
-fn opposite(page: &Page<'_>, rows: &View, before: &Client) -> Result<Action, Problem> {
+/// The command that turns the client in `rows` back into the one in `earlier`.
+fn opposite(page: &Page<'_>, rows: &View, earlier: &View) -> Result<Action, Problem> {
     let now = existing(&page.permit_at(rows)?, page.call)?.value;
-    let [old, new] = [before, &now].map(client_json);
+    let before = existing(&page.permit_at(earlier)?, page.call)?.value;
+    let (old, new) = (client_json(earlier, page.account, &before)?, client_json(rows, page.account, &now)?);
     let names = [&old, &new].into_iter().filter_map(Value::as_object).flat_map(Map::keys);
     let changed = names.filter(|name| *name != "updated_at" && old.get(name) != new.get(name));
     let patch = changed.map(|name| (name.clone(), old.get(name).cloned().unwrap_or_default())).collect();
@@ -134,8 +135,9 @@ fn opposite(page: &Page<'_>, rows: &View, before: &Client) -> Result<Action, Pro
 /// Undoes the change of this revision.
 pub(super) async fn restore(page: &Page<'_>) -> Answer {
     let (change, tab): (Change, _) = (page.form()?, Tab::named(&Hidden::of(page)?.tab));
-    let before = existing(&page.permit_at::<ReadClients>(&change.before(page)?)?, page.call)?.value;
-    let action = opposite(page, &page.rows()?, &before)?;
+    let earlier = change.before(page)?;
+    let before = existing(&page.permit_at::<ReadClients>(&earlier)?, page.call)?.value;
+    let action = opposite(page, &page.rows()?, &earlier)?;
     page.execute_if(Resource::Client(before.id.clone()), change.revision, action).await?;
     let back = format!("{}?tab={}", page_of(page.account, &before.id), tab.name());
     page.done(&back, "The change was undone.", None)

@@ -88,7 +88,7 @@ pub(super) fn named(names: &str) -> Vec<Field> {
 
 /// All settings of a client. Its service account is shown by name to users who may read it.
 pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result<Values, Problem> {
-    let mut values = Values::of_json(&ALL.map(|(_, field)| field), &client_json(client));
+    let mut values = Values::of_json(&ALL.map(|(_, field)| field), &client_json(rows, page.account, client)?);
     if let Some(id) = client.acts_as
         && page.holds(permission::READ_SERVICES)?
         && let Some(service) = service::find(rows, page.account, id)?

@@ -1,73 +1,37 @@
 //! How certain the identity of a user is: the levels in tokens, and the levels that applications request.
 
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::domain::factor::{self, FactorKind, Passkey};
+pub use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::session::Factor;
 use crate::domain::{AccountId, Principal, Read, Rejection};
 
-/// A level of assurance. Each satisfies those before it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Assurance {
-    Password,
-    /// A password and a second factor.
-    TwoFactors,
-    /// A passkey, which is valid for this site only; also after a password.
-    Passkey,
+/// The highest level that the principal can reach with its factors.
+pub(super) fn within_reach(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: Principal,
+) -> Result<Assurance, Rejection> {
+    let Principal::User(user) = principal else { return Ok(Assurance::Password) };
+    let level = |factor: &factor::Factor| match factor.kind {
+        FactorKind::Passkey(Passkey { is_security_key: false, .. }) => Assurance::Passkey,
+        FactorKind::Passkey(_) | FactorKind::Totp(_) => Assurance::TwoFactors,
+        FactorKind::RecoveryCodes(_) => Assurance::Password,
+    };
+    let best = factor::usable(rows, account, user)?.iter().map(level).max();
+    Ok(best.unwrap_or(Assurance::Password))
 }
 
-impl Assurance {
-    pub const ALL: [Self; 3] = [Self::Password, Self::TwoFactors, Self::Passkey];
-
-    /// The value of `acr`: the first two follow the levels of NIST SP 800-63B, the third follows `OpenID` EAP.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Password => "aal1",
-            Self::TwoFactors => "aal2",
-            Self::Passkey => "phr",
-        }
-    }
-
-    /// The level that these factors reach.
-    pub(in crate::app) const fn of(shown: &[Factor]) -> Self {
-        match shown {
-            [.., Factor::Passkey] => Self::Passkey,
-            [] | [_] => Self::Password,
-            [_, _, ..] => Self::TwoFactors,
-        }
-    }
-
-    /// The highest level that the principal can reach with its factors.
-    pub(super) fn within_reach(
-        rows: &dyn Read,
-        account: AccountId,
-        principal: Principal,
-    ) -> Result<Self, Rejection> {
-        let Principal::User(user) = principal else { return Ok(Self::Password) };
-        let level = |factor: &factor::Factor| match factor.kind {
-            FactorKind::Passkey(Passkey { is_security_key: false, .. }) => Self::Passkey,
-            FactorKind::Passkey(_) | FactorKind::Totp(_) => Self::TwoFactors,
-            FactorKind::RecoveryCodes(_) => Self::Password,
-        };
-        let best = factor::usable(rows, account, user)?.iter().map(level).max();
-        Ok(best.unwrap_or(Self::Password))
-    }
-
-    /// The lowest level that satisfies a request: from its essential `acr`, or otherwise from its `acr_values`.
-    pub(super) fn asked(acr_values: Option<&str>, claims: Option<&str>) -> Option<Self> {
-        let claims: Option<Value> = claims.and_then(|text| serde_json::from_str(text).ok());
-        let acr = claims.as_ref().and_then(|claims| claims.pointer("/id_token/acr"));
-        let acr = acr.filter(|acr| acr.get("essential") == Some(&Value::Bool(true)));
-        let several = acr.and_then(|acr| acr.get("values")?.as_array()).into_iter().flatten();
-        let essential = several.chain(acr.and_then(|acr| acr.get("value"))).filter_map(Value::as_str);
-        let voluntary = acr_values.unwrap_or_default().split(' ');
-        essential.filter_map(Self::named).min().or_else(|| voluntary.filter_map(Self::named).min())
-    }
-
-    fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|level| level.name() == name)
-    }
+/// The lowest level that satisfies a request: from its essential `acr`, or otherwise from its `acr_values`.
+pub(super) fn asked(acr_values: Option<&str>, claims: Option<&str>) -> Option<Assurance> {
+    let claims: Option<Value> = claims.and_then(|text| serde_json::from_str(text).ok());
+    let acr = claims.as_ref().and_then(|claims| claims.pointer("/id_token/acr"));
+    let acr = acr.filter(|acr| acr.get("essential") == Some(&Value::Bool(true)));
+    let several = acr.and_then(|acr| acr.get("values")?.as_array()).into_iter().flatten();
+    let essential = several.chain(acr.and_then(|acr| acr.get("value"))).filter_map(Value::as_str);
+    let voluntary = acr_values.unwrap_or_default().split(' ');
+    essential.filter_map(Assurance::named).min().or_else(|| voluntary.filter_map(Assurance::named).min())
 }
 
 /// The factors that were used, by the names of RFC 8176.
@@ -124,7 +88,7 @@ mod tests {
             (None, Some(r#"{"id_token": {"acr": {"value": "phr"}}}"#), None),
             (None, Some("no JSON"), None),
         ] {
-            assert_eq!(Assurance::asked(acr_values, claims), least, "{acr_values:?} {claims:?}");
+            assert_eq!(asked(acr_values, claims), least, "{acr_values:?} {claims:?}");
         }
     }
 }

@@ -114,7 +114,7 @@ impl App {
     pub fn browser_of(&self, view: &View, account: AccountId, session: Session) -> Result<Browser, Failure> {
         let authenticated_at = client_session::authenticated_at(view, account, &session)?;
         let assurance = Assurance::of(&client_session::factors(view, account, session.id)?);
-        let within_reach = Assurance::within_reach(view, account, session.principal)?;
+        let within_reach = super::assurance::within_reach(view, account, session.principal)?;
         let lacks_factor = match session.principal {
             Principal::User(user) if assurance == Assurance::Password => {
                 is_on(view, account, user, self.now(view))?

@@ -447,7 +447,7 @@ fn read_rest(
         wants_consent: prompts.contains(&"consent"),
         is_silent: prompts.contains(&"none"),
         max_age,
-        acr: Assurance::asked(authorization.acr_values.as_deref(), authorization.claims.as_deref()),
+        acr: super::assurance::asked(authorization.acr_values.as_deref(), authorization.claims.as_deref()),
         browser: None,
         asked_at: now,
     })

@@ -141,7 +141,8 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
 }
 
 pub(super) fn settings() -> Vec<ClientSetting> {
-    [first_settings(), vec![ClientSetting::GroupsClaim(GroupsClaim::Groups)]].concat()
+    let option = ClientSetting::Option(super::access::options().remove(0));
+    [first_settings(), vec![ClientSetting::GroupsClaim(GroupsClaim::Groups), option]].concat()
 }
 
 /// The settings in the samples of commands, whose bytes must not change.

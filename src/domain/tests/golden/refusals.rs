@@ -37,6 +37,7 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::SlugTaken,
         Rejection::UrlAlreadySet("u".to_owned()),
         Rejection::ClusterInUse,
+        Rejection::GroupCycle,
     ]
 }
 
@@ -59,6 +60,7 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Invitation,
         Noun::Device,
         Noun::Webhook,
+        Noun::Binding,
     ]
 }
 

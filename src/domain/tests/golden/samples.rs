@@ -239,6 +239,9 @@ fn later_actions() -> Vec<Action> {
         },
         Action::Restore(RestoreCommand::Continue),
         Action::Setup(super::setup::commands().remove(1)),
+        Action::Binding(super::access::binding_commands().remove(0)),
+        Action::Delegation(super::access::delegation_commands().remove(0)),
+        Action::User(super::access::user_commands().remove(0)),
     ]
 }
 
@@ -272,6 +275,8 @@ pub(super) fn group_commands() -> Vec<GroupCommand> {
         GroupCommand::AddMember { group, member },
         GroupCommand::RemoveMember { group, member },
         GroupCommand::SetMembers { group, members: vec![member] },
+        GroupCommand::AddGroup { group, member: group },
+        GroupCommand::RemoveGroup { group, member: group },
     ]
 }
 

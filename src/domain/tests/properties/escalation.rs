@@ -291,7 +291,7 @@ impl Walk {
         let (rows, account) = (&self.world.rows, self.account);
         let active = self.colluding.iter().filter(|one| one.standing(rows, account).is_ok());
         let mut held: BTreeSet<_> =
-            active.flat_map(|one| membership::permissions_of(rows, account, one).unwrap()).collect();
+            active.flat_map(|one| crate::effective::permissions_of(rows, account, one).unwrap()).collect();
         for found in self.clients.iter().filter_map(|id| client::find(rows, account, id).unwrap()) {
             held.extend(found.value.scopes.into_iter().chain(found.value.open_scopes));
         }

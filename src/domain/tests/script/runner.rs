@@ -414,6 +414,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::SlugTaken
         | Rejection::UrlAlreadySet(_)
         | Rejection::ClusterInUse
+        | Rejection::GroupCycle
         | Rejection::NodeRemoved => format!("{rejection:?}"),
         Rejection::AddressChanged { .. } => "AddressChanged".to_owned(),
         Rejection::JoinToken(fault) => format!("{fault:?}"),

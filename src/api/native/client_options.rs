@@ -1,0 +1,164 @@
+//! The options of a client in requests and responses. An object in a `PATCH` is merged; `null` removes it.
+
+mod access;
+mod api_access;
+mod claims;
+mod launcher;
+mod proxy;
+
+use conclave_cluster::state::View;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::app::Caller;
+use crate::domain::openid::client::ClientSetting;
+use crate::domain::openid::options::{ClientOption, Options};
+use crate::domain::{Label, Lifetime, Permission, Rejection};
+use crate::http::Patch;
+use crate::http::problem::Problem;
+pub(super) use access::{AccessBody, SharedGroupsBody};
+pub(super) use api_access::ApiAccessPatch;
+pub(super) use claims::ClaimBody;
+pub(super) use launcher::LauncherPatch;
+pub(super) use proxy::ProxyBody;
+
+/// The members of a request that are options.
+pub(super) struct OptionsPatch {
+    pub(super) access: Patch<AccessBody>,
+    pub(super) shared_groups: Patch<SharedGroupsBody>,
+    pub(super) launcher: Patch<LauncherPatch>,
+    pub(super) proxy: Patch<ProxyBody>,
+    pub(super) claims: Patch<Vec<ClaimBody>>,
+    pub(super) api_access: Patch<ApiAccessPatch>,
+    pub(super) always_scopes: Patch<Vec<Permission>>,
+    pub(super) refresh_idle: Patch<Lifetime>,
+    pub(super) allow_http: Patch<bool>,
+    pub(super) recipe: Patch<String>,
+}
+
+impl OptionsPatch {
+    pub(super) fn settings(self, rows: &View, caller: &Caller) -> Result<Vec<ClientSetting>, Problem> {
+        let claims = |entries: Vec<ClaimBody>| claims::parse(entries, rows, caller);
+        let options = [
+            changed(self.access.try_map(|body| body.changes(rows, caller))?).map(ClientOption::Access),
+            changed(self.shared_groups.try_map(|body| body.parse(rows, caller))?)
+                .map(ClientOption::SharedGroups),
+            changed(self.proxy.try_map(ProxyBody::changes)?).map(ClientOption::Proxy),
+            self.claims.try_map(claims)?.or(Vec::new()).map(ClientOption::Claims),
+            self.always_scopes.or(Vec::new()).map(ClientOption::AlwaysScopes),
+            changed(self.refresh_idle).map(ClientOption::RefreshIdle),
+            self.allow_http.or(false).map(ClientOption::AllowsHttp),
+            changed(self.recipe.try_map(|name| label(&name, "recipe"))?).map(ClientOption::Recipe),
+        ];
+        let launcher = self.launcher.or(LauncherPatch::REMOVE).map(LauncherPatch::options).transpose()?;
+        let api_access =
+            self.api_access.or(ApiAccessPatch::REMOVE).map(ApiAccessPatch::options).transpose()?;
+        let merged = launcher.into_iter().chain(api_access).flatten();
+        Ok(options.into_iter().flatten().chain(merged).map(ClientSetting::Option).collect())
+    }
+}
+
+/// The options of a client. Those with their default are left out, so that a client can send back what it has read while
+/// releases are mixed.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ClientOptions)]
+pub(super) struct OptionsView {
+    /// Who may use the application. Without it, every user may.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    access: Option<AccessBody>,
+    /// The groups that the application is told about. Default: those in `access`; all, if it names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    shared_groups: Option<SharedGroupsBody>,
+    /// How the application appears in My apps.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    launcher: Option<launcher::LauncherView>,
+    /// Forward auth for an application behind a reverse proxy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    proxy: Option<ProxyBody>,
+    /// Claim mappings: at most 50.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    claims: Option<Vec<ClaimBody>>,
+    /// Which of the client's tokens this API accepts, if they were requested with the scope `conclave`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    api_access: Option<api_access::ApiAccessView>,
+    /// Scopes that are added to every authorization request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    always_scopes: Option<Vec<String>>,
+    /// A refresh token expires if it is not used for this many seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    refresh_idle_seconds: Option<u64>,
+    /// Whether the client's URIs may use `http` on any host.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    allow_http: Option<bool>,
+    /// The recipe whose instructions the console shows for this client.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    recipe: Option<String>,
+}
+
+impl OptionsView {
+    pub(super) fn new(options: &Options) -> Self {
+        let integration = &options.integration;
+        Self {
+            access: options.access.as_ref().map(AccessBody::new),
+            shared_groups: options.shared_groups.as_ref().map(SharedGroupsBody::new),
+            launcher: launcher::LauncherView::new(&options.launcher),
+            proxy: options.proxy.as_ref().map(ProxyBody::new),
+            claims: unless_empty(options.claims.iter().map(ClaimBody::new).collect()),
+            api_access: options.api_access.as_ref().map(api_access::ApiAccessView::new),
+            always_scopes: unless_empty(texts(&integration.always_scopes)),
+            refresh_idle_seconds: integration.refresh_idle.map(Lifetime::seconds),
+            allow_http: integration.allows_http.then_some(true),
+            recipe: integration.recipe.as_ref().map(ToString::to_string),
+        }
+    }
+}
+
+/// `None` keeps the option, and `Some(None)` removes it.
+#[expect(clippy::option_option, reason = "the inner one is the value of the command")]
+fn changed<T>(patch: Patch<T>) -> Option<Option<T>> {
+    match patch {
+        Patch::Keep => None,
+        Patch::Remove => Some(None),
+        Patch::Set(value) => Some(Some(value)),
+    }
+}
+
+fn unless_empty<T>(list: Vec<T>) -> Option<Vec<T>> {
+    Some(list).filter(|list| !list.is_empty())
+}
+
+fn texts<T: ToString>(list: &[T]) -> Vec<String> {
+    list.iter().map(ToString::to_string).collect()
+}
+
+fn invalid(field: &str, rule: &str) -> Problem {
+    Rejection::invalid(field, rule).into()
+}
+
+fn label(text: &str, field: &str) -> Result<Label, Problem> {
+    Label::parse(text)
+        .map_err(|_| invalid(field, "must have at most 200 characters and no control characters"))
+}
+
+/// Parses each entry of a list. A list past the limit is rejected before any look-up.
+fn each<T>(
+    list: &[String],
+    field: &str,
+    parse: impl Fn(&str) -> Result<T, Problem>,
+) -> Result<Vec<T>, Problem> {
+    use crate::domain::openid::client::MAX_ENTRIES;
+    if list.len() > MAX_ENTRIES {
+        return Err(invalid(field, &format!("must have at most {MAX_ENTRIES} entries")));
+    }
+    list.iter().map(|text| parse(text)).collect()
+}

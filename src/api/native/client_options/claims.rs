@@ -1,0 +1,124 @@
+//! The member `claims` of a client.
+
+use conclave_cluster::state::View;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use super::{invalid, label};
+use crate::api::native::references;
+use crate::app::Caller;
+use crate::domain::openid::mapping::{Destination, Mapping, Source};
+use crate::http::problem::Problem;
+
+/// A claim mapping. It has either `from` or `value`.
+#[derive(Deserialize, Serialize, ToSchema)]
+#[schema(as = ClaimMapping)]
+#[serde(deny_unknown_fields)]
+pub(in crate::api::native) struct ClaimBody {
+    /// The name of the claim. The first entry of a name that has a value wins.
+    name: String,
+    /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    from: Option<String>,
+    /// A constant of any JSON type.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<Value>,
+    /// The entry applies only to members of the group with this ID. Requests may use its name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    if_group: Option<String>,
+    /// The entry applies only to holders of this role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    if_role: Option<String>,
+    /// Collects the values of all entries of this name in an array. Default: `false`.
+    list: Option<bool>,
+    /// Where the claim goes: `id_token`, `userinfo` and `access_token`. Default: the first two.
+    r#in: Option<Vec<String>>,
+}
+
+const SOURCES: [(&str, Source); 9] = [
+    ("id", Source::Id),
+    ("login", Source::Login),
+    ("email", Source::Email),
+    ("name", Source::Name),
+    ("given_name", Source::GivenName),
+    ("family_name", Source::FamilyName),
+    ("groups", Source::Groups),
+    ("roles", Source::Roles),
+    ("amr", Source::Amr),
+];
+
+const DESTINATIONS: [(&str, Destination); 3] = [
+    ("id_token", Destination::IdToken),
+    ("userinfo", Destination::UserInfo),
+    ("access_token", Destination::AccessToken),
+];
+
+pub(super) fn parse(entries: Vec<ClaimBody>, rows: &View, caller: &Caller) -> Result<Vec<Mapping>, Problem> {
+    entries.into_iter().map(|entry| entry.parse(rows, caller)).collect()
+}
+
+impl ClaimBody {
+    pub(super) fn new(mapping: &Mapping) -> Self {
+        let named =
+            SOURCES.iter().find(|(_, source)| *source == mapping.source).map(|(name, _)| (*name).to_owned());
+        let from = if let Source::Attribute(key) = &mapping.source {
+            Some(format!("attributes.{key}"))
+        } else {
+            named
+        };
+        let destinations = DESTINATIONS.iter().filter(|(_, one)| mapping.destinations.contains(one));
+        Self {
+            name: mapping.name.to_string(),
+            from,
+            value: if let Source::Value(json) = &mapping.source {
+                serde_json::from_str(json).ok()
+            } else {
+                None
+            },
+            if_group: mapping.if_group.map(|group| group.to_string()),
+            if_role: mapping.if_role.as_ref().map(ToString::to_string),
+            list: Some(mapping.is_list),
+            r#in: Some(destinations.map(|(name, _)| (*name).to_owned()).collect()),
+        }
+    }
+
+    fn parse(self, rows: &View, caller: &Caller) -> Result<Mapping, Problem> {
+        let source = match (self.from, self.value) {
+            (Some(from), None) => source(&from)?,
+            (None, Some(value)) => Source::Value(value.to_string()),
+            (None, None) | (Some(_), Some(_)) => {
+                return Err(invalid("claims", "an entry has either `from` or `value`"));
+            }
+        };
+        let destination = |name: &String| {
+            let found = DESTINATIONS.iter().find(|(known, _)| known == name).map(|(_, one)| *one);
+            found.ok_or_else(|| {
+                invalid("claims", "`in` chooses from `id_token`, `userinfo` and `access_token`")
+            })
+        };
+        Ok(Mapping {
+            name: label(&self.name, "claims")?,
+            source,
+            if_group: self
+                .if_group
+                .map(|text| references::group(rows, caller.account(), &text, "claims"))
+                .transpose()?,
+            if_role: self.if_role.map(|text| references::role(&text, "claims")).transpose()?,
+            is_list: self.list.unwrap_or_default(),
+            destinations: match self.r#in {
+                Some(names) => names.iter().map(destination).collect::<Result<_, _>>()?,
+                None => vec![Destination::IdToken, Destination::UserInfo],
+            },
+        })
+    }
+}
+
+fn source(from: &str) -> Result<Source, Problem> {
+    if let Some(key) = from.strip_prefix("attributes.") {
+        return label(key, "claims").map(Source::Attribute);
+    }
+    let found = SOURCES.into_iter().find(|(name, _)| *name == from).map(|(_, source)| source);
+    let names = SOURCES.map(|(name, _)| name).join(", ");
+    found.ok_or_else(|| invalid("claims", &format!("`from` must be one of {names}, or attributes.KEY")))
+}

@@ -1,0 +1,38 @@
+//! Resolves the groups, roles and users that a field of a request names. An unknown one is a 400 with that field.
+
+use conclave_cluster::state::View;
+
+use crate::app::Caller;
+use crate::domain::{AccountId, GroupId, Rejection, RoleName, UserId, group};
+use crate::http::problem::Problem;
+
+/// A group by its ID or name.
+pub(in crate::api) fn group(
+    rows: &View,
+    account: AccountId,
+    text: &str,
+    field: &str,
+) -> Result<GroupId, Problem> {
+    let by_id = text.parse().ok().map(|id| group::find(rows, account, id)).transpose()?.flatten();
+    let found = match (by_id, group::parse_name(text.trim())) {
+        (None, Ok(name)) => group::find_named(rows, account, name.as_str())?,
+        (found, _) => found,
+    };
+    found.map(|row| row.value.id).ok_or_else(|| unknown("group", text, field))
+}
+
+/// The name of a role. The command checks that it exists.
+pub(in crate::api) fn role(text: &str, field: &str) -> Result<RoleName, Problem> {
+    RoleName::parse(text).map_err(|_| unknown("role", text, field))
+}
+
+/// A user by ID, username or email address.
+pub(in crate::api) fn user(rows: &View, caller: &Caller, text: &str, field: &str) -> Result<UserId, Problem> {
+    super::find_user(rows, caller, text)
+        .map_err(|problem| if problem.code() == "not_found" { unknown("user", text, field) } else { problem })
+}
+
+fn unknown(noun: &str, text: &str, field: &str) -> Problem {
+    let shown: String = text.chars().take(200).collect();
+    Rejection::invalid(field, &format!("there is no {noun} `{}`", shown.escape_debug())).into()
+}

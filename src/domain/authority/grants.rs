@@ -1,0 +1,213 @@
+//! The rule that nobody grants more than they have: who may give a role or a group, and take over a principal.
+//!
+//! | the caller | may give a role, or a group with its roles |
+//! |---|---|
+//! | holds all its permissions | yes; with `strict_delegation`, only one that the caller has too |
+//! | manages it | yes, if the caller holds its administrative permissions |
+//! | holds `*` | yes |
+//!
+//! A role that manages others can be given only by a caller who manages at least the same.
+
+use std::collections::BTreeSet;
+
+use super::{Me, permission};
+use crate::binding::{self, Filter, Grantee};
+use crate::delegation::{self, Manages};
+use crate::group::{self, nested};
+use crate::{GroupId, Noun, Permission, Principal, Rejection, RoleName, effective, membership, role};
+
+impl Me<'_> {
+    /// Adding a member to a role, or binding it.
+    pub(crate) fn assign(&self, role: &RoleName) -> Result<(), Rejection> {
+        if !self.managed()?.roles.contains(role) {
+            self.need(permission::ASSIGN_ROLES)?;
+        }
+        self.give(role)
+    }
+
+    /// Removing a member from a role, or deleting a binding of it.
+    pub(crate) fn unassign(&self, role: &RoleName) -> Result<(), Rejection> {
+        if self.holds(permission::ASSIGN_ROLES)? { self.change_role(role) } else { self.assign(role) }
+    }
+
+    /// With `strict_delegation`, a caller may change, delete or unassign only the roles that it may give.
+    pub(crate) fn change_role(&self, name: &RoleName) -> Result<(), Rejection> {
+        if self.is_strict()? && role::find(self.rows, self.account, name)?.is_some() {
+            self.give(name)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Checks the initial roles of a new principal. They need only the permission to create the principal, if
+    /// the caller may give these roles.
+    pub(crate) fn give_new(&self, roles: &[RoleName]) -> Result<(), Rejection> {
+        roles.iter().try_for_each(|role| self.give(role))
+    }
+
+    pub(super) fn give(&self, name: &RoleName) -> Result<(), Rejection> {
+        self.give_role(name, false)
+    }
+
+    /// Only the root user may assign a role that does not exist yet, because that role could later get any permission.
+    fn give_role(&self, name: &RoleName, is_in_managed_group: bool) -> Result<(), Rejection> {
+        if self.is_unlimited_root() {
+            return Ok(());
+        }
+        let found = role::find(self.rows, self.account, name)?.ok_or(Rejection::NotFound(Noun::Role))?;
+        let is_managed = is_in_managed_group || self.managed()?.has_role(name);
+        self.hold_all(found.value.permissions.iter(), is_managed)?;
+        if let Some(manages) = delegation::of_role(self.rows, self.account, name)? {
+            self.delegate(&manages)?;
+        }
+        if is_managed || !self.is_bound_by_strict()? {
+            return Ok(());
+        }
+        if self.uses_own_rights() && effective::has_role(self.rows, self.account, self.principal, name)? {
+            return Ok(());
+        }
+        Err(Rejection::Forbidden(format!("having or managing the role `{name}` (`strict_delegation`)")))
+    }
+
+    /// Putting permissions into a role, or among the scopes of a client.
+    pub(crate) fn grant<'p>(
+        &self,
+        permissions: impl Iterator<Item = &'p Permission>,
+    ) -> Result<(), Rejection> {
+        self.hold_all(permissions, self.managed()?.is_all)
+    }
+
+    fn hold_all<'p>(
+        &self,
+        permissions: impl Iterator<Item = &'p Permission>,
+        is_managed: bool,
+    ) -> Result<(), Rejection> {
+        permissions
+            .filter(|one| !is_managed || permission::is_administrative(one.as_str()))
+            .try_for_each(|one| self.need(one.as_str()))
+    }
+
+    /// Making others managers. A named role or group needs no `iam:` permission, which `"all"` does. So a caller with
+    /// `"all"` covers names only if it holds these permissions.
+    pub(crate) fn delegate(&self, manages: &Manages) -> Result<(), Rejection> {
+        let managed = self.managed()?;
+        if managed.covers(manages) || self.holds(permission::EVERYTHING)? {
+            return Ok(());
+        }
+        let (Manages::Named { roles, groups }, true) = (manages, managed.is_all) else {
+            return Err(Rejection::Forbidden("`*`, or managing the same roles and groups,".to_owned()));
+        };
+        if !roles.is_subset(&managed.roles) {
+            self.need(permission::ASSIGN_ROLES)?;
+        }
+        if !groups.is_subset(&managed.groups) {
+            self.need(permission::WRITE_GROUPS)?;
+            self.need(permission::ASSIGN_ROLES)?;
+        }
+        Ok(())
+    }
+
+    /// For what decides who is who in an application.
+    pub(crate) fn manage_all(&self) -> Result<(), Rejection> {
+        self.delegate(&Manages::All).map_err(|rejection| {
+            if matches!(rejection, Rejection::Forbidden(_)) {
+                Rejection::Forbidden("`*`, or a role that manages all roles and groups,".to_owned())
+            } else {
+                rejection
+            }
+        })
+    }
+
+    pub(crate) fn manage_all_if_strict(&self) -> Result<(), Rejection> {
+        if self.is_strict()? { self.manage_all() } else { Ok(()) }
+    }
+
+    /// Adding a principal or a group to a group.
+    pub(crate) fn add_to_group(&self, group: GroupId) -> Result<(), Rejection> {
+        if !self.managed()?.groups.contains(&group) {
+            self.write_group(group)?;
+        }
+        self.give_group(group)
+    }
+
+    /// Removing a principal or a group from a group.
+    pub(crate) fn remove_from_group(&self, group: GroupId) -> Result<(), Rejection> {
+        if self.managed()?.groups.contains(&group) && self.give_group(group).is_ok() {
+            return Ok(());
+        }
+        self.write_group(group)?;
+        if self.is_strict()? { self.give_roles_of(group) } else { Ok(()) }
+    }
+
+    /// Many callers hold `iam:groups:write` from the time when groups gave nothing. So it is not enough for a group with rights.
+    pub(crate) fn write_group(&self, group: GroupId) -> Result<(), Rejection> {
+        self.need(permission::WRITE_GROUPS)?;
+        if self.holds(permission::ASSIGN_ROLES)? || !group::gives_rights(self.rows, self.account, group)? {
+            return Ok(());
+        }
+        Err(Rejection::Forbidden(permission::ASSIGN_ROLES.to_owned()))
+    }
+
+    fn give_group(&self, group: GroupId) -> Result<(), Rejection> {
+        self.give_roles_of(group)?;
+        if self.managed()?.has_group(group) || !self.is_bound_by_strict()? {
+            return Ok(());
+        }
+        if self.uses_own_rights()
+            && nested::all_groups_of(self.rows, self.account, self.principal)?.contains(group)
+        {
+            return Ok(());
+        }
+        Err(Rejection::Forbidden(format!("being in or managing the group {group} (`strict_delegation`)")))
+    }
+
+    /// The roles of the group and of all groups that contain it, on any target.
+    fn give_roles_of(&self, group: GroupId) -> Result<(), Rejection> {
+        if self.holds(permission::EVERYTHING)? {
+            return Ok(());
+        }
+        let is_managed = self.managed()?.has_group(group);
+        let above = nested::above(self.rows, self.account, group)?;
+        let roles = self.bound_roles(above.ids().map(Grantee::Group))?;
+        roles.iter().try_for_each(|role| self.give_role(role, is_managed))
+    }
+
+    fn bound_roles(&self, grantees: impl Iterator<Item = Grantee>) -> Result<BTreeSet<RoleName>, Rejection> {
+        let mut roles = BTreeSet::new();
+        for grantee in grantees {
+            let found =
+                binding::list(self.rows, self.account, &Filter::of_grantee(grantee), None, usize::MAX)?;
+            roles.extend(found.into_iter().map(|binding| binding.key.role));
+        }
+        Ok(roles)
+    }
+
+    /// The caller must be able to give everything that the target has: its roles on any target, and its groups.
+    pub(crate) fn outrank(&self, target: &Principal) -> Result<(), Rejection> {
+        self.spare_root(target)?;
+        self.give_new(&membership::roles_of(self.rows, self.account, target)?)?;
+        if (target == self.principal && self.uses_own_rights()) || self.holds(permission::EVERYTHING)? {
+            return Ok(());
+        }
+        let own = Grantee::Principal(*target);
+        if binding::has_any(self.rows, self.account, &own) {
+            self.bound_roles(std::iter::once(own))?.iter().try_for_each(|role| self.give(role))?;
+        }
+        group::groups_of(self.rows, self.account, target)?
+            .into_iter()
+            .try_for_each(|group| self.give_group(group))
+    }
+
+    /// With `strict_delegation`, disabling or deleting a principal requires the same as taking it over.
+    pub(super) fn outrank_if_strict(&self, target: &Principal) -> Result<(), Rejection> {
+        if self.is_bound_by_strict()? { self.outrank(target) } else { Ok(()) }
+    }
+
+    fn is_strict(&self) -> Result<bool, Rejection> {
+        delegation::is_strict(self.rows, self.account)
+    }
+
+    fn is_bound_by_strict(&self) -> Result<bool, Rejection> {
+        Ok(self.is_strict()? && !self.holds(permission::EVERYTHING)?)
+    }
+}

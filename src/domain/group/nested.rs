@@ -1,0 +1,173 @@
+//! Groups in groups. The members of a group also belong to every group that contains it.
+//!
+//! # Why the limit is on writing
+//! A walk that stopped early would miss the group that requires MFA, or the one that makes a user outrank the caller. So walks are
+//! always complete, and [`MAX_NESTINGS`] bounds their cost.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{existing, groups_of, members_of};
+use crate::membership::Membership;
+use crate::rows::{Table, tables};
+use crate::{AccountId, Context, GroupId, Principal, Read, Rejection, Reply};
+
+/// The most memberships of groups in groups, in one account.
+pub const MAX_NESTINGS: usize = 10_000;
+
+/// The groups that a walk has reached, each with the one from which it came.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reached(BTreeMap<GroupId, Option<GroupId>>);
+
+impl Reached {
+    /// Ordered by ID.
+    pub fn ids(&self) -> impl Iterator<Item = GroupId> + '_ {
+        self.0.keys().copied()
+    }
+
+    pub fn contains(&self, group: GroupId) -> bool {
+        self.0.contains_key(&group)
+    }
+
+    /// A shortest path from the start of the walk to `group`, with both ends. Empty if the group was not reached.
+    pub fn path(&self, group: GroupId) -> Vec<GroupId> {
+        let last = self.contains(group).then_some(group);
+        let mut path: Vec<_> =
+            std::iter::successors(last, |one| self.0.get(one).copied().flatten()).collect();
+        path.reverse();
+        path
+    }
+}
+
+/// The groups of a principal, and all groups that contain them.
+pub fn all_groups_of(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+) -> Result<Reached, Rejection> {
+    walk(groups_of(rows, account, principal)?, |group| parents_of(rows, account, group))
+}
+
+/// The group, and all groups that contain it.
+pub fn above(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Reached, Rejection> {
+    walk(vec![group], |group| parents_of(rows, account, group))
+}
+
+/// The group, and all groups inside it.
+pub fn below(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Reached, Rejection> {
+    walk(vec![group], |group| children_of(rows, account, group))
+}
+
+/// The groups of which `group` is a direct member, ordered by ID.
+pub fn parents_of(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Vec<GroupId>, Rejection> {
+    neighbors(&tables::GROUP_PARENT, rows, account, group)
+}
+
+/// The groups that are direct members of `group`, ordered by ID.
+pub fn children_of(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Vec<GroupId>, Rejection> {
+    neighbors(&tables::GROUP_CHILD, rows, account, group)
+}
+
+/// Whether `child` is a direct member of `group`.
+pub fn is_child(rows: &dyn Read, account: AccountId, group: GroupId, child: GroupId) -> bool {
+    tables::GROUP_CHILD.has(rows, account, &key(group, child))
+}
+
+/// Like [`members_of`], with the members of all groups inside the group.
+pub fn all_members_of(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+    after: Option<&Principal>,
+    limit: usize,
+) -> Result<Vec<Principal>, Rejection> {
+    let mut members = BTreeMap::new();
+    for inner in below(rows, account, group)?.ids() {
+        members
+            .extend(members_of(rows, account, inner, after, limit)?.into_iter().map(|one| (one.key(), one)));
+        while members.len() > limit {
+            members.pop_last();
+        }
+    }
+    Ok(members.into_values().collect())
+}
+
+pub(super) fn add(context: &mut Context<'_>, group: GroupId, child: GroupId) -> Result<Reply, Rejection> {
+    existing(context, group)?;
+    existing(context, child)?;
+    if is_child(context.rows, context.account, group, child) {
+        return Ok(Reply::Changed(false));
+    }
+    if above(context.rows, context.account, group)?.contains(child) {
+        return Err(Rejection::GroupCycle);
+    }
+    if tables::GROUP_CHILD.count(context.rows, context.account, &[], MAX_NESTINGS) >= MAX_NESTINGS {
+        let what = "memberships of groups in groups".to_owned();
+        return Err(Rejection::LimitReached { what, limit: MAX_NESTINGS as u64 });
+    }
+    let since = Membership { since: context.at };
+    tables::GROUP_CHILD.put(context.rows, context.account, &key(group, child), &since)?;
+    tables::GROUP_PARENT.put(context.rows, context.account, &key(child, group), &())?;
+    Ok(Reply::Changed(true))
+}
+
+pub(super) fn remove(context: &mut Context<'_>, group: GroupId, child: GroupId) -> Result<Reply, Rejection> {
+    existing(context, group)?;
+    existing(context, child)?;
+    let was_child = is_child(context.rows, context.account, group, child);
+    unlink(context, group, child);
+    Ok(Reply::Changed(was_child))
+}
+
+/// Removes a deleted group from its parents, and its children from it.
+pub(super) fn forget(context: &mut Context<'_>, group: GroupId) -> Result<(), Rejection> {
+    for parent in parents_of(context.rows, context.account, group)? {
+        unlink(context, parent, group);
+    }
+    for child in children_of(context.rows, context.account, group)? {
+        unlink(context, group, child);
+    }
+    Ok(())
+}
+
+fn unlink(context: &mut Context<'_>, group: GroupId, child: GroupId) {
+    tables::GROUP_CHILD.delete(context.rows, context.account, &key(group, child));
+    tables::GROUP_PARENT.delete(context.rows, context.account, &key(child, group));
+}
+
+/// Breadth first, so that paths are shortest.
+fn walk(
+    start: Vec<GroupId>,
+    next: impl Fn(GroupId) -> Result<Vec<GroupId>, Rejection>,
+) -> Result<Reached, Rejection> {
+    let mut reached: BTreeMap<_, _> = start.iter().map(|group| (*group, None)).collect();
+    let mut queue = VecDeque::from(start);
+    while let Some(from) = queue.pop_front() {
+        for group in next(from)? {
+            if let Entry::Vacant(entry) = reached.entry(group) {
+                entry.insert(Some(from));
+                queue.push_back(group);
+            }
+        }
+    }
+    Ok(Reached(reached))
+}
+
+fn neighbors<V: Serialize + DeserializeOwned>(
+    table: &Table<V>,
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+) -> Result<Vec<GroupId>, Rejection> {
+    let prefix = group.uuid().as_bytes();
+    let id = |key: &[u8]| uuid::Uuid::from_slice(key.get(prefix.len()..)?).ok().map(GroupId::new);
+    let found = table.scan(rows, account, prefix, None, usize::MAX)?;
+    found.iter().map(|(key, _)| id(key).ok_or(Rejection::Damaged)).collect()
+}
+
+fn key(first: GroupId, second: GroupId) -> Vec<u8> {
+    [*first.uuid().as_bytes(), *second.uuid().as_bytes()].concat()
+}

@@ -1,0 +1,144 @@
+//! Access rules: who may use an application, and with which assurance.
+//!
+//! [`denial`] decides at the sign-in and again at each use of a session. So leaving a group invalidates tokens and cookies at once,
+//! on every node. The root user is no exception.
+
+use serde::{Deserialize, Serialize};
+
+use super::assurance::Assurance;
+use super::client::ClientId;
+use super::resource::{self, ResourceOwner};
+use crate::group::nested;
+use crate::rows::tables;
+use crate::{AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, UserId, effective};
+
+/// One match admits. Empty lists admit nobody; a client without a rule admits everyone.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Access {
+    pub everyone: bool,
+    pub groups: Vec<GroupId>,
+    pub roles: Vec<RoleName>,
+    pub users: Vec<UserId>,
+    /// A requirement, unlike `acr_values`.
+    pub assurance: Assurance,
+}
+
+/// `None` keeps a value.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccessChanges {
+    pub everyone: Option<bool>,
+    pub groups: Option<Vec<GroupId>>,
+    pub roles: Option<Vec<RoleName>>,
+    pub users: Option<Vec<UserId>>,
+    pub assurance: Option<Assurance>,
+}
+
+/// The entry of a rule that admits a principal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Match {
+    Everyone,
+    User,
+    Group(GroupId),
+    Role(RoleName),
+}
+
+/// Why a principal may not use a client: the requesting one, or one that owns a requested resource.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Denial {
+    NotAdmitted(ClientId),
+    /// The principal is admitted everywhere, but the session is too weak.
+    Assurance(ClientId, Assurance),
+}
+
+impl Access {
+    /// Decides without regard to assurance.
+    pub fn admits(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        who: &Principal,
+    ) -> Result<Option<Match>, Rejection> {
+        if self.everyone {
+            return Ok(Some(Match::Everyone));
+        }
+        if self.users.iter().any(|user| Principal::User(*user) == *who) {
+            return Ok(Some(Match::User));
+        }
+        if !self.groups.is_empty() {
+            let groups = nested::all_groups_of(rows, account, who)?;
+            if let Some(group) = self.groups.iter().find(|group| groups.contains(**group)) {
+                return Ok(Some(Match::Group(*group)));
+            }
+        }
+        Ok(effective::any_of(rows, account, who, &self.roles)?.cloned().map(Match::Role))
+    }
+
+    /// The rule of a client that has none.
+    pub fn open() -> Self {
+        Self { everyone: true, ..Self::default() }
+    }
+
+    /// Whether this rule may admit a session that `before` does not.
+    pub fn is_wider_than(&self, before: &Self) -> bool {
+        let names_more = self.everyone
+            || self.groups.iter().any(|one| !before.groups.contains(one))
+            || self.roles.iter().any(|one| !before.roles.contains(one))
+            || self.users.iter().any(|one| !before.users.contains(one));
+        self.assurance < before.assurance || (names_more && !before.everyone)
+    }
+}
+
+impl AccessChanges {
+    /// A list without `everyone` restricts the client: that is what its author means.
+    pub(super) fn applied_to(&self, before: Option<Access>) -> Access {
+        let before = before.unwrap_or_else(Access::open);
+        let has_list = self.groups.is_some() || self.roles.is_some() || self.users.is_some();
+        Access {
+            everyone: self.everyone.unwrap_or(before.everyone && !has_list),
+            groups: self.groups.as_deref().map_or(before.groups, distinct),
+            roles: self.roles.as_deref().map_or(before.roles, distinct),
+            users: self.users.as_deref().map_or(before.users, distinct),
+            assurance: self.assurance.unwrap_or(before.assurance),
+        }
+    }
+}
+
+fn distinct<T: Clone + PartialEq>(list: &[T]) -> Vec<T> {
+    let is_first = |(at, one): &(usize, &T)| list.iter().position(|other| other == *one) == Some(*at);
+    list.iter().enumerate().filter(is_first).map(|(_, one)| one.clone()).collect()
+}
+
+/// The rule of a client, if it has one.
+pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Option<Access>, Rejection> {
+    Ok(tables::CLIENT_ACCESS.get(rows, account, client.as_str().as_bytes())?.map(|row| row.value))
+}
+
+/// Applies the rules of `client` and of all clients that own one of `resources`. `reached` is the assurance of the session.
+///
+/// A service account that acts through its own client needs no admission there, and has no factors to show.
+pub fn denial(
+    rows: &dyn Read,
+    account: AccountId,
+    who: &Principal,
+    (client, resources): (&ClientId, &[Label]),
+    reached: Assurance,
+) -> Result<Option<Denial>, Rejection> {
+    let is_user = matches!(who, Principal::User(_));
+    let mut owners = Vec::new();
+    for resource in resources {
+        owners.extend(resource::owner_of(rows, account, resource.as_str())?);
+    }
+    let others = owners.iter().flat_map(ResourceOwner::clients).filter(|owner| *owner != client);
+    let (mut required, mut denial) = (reached, None);
+    for id in is_user.then_some(client).into_iter().chain(others) {
+        let Some(access) = of(rows, account, id)? else { continue };
+        if access.admits(rows, account, who)?.is_none() {
+            return Ok(Some(Denial::NotAdmitted(id.clone())));
+        }
+        if is_user && access.assurance > required {
+            required = access.assurance;
+            denial = Some(Denial::Assurance(id.clone(), required));
+        }
+    }
+    Ok(denial)
+}

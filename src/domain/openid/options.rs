@@ -1,0 +1,322 @@
+//! The settings of a client that have rows of their own: earlier releases must be able to read the row of the client, and a check of
+//! a token reads only what it needs. The revision of the client covers them all.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::access::{self, Access, AccessChanges};
+use super::api_access::{self, ApiAccess};
+use super::client::{self, ClientId, ClientSetting, MAX_ENTRIES};
+use super::launcher::{self, Launcher, LauncherSetting};
+use super::mapping::{self, Mapping};
+use super::proxy::{self, Proxy, ProxyChanges};
+use crate::authority::{Me, permission};
+use crate::rows::tables;
+use crate::{
+    AccountId, Context, GroupId, Label, Lifetime, Permission, Principal, Read, Rejection, RoleName, UserId,
+    group, role,
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Options {
+    pub access: Option<Access>,
+    pub shared_groups: Option<SharedGroups>,
+    pub launcher: Launcher,
+    pub proxy: Option<Proxy>,
+    pub claims: Vec<Mapping>,
+    pub api_access: Option<ApiAccess>,
+    pub integration: Integration,
+}
+
+/// The groups that an application is told about. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SharedGroups {
+    All,
+    Only(Vec<GroupId>),
+}
+
+/// What products need that cannot be configured otherwise.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Integration {
+    /// Scopes that are added to every authorization request.
+    pub always_scopes: Vec<Permission>,
+    /// A session with refresh tokens expires if it is not refreshed for this long.
+    pub refresh_idle: Option<Lifetime>,
+    /// Whether its URIs may use `http` on any host.
+    pub allows_http: bool,
+    /// The name of the recipe from which the client was created.
+    pub recipe: Option<Label>,
+}
+
+/// A change of one option; `None` removes it. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ClientOption {
+    Access(Option<AccessChanges>),
+    SharedGroups(Option<SharedGroups>),
+    Launcher(LauncherSetting),
+    Proxy(Option<ProxyChanges>),
+    Claims(Vec<Mapping>),
+    /// [`ApiAccess::service`].
+    ApiService(bool),
+    /// [`ApiAccess::user`].
+    ApiUser(Option<Vec<Permission>>),
+    AlwaysScopes(Vec<Permission>),
+    RefreshIdle(Option<Lifetime>),
+    AllowsHttp(bool),
+    Recipe(Option<Label>),
+}
+
+impl Options {
+    /// The options after these settings.
+    #[must_use]
+    pub fn with(&self, settings: &[ClientSetting]) -> Self {
+        let mut options = self.clone();
+        for setting in settings {
+            if let ClientSetting::Option(option) = setting {
+                options.set(option.clone());
+            }
+        }
+        options.api_access = options.api_access.filter(|access| *access != ApiAccess::default());
+        options
+    }
+
+    fn set(&mut self, option: ClientOption) {
+        match option {
+            ClientOption::Access(changes) => {
+                self.access = changes.map(|new| new.applied_to(self.access.take()))
+            }
+            ClientOption::SharedGroups(groups) => self.shared_groups = groups,
+            ClientOption::Launcher(setting) => self.launcher.set(&setting),
+            ClientOption::Proxy(changes) => self.proxy = changes.map(|new| new.applied_to(self.proxy.take())),
+            ClientOption::Claims(claims) => self.claims = claims,
+            ClientOption::ApiService(may) => self.api_access.get_or_insert_default().service = may,
+            ClientOption::ApiUser(list) => self.api_access.get_or_insert_default().user = list,
+            ClientOption::AlwaysScopes(scopes) => self.integration.always_scopes = scopes,
+            ClientOption::RefreshIdle(lifetime) => self.integration.refresh_idle = lifetime,
+            ClientOption::AllowsHttp(does) => self.integration.allows_http = does,
+            ClientOption::Recipe(recipe) => self.integration.recipe = recipe,
+        }
+    }
+
+    /// The permissions that tokens of its users may use at the API.
+    pub(super) fn api_permissions(&self) -> &[Permission] {
+        self.api_access.as_ref().and_then(|access| access.user.as_deref()).unwrap_or_default()
+    }
+
+    /// Whether the change from `before` requires step-up authentication.
+    pub(super) fn is_wider_than(&self, before: &Self) -> bool {
+        let [access, access_before] = [self, before].map(|of| of.access.clone().unwrap_or_else(Access::open));
+        let proxy_before = before.proxy.clone().unwrap_or_default();
+        access.is_wider_than(&access_before)
+            || self.proxy.as_ref().is_some_and(|proxy| proxy.is_wider_than(&proxy_before))
+            || self.shared_groups != before.shared_groups
+            || self.claims != before.claims
+            || (self.api_access.is_some() && self.api_access != before.api_access)
+            || (self.integration.allows_http && !before.integration.allows_http)
+    }
+
+    /// A mapping decides who is who in the application.
+    pub(super) fn may_replace(&self, before: &Self, me: &Me<'_>) -> Result<(), Rejection> {
+        if self.claims == before.claims {
+            return Ok(());
+        }
+        me.need(permission::READ_USERS)?;
+        me.manage_all()
+    }
+
+    fn check(&self, rows: &dyn Read, account: AccountId) -> Result<(), Rejection> {
+        let (access, proxy) =
+            (self.access.clone().unwrap_or_default(), self.proxy.clone().unwrap_or_default());
+        let shared =
+            if let Some(SharedGroups::Only(groups)) = &self.shared_groups { groups.as_slice() } else { &[] };
+        for (field, length) in [
+            ("access.groups", access.groups.len()),
+            ("access.roles", access.roles.len()),
+            ("access.users", access.users.len()),
+            ("shared_groups", shared.len()),
+            ("proxy.origins", proxy.origins.len()),
+            ("proxy.public_paths", proxy.public_paths.len()),
+            ("claims", self.claims.len()),
+            ("api_access.user", self.api_permissions().len()),
+            ("always_scopes", self.integration.always_scopes.len()),
+        ] {
+            if length > MAX_ENTRIES {
+                return Err(Rejection::invalid(field, &format!("must have at most {MAX_ENTRIES} entries")));
+            }
+        }
+        access.groups.iter().try_for_each(|id| group::must_exist(rows, account, *id, "access.groups"))?;
+        access.roles.iter().try_for_each(|name| role::must_exist(rows, account, name, "access.roles"))?;
+        for user in &access.users {
+            if !Principal::User(*user).exists(rows, account)? {
+                return Err(Rejection::invalid("access.users", &format!("there is no user {user}")));
+            }
+        }
+        shared.iter().try_for_each(|id| group::must_exist(rows, account, *id, "shared_groups"))?;
+        for claim in &self.claims {
+            claim.if_group.iter().try_for_each(|id| group::must_exist(rows, account, *id, "claims"))?;
+            claim.if_role.iter().try_for_each(|name| role::must_exist(rows, account, name, "claims"))?;
+        }
+        if self.proxy.is_some() && proxy.origins.is_empty() {
+            return Err(Rejection::invalid("proxy.origins", "must name at least one origin"));
+        }
+        if self.proxy.is_some() && self.access.is_none() {
+            let rule = "forward auth requires an access rule; to admit all users, send {\"everyone\": true}";
+            return Err(Rejection::invalid("access", rule));
+        }
+        Ok(())
+    }
+}
+
+/// All options of a client.
+pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Options, Rejection> {
+    let shared = tables::CLIENT_SHARED_GROUPS.get(rows, account, client.as_str().as_bytes())?;
+    Ok(Options {
+        access: access::of(rows, account, client)?,
+        shared_groups: shared.map(|row| row.value),
+        launcher: launcher::of(rows, account, client)?,
+        proxy: proxy::of(rows, account, client)?,
+        claims: mapping::of(rows, account, client)?,
+        api_access: api_access::of(rows, account, client)?,
+        integration: integration(rows, account, client)?,
+    })
+}
+
+pub fn integration(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Integration, Rejection> {
+    let found = tables::CLIENT_INTEGRATION.get(rows, account, client.as_str().as_bytes())?;
+    Ok(found.map(|row| row.value).unwrap_or_default())
+}
+
+/// The groups that the client is told about. By default, those in its access rule; all, if that names none.
+pub fn shared_groups(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+) -> Result<SharedGroups, Rejection> {
+    if let Some(row) = tables::CLIENT_SHARED_GROUPS.get(rows, account, client.as_str().as_bytes())? {
+        return Ok(row.value);
+    }
+    let named =
+        access::of(rows, account, client)?.map(|access| access.groups).filter(|groups| !groups.is_empty());
+    Ok(named.map_or(SharedGroups::All, SharedGroups::Only))
+}
+
+/// The clients whose access rule, shared groups or claims name one of the groups for which `is_meant` holds.
+pub fn clients_naming(
+    rows: &dyn Read,
+    account: AccountId,
+    is_meant: impl Fn(GroupId) -> bool,
+) -> Result<BTreeSet<ClientId>, Rejection> {
+    let names = |groups: &[GroupId]| groups.iter().any(|group| is_meant(*group));
+    let mut clients = clients_with(&tables::CLIENT_ACCESS, rows, account, |access| names(&access.groups))?;
+    clients.extend(clients_with(
+        &tables::CLIENT_SHARED_GROUPS,
+        rows,
+        account,
+        |shared| matches!(shared, SharedGroups::Only(groups) if names(groups)),
+    )?);
+    clients.extend(clients_with(&tables::CLIENT_CLAIMS, rows, account, |claims| {
+        claims.iter().any(|claim| names(claim.if_group.as_slice()))
+    })?);
+    Ok(clients)
+}
+
+/// The clients whose access rule or claims name the role.
+pub fn clients_naming_role(
+    rows: &dyn Read,
+    account: AccountId,
+    role: &RoleName,
+) -> Result<BTreeSet<ClientId>, Rejection> {
+    let mut clients =
+        clients_with(&tables::CLIENT_ACCESS, rows, account, |access| access.roles.contains(role))?;
+    clients.extend(clients_with(&tables::CLIENT_CLAIMS, rows, account, |claims| {
+        claims.iter().any(|claim| claim.if_role.as_ref() == Some(role))
+    })?);
+    Ok(clients)
+}
+
+fn clients_with<V: Serialize + serde::de::DeserializeOwned>(
+    table: &crate::rows::Table<V>,
+    rows: &dyn Read,
+    account: AccountId,
+    is_meant: impl Fn(&V) -> bool,
+) -> Result<BTreeSet<ClientId>, Rejection> {
+    let found = table.scan(rows, account, &[], None, usize::MAX)?;
+    let id = |key: &[u8]| ClientId::parse(std::str::from_utf8(key).map_err(|_| Rejection::Damaged)?);
+    found.iter().filter(|(_, row)| is_meant(&row.value)).map(|(key, _)| id(key)).collect()
+}
+
+/// Removes a deleted group from all clients. If the last group of an access rule goes, the client is not told about all groups
+/// instead.
+pub(crate) fn forget_group(context: &mut Context<'_>, group: GroupId) -> Result<(), Rejection> {
+    let clients = clients_naming(context.rows, context.account, |one| one == group)?;
+    edit(context, &clients, |options| {
+        if let Some(access) = &mut options.access {
+            if access.groups == [group] {
+                options.shared_groups.get_or_insert(SharedGroups::Only(Vec::new()));
+            }
+            access.groups.retain(|one| *one != group);
+        }
+        if let Some(SharedGroups::Only(groups)) = &mut options.shared_groups {
+            groups.retain(|one| *one != group);
+        }
+        options.claims.retain(|claim| claim.if_group != Some(group));
+    })
+}
+
+/// Removes a deleted role from all clients, so that a new role with its name admits nobody.
+pub(crate) fn forget_role(context: &mut Context<'_>, role: &RoleName) -> Result<(), Rejection> {
+    let clients = clients_naming_role(context.rows, context.account, role)?;
+    edit(context, &clients, |options| {
+        if let Some(access) = &mut options.access {
+            access.roles.retain(|one| one != role);
+        }
+        options.claims.retain(|claim| claim.if_role.as_ref() != Some(role));
+    })
+}
+
+pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    let names = |access: &Access| access.users.contains(&user);
+    let clients = clients_with(&tables::CLIENT_ACCESS, context.rows, context.account, names)?;
+    edit(context, &clients, |options| {
+        if let Some(access) = &mut options.access {
+            access.users.retain(|one| *one != user);
+        }
+    })
+}
+
+fn edit(
+    context: &mut Context<'_>,
+    clients: &BTreeSet<ClientId>,
+    change: impl Fn(&mut Options),
+) -> Result<(), Rejection> {
+    for id in clients {
+        let mut options = of(context.rows, context.account, id)?;
+        change(&mut options);
+        store(context, id, &options)?;
+        client::touch(context, id)?;
+    }
+    Ok(())
+}
+
+/// Checks and stores the options.
+pub(super) fn save(context: &mut Context<'_>, client: &ClientId, options: &Options) -> Result<(), Rejection> {
+    options.check(context.rows, context.account)?;
+    store(context, client, options)
+}
+
+/// A default has no row.
+fn store(context: &mut Context<'_>, client: &ClientId, options: &Options) -> Result<(), Rejection> {
+    fn unless_default<V: Default + PartialEq>(value: &V) -> Option<&V> {
+        (*value != V::default()).then_some(value)
+    }
+    let (rows, account, key) = (&mut *context.rows, context.account, client.as_str().as_bytes());
+    let Options { access, shared_groups, launcher, proxy, claims, api_access, integration } = options;
+    tables::CLIENT_ACCESS.set(rows, account, key, access.as_ref())?;
+    tables::CLIENT_SHARED_GROUPS.set(rows, account, key, shared_groups.as_ref())?;
+    tables::CLIENT_LAUNCHER.set(rows, account, key, unless_default(launcher))?;
+    tables::CLIENT_PROXY.set(rows, account, key, proxy.as_ref())?;
+    tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
+    tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
+    tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))
+}

@@ -1,0 +1,88 @@
+//! Attributes of users: values that only administrators write, and that applications get as claims.
+
+use serde::{Deserialize, Serialize};
+
+use crate::authority::{Me, permission};
+use crate::rows::tables;
+use crate::{AccountId, Context, Read, Rejection, Reply, Stored, UserId};
+
+/// A JSON object as compact text with sorted keys. The node that received the request has parsed it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attributes(String);
+
+/// The longest text, in bytes.
+pub const MAX_BYTES: usize = 8 * 1024;
+
+const EMPTY: &str = "{}";
+
+impl Attributes {
+    pub fn new(json: String) -> Result<Self, Rejection> {
+        if json.len() > MAX_BYTES || !json.starts_with('{') {
+            return Err(Rejection::invalid("attributes", "must be a JSON object of at most 8 KiB"));
+        }
+        Ok(Self(json))
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0 == EMPTY
+    }
+}
+
+impl Default for Attributes {
+    fn default() -> Self {
+        Self(EMPTY.to_owned())
+    }
+}
+
+/// Attributes are personal data.
+impl std::fmt::Debug for Attributes {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Attributes({} bytes)", self.0.len())
+    }
+}
+
+/// The attributes of a user; `None` if they were never set.
+pub fn find(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Option<Stored<Attributes>>, Rejection> {
+    tables::USER_ATTRIBUTES.get(rows, account, user.uuid().as_bytes())
+}
+
+/// The attributes of a user; an empty object if there are none.
+pub fn of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Attributes, Rejection> {
+    Ok(find(rows, account, user)?.map(|row| row.value).unwrap_or_default())
+}
+
+/// Attributes give rights in applications. Only a holder of `*` writes its own: it gains nothing, and no other user could write
+/// those of the root user.
+pub(super) fn may_set(me: &Me<'_>, user: UserId) -> Result<(), Rejection> {
+    me.need(permission::ASSIGN_ROLES)?;
+    me.take_over_user(user)?;
+    if me.is(user) {
+        me.need(permission::EVERYTHING)?;
+    }
+    me.manage_all_if_strict()
+}
+
+pub(super) fn set(
+    context: &mut Context<'_>,
+    user: UserId,
+    attributes: &Attributes,
+) -> Result<Reply, Rejection> {
+    super::existing(context.rows, context.account, user)?;
+    if of(context.rows, context.account, user)? == *attributes {
+        return Ok(Reply::Changed(false));
+    }
+    tables::USER_ATTRIBUTES.put(context.rows, context.account, user.uuid().as_bytes(), attributes)?;
+    Ok(Reply::Changed(true))
+}
+
+pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    tables::USER_ATTRIBUTES.set(context.rows, context.account, user.uuid().as_bytes(), None)
+}
