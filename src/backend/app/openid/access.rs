@@ -99,9 +99,9 @@ impl App {
     pub fn userinfo(&self, view: &View, account: AccountId, token: &GoodToken) -> Result<Value, Failure> {
         let (principal, scope) = (&token.live.session.principal, &token.claims.scope);
         let mut told = claims::of(view, account, principal, scope)?;
-        let client = self.find_client(view, account, &token.claims.client_id)?;
-        let groups_claim = client.map(|client| client.row.groups_claim).unwrap_or_default();
-        Lists::read(view, account, principal, scope, groups_claim, usize::MAX)?.add_to_userinfo(&mut told);
+        let client =
+            self.find_client(view, account, &token.claims.client_id)?.ok_or(Rejection::Unauthenticated)?;
+        Lists::read(view, account, principal, scope, &client.row, usize::MAX)?.add_to_userinfo(&mut told);
         Ok(Value::Object(told))
     }
 

@@ -6,8 +6,10 @@ use serde_json::{Map, Value};
 use super::token::AccessClaims;
 use crate::app::Failure;
 use crate::auth::claims::fitting;
-use crate::domain::openid::client::GroupsClaim;
-use crate::domain::{AccountId, Principal, group, membership};
+use crate::domain::group::{self, nested};
+use crate::domain::openid::client::{Client, ClientId, GroupsClaim};
+use crate::domain::openid::options::{self, SharedGroups};
+use crate::domain::{AccountId, GroupId, Principal, effective};
 
 /// The lists that the scopes of a token ask for.
 pub(super) struct Lists {
@@ -35,17 +37,21 @@ impl Lists {
         account: AccountId,
         principal: &Principal,
         scopes: &str,
-        groups_claim: GroupsClaim,
+        client: &Client,
         max_roles: usize,
     ) -> Result<Self, Failure> {
         let has = |scope: &str| scopes.split(' ').any(|given| given == scope);
-        let limit = if has("roles") || has("groups") { max_roles } else { 0 };
-        let roles = membership::first_roles_of(view, account, principal, limit)?;
+        let groups_claim = client.groups_claim;
+        let roles = if has("roles") || has("groups") {
+            effective::first_roles_of(view, account, principal, max_roles)?
+        } else {
+            Vec::new()
+        };
         let roles: Vec<String> = roles.iter().map(ToString::to_string).collect();
         let groups = match groups_claim {
             _ if !has("groups") => None,
             GroupsClaim::Roles => Some(roles.clone()),
-            GroupsClaim::Groups => Some(group_names(view, account, principal)?),
+            GroupsClaim::Groups => Some(shared_group_names(view, account, &client.id, principal)?),
         };
         Ok(Self { roles, groups, groups_claim, has_roles_scope: has("roles") })
     }
@@ -89,9 +95,23 @@ impl Lists {
     }
 }
 
-fn group_names(view: &View, account: AccountId, principal: &Principal) -> Result<Vec<String>, Failure> {
+/// The sorted names of the principal's groups, including those through other groups, that the client is told about.
+///
+/// # Errors
+/// If a row is unreadable.
+pub fn shared_group_names(
+    view: &View,
+    account: AccountId,
+    client: &ClientId,
+    principal: &Principal,
+) -> Result<Vec<String>, Failure> {
+    let shared = options::shared_groups(view, account, client)?;
+    let is_shared = |id: &GroupId| match &shared {
+        SharedGroups::All => true,
+        SharedGroups::Only(groups) => groups.contains(id),
+    };
     let mut names = Vec::new();
-    for id in group::groups_of(view, account, principal)? {
+    for id in nested::all_groups_of(view, account, principal)?.ids().filter(is_shared) {
         names.extend(group::find(view, account, id)?.map(|row| row.value.name.to_string()));
     }
     names.sort_unstable();

@@ -14,7 +14,7 @@ mod documents;
 pub mod grants;
 mod jose;
 pub mod keys;
-mod lists;
+pub mod lists;
 mod notices;
 mod programs;
 pub mod proof;

@@ -162,8 +162,7 @@ impl App {
         let expires_at = at.plus(lifetime.min(session.grant.access)).min(session.expires_at);
         let ahead = self.ahead(view);
         let scope = scopes.join(" ");
-        let groups_claim = client.row.groups_claim;
-        let lists = Lists::read(view, account, &session.principal, &scope, groups_claim, MAX_ROLES_IN_TOKEN)?;
+        let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
         let shown = if is_user { Some(client_session::factors(view, account, session.id)?) } else { None };
         let mut access = AccessClaims {
             iss: issuer.clone(),
