@@ -11,7 +11,7 @@ use super::permissions::PermissionView;
 use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, names, route};
 use crate::domain::{
-    AccountId, Permission, Principal, Rejection, UserName, authority, effective, membership, role, subject,
+    AccountId, Permission, Principal, Rejection, UserName, authority, effective, role, subject,
 };
 use crate::http::problem::Problem;
 
