@@ -200,7 +200,7 @@ impl Rule for BindingCommand {
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {
         let BindingKey { grantee, on, role } = self.key();
-        let target = format!("{grantee} role/{role} on {on}");
+        let target = format!("{grantee} role/{role} on {}", on.escaped());
         match self {
             Self::Create { .. } => ("binding.create", target),
             Self::Delete { .. } => ("binding.delete", target),

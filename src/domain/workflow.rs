@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    AccountId, Permission, Principal, Read, Rejection, Timestamp, authority, membership, role, subject,
+    AccountId, Permission, Principal, Read, Rejection, Timestamp, authority, effective, role, subject,
 };
 
 /// The steps of a workflow, in order.
@@ -137,7 +137,7 @@ fn holders(
 ) -> Result<BTreeSet<Principal>, Rejection> {
     let mut found = BTreeSet::new();
     for role in role::which_hold(rows, account, step.as_str())? {
-        for principal in membership::members_of(rows, account, &role, None, most)? {
+        for principal in effective::holders_of(rows, account, &role, most)?.into_keys() {
             if found.len() == most {
                 return Ok(found);
             }

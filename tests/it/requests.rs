@@ -53,6 +53,10 @@ pub(crate) struct Things {
     pub(crate) role: String,
     /// The id of a group.
     pub(crate) group: String,
+    /// The id of another group, which may become a member of the first.
+    pub(crate) inner_group: String,
+    /// The id of a role binding.
+    pub(crate) binding: String,
     /// The id of an authenticator app of the user, which waits to be confirmed.
     pub(crate) factor: String,
     /// The id of a webhook.
@@ -73,12 +77,27 @@ impl Things {
         let service = account.service(client, &format!("robot-{}", unique()), &[]).await;
         let (user, holder) = (person(client, account).await, Holder::make(client).await);
         let group = new_group(client, account).await;
+        let inner_group = new_group(client, account).await;
+        let binding = new_binding(client, account, &role).await;
         let factor = new_factor(client, account, &user).await;
         let application = new_application(client, account).await;
         let webhook = new_webhook(client, account).await;
         let keystone = Desk::make(client, account).await;
         let account = account.clone();
-        Self { account, user, service, role, group, factor, webhook, application, holder, keystone }
+        Self {
+            account,
+            user,
+            service,
+            role,
+            group,
+            inner_group,
+            binding,
+            factor,
+            webhook,
+            application,
+            holder,
+            keystone,
+        }
     }
 
     /// Makes anew what the route names and could take away, and opens the account to people who register.
@@ -110,6 +129,11 @@ impl Things {
         }
         if route.pattern.contains("{group}") {
             self.group = new_group(client, &account).await;
+        }
+        if route.pattern.contains("/bindings") {
+            self.role = format!("role-{}", unique());
+            account.role(client, &self.role, &["iam:roles:read"]).await;
+            self.binding = new_binding(client, &account, &self.role).await;
         }
         if route.pattern.contains("{user}/factors") {
             self.factor = new_factor(client, &account, &self.user).await;
@@ -159,6 +183,8 @@ impl Things {
             .replace("{service}", &self.service.id)
             .replace("{role}", &self.role)
             .replace("{group}", &self.group)
+            .replace("{member}", &self.inner_group)
+            .replace("{binding}", &self.binding)
             .replace("{client}", application)
             .replace("{webhook}", &self.webhook)
             .replace("{session}", &self.user.session)
@@ -263,6 +289,7 @@ impl Things {
             ("POST", "roles" | "service-accounts" | "groups" | "clients") => {
                 json!({"name": name})
             }
+            ("POST", "bindings") => json!({"principal": "users/me", "role": self.role, "on": "record/1"}),
             ("POST", "webhooks") => json!({"url": receiver(), "types": [SELDOM]}),
             ("PATCH", "{webhook}") => json!({"types": ["account.restore"]}),
             ("POST", "replay") => json!({"from": 1}),
@@ -332,6 +359,13 @@ async fn person(client: &Client, account: &Account) -> Member {
 async fn new_group(client: &Client, account: &Account) -> String {
     let body = json!({"name": format!("group-{}", unique())});
     account.send(client, 0, "POST", "/groups", body).await.is(201).text("id")
+}
+
+/// The id of a binding of the role to a new group.
+async fn new_binding(client: &Client, account: &Account, role: &str) -> String {
+    let principal = format!("groups/{}", new_group(client, account).await);
+    let body = json!({"principal": principal, "role": role, "on": "record/*"});
+    account.send(client, 0, "POST", "/bindings", body).await.is(201).text("id")
 }
 
 /// The id of an authenticator app that the user has yet to confirm.

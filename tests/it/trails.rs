@@ -66,7 +66,7 @@ async fn prepare(world: &World, things: &Things, route: &Route) {
         ("DELETE", "{role}") if route.pattern.contains("{service}") => {
             account.ask(world, 0, "PUT", &format!("{service}/roles/{}", things.role)).await.is(200);
         }
-        ("DELETE", "{user}" | "{service}") if route.pattern.contains("{group}") => {
+        ("DELETE", "{user}" | "{service}" | "{member}") if route.pattern.contains("{group}") => {
             world.put(0, things.sample(route).path).by(&account.token).await.is(200);
         }
         ("DELETE", "{client}") if route.pattern.contains("{user}") => allow(things).await,

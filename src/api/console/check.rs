@@ -193,8 +193,8 @@ fn who_may(page: &Page<'_>, permit: &Permit<Check>, requested: &Permission) -> R
     let is_yes = !found.holders.is_empty();
     page.audit("check.who-can", requested.to_string(), is_yes);
     let mut holders: BTreeMap<Principal, Vec<RoleName>> = BTreeMap::new();
-    for (principal, role) in found.holders {
-        holders.entry(principal).or_default().push(role);
+    for holder in found.holders {
+        holders.entry(holder.principal).or_default().push(holder.role);
     }
     let names = Names::new(page)?;
     let mut rows = Vec::new();

@@ -47,6 +47,13 @@ const TITLE: &str = concat!(
 );
 pub(super) const KEYSTONE_NAME: &str = concat!("^", no_other_meaning!(), "[A-Za-z0-9_.-]{3,50}$");
 pub(super) const KEYSTONE_CLIENT_ID: &str = concat!("^", no_other_meaning!(), "[A-Za-z0-9_.-]{3,57}$");
+const RESOURCE_TYPE: &str =
+    "^(?!(user|service_account|group|role)$)[A-Za-z_][A-Za-z0-9_]*(::[A-Za-z_][A-Za-z0-9_]*)*$";
+const RESOURCE_ID: &str = r"^[^\u0000-\u001f\u007f-\u009f]{1,256}$";
+const TARGET: &str = concat!(
+    r"^(\*|(?!(user|service_account|group|role)/)(?=[^/]{1,64}/)[A-Za-z_][A-Za-z0-9_]*(::[A-Za-z_][A-Za-z0-9_]*)*",
+    r"/[^\u0000-\u001f\u007f-\u009f]{1,256})$"
+);
 const SLUG: &str = "^(?!(default|main|cluster|assets|acc-.*)$)[a-z][a-z0-9-]{1,39}$";
 const CLIENT_ID: &str =
     r"^(?!(\.{1,2}|[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12})$)[A-Za-z0-9_.-]{1,128}$";
@@ -73,7 +80,10 @@ fn of(schema: &str, member: &str) -> Option<Value> {
     match (schema, member) {
         ("KeystoneNewUser" | "KeystoneRegistration", "username") => text(KEYSTONE_NAME),
         ("NewRole", "name") => text(NEW_ROLE),
-        (_, "roles") => text(ROLE_NAME),
+        (_, "roles") | ("NewBinding", "role") => text(ROLE_NAME),
+        ("NewBinding", "on") => text(TARGET),
+        ("CheckedResource", "type") => Some(json!({"pattern": RESOURCE_TYPE, "maxLength": 64})),
+        ("CheckedResource", "id") => text(RESOURCE_ID),
         (
             "NewUser" | "Registration" | "Invitee" | "UserPatch" | "NewAccount" | "OperatorNewAccount"
             | "NewServiceAccount",

@@ -276,6 +276,11 @@ impl Operation {
         self.makes(schema)
     }
 
+    /// 200 with this body, where an operation that creates something finds it in place.
+    pub(in crate::api) fn or_gives<T: ToSchema>(self, about: &'static str) -> Self {
+        self.refuses_with::<T>(200, about)
+    }
+
     /// Adds error statuses to those that all operations of this kind have.
     pub(in crate::api) fn refuses(mut self, statuses: &[u16]) -> Self {
         self.refusals.extend(statuses);

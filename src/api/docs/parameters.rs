@@ -27,6 +27,8 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         ),
         "role" => ("The role's name.", "developer"),
         "group" => ("The group's ID.", ID),
+        "member" => ("The ID of the group that is a member.", ID),
+        "binding" => ("The binding's ID.", "Zyyaj45tC09emlENfG8fixFyZWNvcmQvNDIAZWRpdG9y"),
         "factor" => ("The factor's ID.", ID),
         "device" => ("The device's ID.", ID),
         "invitation" => ("The invitation's ID.", "1042-0"),
@@ -53,9 +55,10 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "permission" | "workflow" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,128}$"}),
         "account" => json!({"type": "string", "pattern": "^([0-9]{12}|[a-z][a-z0-9-]{1,39})$"}),
         "role" => json!({"type": "string", "pattern": r"^(?!\.{1,2}$)[A-Za-z0-9_.:-]{1,64}$"}),
-        "user_id" | "client_id" | "key" | "token" | "group" | "factor" | "device" | "webhook" => {
+        "user_id" | "client_id" | "key" | "token" | "group" | "member" | "factor" | "device" | "webhook" => {
             json!({"type": "string", "format": "uuid"})
         }
+        "binding" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,540}$"}),
         "node" => json!({"type": "string", "pattern": "^[1-9][0-9]{0,18}$"}),
         "invitation" | "mail" => json!({"type": "string", "pattern": "^[0-9]{1,20}-[0-9]{1,5}$"}),
         "kind" => json!({"type": "string", "enum": TextKind::ALL.map(TextKind::name)}),

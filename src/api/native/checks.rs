@@ -1,17 +1,19 @@
 //! Permission checks: whether a principal has a permission, one or many at once, and which principals have it.
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Map, Value, json};
 use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
+use super::bindings::path_of;
 use super::memberships::PrincipalView;
 use super::{Answer, Api, Call, Operation, find_service, find_user, route};
 use crate::api::reply;
 use crate::api::signed::{Asker, Reader, Signed};
 use crate::app::checks;
 use crate::app::permit::Check;
-use crate::domain::{Permission, Principal, Rejection, RoleName, authority};
+use crate::domain::binding::{Grantee, Target};
+use crate::domain::{Permission, Principal, Rejection, authority};
 use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -26,11 +28,11 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/accounts/{account}/check", Asker<Check> => check_one)
             .read("check", "Checks whether a user or service account has a permission")
             .about("By default, the check is about the caller.")
-            .query::<Question>()
+            .query::<CheckQuery>()
             .gives::<Verdict>(),
         route!(POST "/v1/accounts/{account}/check", Asker<Check> => check_body)
-            .read("checkInBody", "Checks a permission, with the names in the body")
-            .about("For names that should not appear in the logs of proxies.")
+            .read("checkInBody", "Checks a permission, optionally on a resource")
+            .about("Also for names that should not appear in the logs of proxies.")
             .takes::<Question>(question)
             .gives::<Verdict>(),
         route!(POST "/v1/accounts/{account}/check/batch", Asker<Check> => check_many)
@@ -39,7 +41,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives::<Verdicts>(),
         route!(GET "/v1/accounts/{account}/who-can", Reader<Check> => who_can)
             .read("whoCan", "Lists who has a permission, and by which role")
-            .about("At most 1000 entries. The root user, who may do everything, is not listed.")
+            .about("At most 1000 entries. Roles on resources, and the root user, who may do everything, are not listed.")
             .query::<WhoCan>()
             .gives::<Holders>(),
     ]
@@ -47,11 +49,40 @@ pub(super) fn operations() -> Vec<Operation> {
 
 /// A permission check. If the principal is missing or `null`, it is the caller, who needs no permission for this. An
 /// empty name matches no user, so the check fails.
-#[derive(Debug, Deserialize, IntoParams, ToSchema)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize, ToSchema)]
 #[schema(as = Check)]
 #[serde(deny_unknown_fields)]
 struct Question {
+    /// A user's ID, name or email address.
+    user: Option<String>,
+    /// A service account's ID or name.
+    service_account: Option<String>,
+    /// The permission, such as `orders:read`. With a `resource`, a single word is an action on its type: `read` on a
+    /// `record` means `record:read`.
+    permission: String,
+    /// The resource. Without it, only roles on `*` count.
+    resource: Option<CheckedResource>,
+}
+
+/// A resource of an application. It needs no registration.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CheckedResource {
+    /// Its type, such as `record`.
+    #[serde(rename = "type")]
+    kind: String,
+    /// Its ID: 1 to 256 bytes.
+    id: String,
+    /// Its attributes. They do not affect the result, and are not logged.
+    #[expect(dead_code, reason = "bindings have no conditions")]
+    #[schema(value_type = Option<Object>)]
+    properties: Option<Map<String, Value>>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct CheckQuery {
     /// A user's ID, name or email address.
     user: Option<String>,
     /// A service account's ID or name.
@@ -84,7 +115,8 @@ struct Verdicts {
 const MAX_BATCH: usize = 200;
 
 async fn check_one(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>) -> Answer {
-    let mut question: Question = call.query()?;
+    let CheckQuery { user, service_account, permission } = call.query()?;
+    let mut question = Question { user, service_account, permission, resource: None };
     let is_unnamed = question.user.is_none() && question.service_account.is_none();
     if is_unnamed && (call.leaves_empty("user") || call.leaves_empty("service_account")) {
         question.user = Some(String::new());
@@ -98,7 +130,7 @@ async fn check_body(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>)
 }
 
 fn check(api: &Api, call: &Call, signed: &Signed, question: &Question) -> Answer {
-    let answered = answer(signed, question)?;
+    let answered = answer(api, signed, question)?;
     let verdict = Verdict { allowed: answered.allowed };
     answered.leave(api, call, signed);
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &verdict))
@@ -109,7 +141,7 @@ async fn check_many(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>)
     if batch.checks.len() > MAX_BATCH {
         return Err(Problem::bad_request("invalid_value", "checks: at most 200 at once."));
     }
-    let answered = batch.checks.iter().map(|question| answer(signed, question));
+    let answered = batch.checks.iter().map(|question| answer(api, signed, question));
     let answered = answered.collect::<Result<Vec<Answered>, Problem>>()?;
     let results = Verdicts { results: answered.iter().map(|one| Verdict { allowed: one.allowed }).collect() };
     for one in answered {
@@ -121,33 +153,45 @@ async fn check_many(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>)
 /// The answer to a check, and its text for the audit trail.
 struct Answered {
     allowed: bool,
+    action: &'static str,
     target: String,
 }
 
 impl Answered {
     /// Records the answer in the audit trail.
     fn leave(self, api: &Api, call: &Call, signed: &Signed) {
-        api.saw(call, signed.caller.asks(), "check.permission", self.target, self.allowed);
+        api.saw(call, signed.caller.asks(), self.action, self.target, self.allowed);
     }
 }
 
 /// A principal that does not exist, or is disabled, has no permissions: the answer is no, not an error.
-fn answer(signed: &Signed, question: &Question) -> Result<Answered, Problem> {
+fn answer(api: &Api, signed: &Signed, question: &Question) -> Result<Answered, Problem> {
     let about = about(signed, question.user.as_deref(), question.service_account.as_deref())?;
+    let resource = question.resource.as_ref().map(|one| Target::resource(&one.kind, &one.id)).transpose()?;
     let permission = Permission::parse(&question.permission)?;
-    let allowed = match &about {
-        Some(principal) => {
-            match authority::holds(&signed.rows, signed.caller.account(), principal, permission.as_str()) {
-                Ok(holds) => holds,
-                Err(Rejection::NotFound(_)) => false,
-                Err(other) => return Err(other.into()),
-            }
+    let permission = match &resource {
+        Some(resource) => resource.permission(permission)?,
+        None => permission,
+    };
+    let (rows, account) = (&signed.rows, signed.caller.account());
+    let holds = about.as_ref().map(|principal| match &resource {
+        Some(resource) => {
+            authority::holds_on(rows, account, principal, (permission.as_str(), resource), api.app.now(rows))
         }
-        None => false,
+        None => authority::holds(rows, account, principal, permission.as_str()),
+    });
+    let allowed = match holds {
+        Some(Ok(holds)) => holds,
+        None | Some(Err(Rejection::NotFound(_))) => false,
+        Some(Err(other)) => return Err(other.into()),
     };
     // An unknown name may be anything, even a password in the wrong field, so it is not recorded.
     let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
-    Ok(Answered { allowed, target: format!("{permission} for {who}") })
+    let (action, target) = match resource {
+        Some(resource) => ("check.resource", format!("{} {permission} for {who}", resource.escaped())),
+        None => ("check.permission", format!("{permission} for {who}")),
+    };
+    Ok(Answered { allowed, action, target })
 }
 
 /// The principal that a question is about: the caller if it names none, `None` if the named principal does not exist.
@@ -201,6 +245,11 @@ struct Holder {
     principal: PrincipalView,
     /// The role that grants the permission.
     role: String,
+    /// The groups through which the principal has the role, each as `groups/{id}`: from its own group up to the one that
+    /// has the binding. Missing if the role is assigned directly.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    through: Option<Vec<String>>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -220,9 +269,11 @@ async fn who_can(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
     let query: WhoCan = call.query()?;
     let permission = Permission::parse(&query.permission)?;
     let found = checks::who_can(permit, &permission, MAX_HOLDERS)?;
-    let holder = |(principal, role): &(Principal, RoleName)| Holder {
+    let holder = |checks::Holder { principal, role, through }: &checks::Holder| Holder {
         principal: PrincipalView::new(principal),
         role: role.to_string(),
+        through: (!through.is_empty())
+            .then(|| through.iter().map(|group| path_of(Grantee::Group(*group))).collect()),
     };
     let items: Vec<Holder> = found.holders.iter().map(holder).collect();
     api.saw(call, signed.caller.asks(), "check.who-can", permission.to_string(), !items.is_empty());

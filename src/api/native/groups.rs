@@ -1,11 +1,11 @@
-//! Groups of users and service accounts.
+//! Groups of users, service accounts and other groups.
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
-use super::memberships::{Changed, PrincipalView, parse_principal};
+use super::memberships::{Changed, PrincipalView, Reach, parse_principal};
 use super::transactions::named;
 use super::{Answer, Api, Call, Operation, find_for_writing, location, route};
 use crate::api::call::bad_id;
@@ -13,7 +13,7 @@ use crate::api::names::given;
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, ReaderOf, WriteGroups, Writer, signed_command};
 use crate::app::permit::ReadGroups;
-use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup};
+use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup, nested};
 use crate::domain::{Action, GroupId, Label, Reply, Resource};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -29,7 +29,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<GroupView>(),
         route!(POST "/v1/accounts/{account}/groups", Writer<WriteGroups> => create)
             .write("createGroup", "Creates a group")
-            .about("Its name is unique in the account, ignoring case. A group grants no permissions.")
+            .about("Its name is unique in the account, ignoring case. Give it roles with `POST /bindings`.")
             .takes::<GroupRequest>(new_group)
             .creates::<GroupView>()
             .refuses(&[409]),
@@ -46,12 +46,12 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("deleteGroup", "Deletes a group; its members stay")
             .guarded(),
         route!(GET "/v1/accounts/{account}/groups/{group}/members", Reader<ReadGroups> => list_members, group)
-            .read("listGroupMembers", "Lists the members of a group")
-            .query::<PageQuery>()
+            .read("listGroupMembers", "Lists the users and service accounts in a group")
+            .query::<MemberQuery>()
             .lists::<PrincipalView>(),
         route!(PUT "/v1/accounts/{account}/groups/{group}/members", Writer<WriteGroups> => set_members, group)
             .write("setGroupMembers", "Replaces all members of a group")
-            .about("At most 1000 members, each as `users/{user}` or `service-accounts/{service}`.")
+            .about("At most 1000 members, each as `users/{user}` or `service-accounts/{service}`. Groups in the group stay.")
             .takes::<Members>(members)
             .gives::<Changed>(),
         route!(PUT "/v1/accounts/{account}/groups/{group}/members/users/{user}", Writer<WriteGroups> => add, group, "users", user)
@@ -70,10 +70,24 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives::<Changed>(),
         route!(GET "/v1/accounts/{account}/users/{user}/groups", ReaderOf<ReadGroups> => list_of)
             .read("listUserGroups", "Lists the groups that a user is in")
+            .query::<Reach>()
             .lists::<GroupView>(),
         route!(GET "/v1/accounts/{account}/service-accounts/{service}/groups", ReaderOf<ReadGroups> => list_of)
             .read("listServiceAccountGroups", "Lists the groups that a service account is in")
+            .query::<Reach>()
             .lists::<GroupView>(),
+        route!(GET "/v1/accounts/{account}/groups/{group}/members/groups", Reader<ReadGroups> => list_nested, group)
+            .read("listGroupsInGroup", "Lists the groups in a group")
+            .query::<MemberQuery>()
+            .lists::<GroupView>(),
+        route!(PUT "/v1/accounts/{account}/groups/{group}/members/groups/{member}", Writer<WriteGroups> => nest, group, member)
+            .write("addGroupToGroup", "Adds a group to a group")
+            .about("Its members inherit the roles of the outer group. A cycle is rejected with `group_cycle`.")
+            .gives::<Changed>()
+            .refuses(&[409]),
+        route!(DELETE "/v1/accounts/{account}/groups/{group}/members/groups/{member}", Writer<WriteGroups> => unnest, group, member)
+            .write("removeGroupFromGroup", "Removes a group from a group")
+            .gives::<Changed>(),
     ]
 }
 
@@ -154,6 +168,19 @@ struct GroupQuery {
     cursor: Option<String>,
 }
 
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct MemberQuery {
+    /// `true` includes the members of nested groups, at any depth.
+    transitive: Option<bool>,
+    /// The page size: 1 to 200, by default 50.
+    #[param(value_type = Option<usize>)]
+    limit: Option<String>,
+    /// `next` from the previous page.
+    cursor: Option<String>,
+}
+
 async fn list(_: &Api, call: &Call, by: &Reader<ReadGroups>) -> Answer {
     let Reader { signed, permit } = by;
     let GroupQuery { mut name, limit, cursor } = call.query()?;
@@ -216,15 +243,48 @@ async fn remove(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -
 
 async fn list_members(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
     let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
+    let MemberQuery { transitive, limit, cursor } = call.query()?;
+    let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
     let after = page.after::<String>()?;
     let group = group_id(group)?;
     group::find(permit.rows(), permit.account(), group)?.ok_or_else(bad_id)?;
     let after = after.map(|text| parse_principal(&text).ok_or_else(bad_id)).transpose()?;
-    let rows = group::members_of(permit.rows(), permit.account(), group, after.as_ref(), limit + 1)?;
+    let members_of = if transitive == Some(true) { nested::all_members_of } else { group::members_of };
+    let rows = members_of(permit.rows(), permit.account(), group, after.as_ref(), limit + 1)?;
     let page = Page::new(rows, limit, ToString::to_string, |principal| PrincipalView::new(&principal));
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+}
+
+async fn list_nested(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
+    let Reader { signed, permit } = by;
+    let (rows, account) = (permit.rows(), permit.account());
+    let MemberQuery { transitive, limit, cursor } = call.query()?;
+    let page = PageQuery { limit, cursor };
+    let (limit, after) = (page.limit()?, page.after::<GroupId>()?);
+    let group = group_id(group)?;
+    group::find(rows, account, group)?.ok_or_else(bad_id)?;
+    let ids: Vec<GroupId> = if transitive == Some(true) {
+        nested::below(rows, account, group)?.ids().filter(|id| *id != group).collect()
+    } else {
+        nested::children_of(rows, account, group)?
+    };
+    let mut found = Vec::new();
+    for id in ids.into_iter().filter(|id| after.is_none_or(|after| *id > after)).take(limit + 1) {
+        found.extend(group::find(rows, account, id)?);
+    }
+    let page = Page::new(found, limit, |row| row.value.id.to_string(), |row| GroupView::new(&row.value));
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+}
+
+async fn nest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
+    let (group, member) = (group_id(group)?, group_id(member)?);
+    change_members(api, call, by, GroupCommand::AddGroup { group, member }).await
+}
+
+async fn unnest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
+    let (group, member) = (group_id(group)?, group_id(member)?);
+    change_members(api, call, by, GroupCommand::RemoveGroup { group, member }).await
 }
 
 async fn set_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
@@ -244,10 +304,15 @@ async fn set_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &s
     change_members(api, call, by, GroupCommand::SetMembers { group, members }).await
 }
 
-async fn list_of(_: &Api, _: &Call, by: &ReaderOf<ReadGroups>) -> Answer {
+async fn list_of(_: &Api, call: &Call, by: &ReaderOf<ReadGroups>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
+    let ids: Vec<GroupId> = if call.query::<Reach>()?.transitive == Some(true) {
+        nested::all_groups_of(permit.rows(), permit.account(), about)?.ids().collect()
+    } else {
+        group::groups_of(permit.rows(), permit.account(), about)?
+    };
     let mut items = Vec::new();
-    for id in group::groups_of(permit.rows(), permit.account(), about)? {
+    for id in ids {
         items.extend(group::find(permit.rows(), permit.account(), id)?.map(|row| GroupView::new(&row.value)));
     }
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))

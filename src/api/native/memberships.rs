@@ -1,7 +1,7 @@
 //! Role assignments: the roles of a principal, and the members of a role.
 
-use serde::Serialize;
-use utoipa::ToSchema;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::roles::role_name;
@@ -20,9 +20,11 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<PrincipalView>(),
         route!(GET "/v1/accounts/{account}/users/{user}/roles", ReaderOf<ReadUsers> => list)
             .read("listUserRoles", "Lists the roles of a user")
+            .query::<Reach>()
             .lists_names(),
         route!(GET "/v1/accounts/{account}/service-accounts/{service}/roles", ReaderOf<ReadUsers> => list)
             .read("listServiceAccountRoles", "Lists the roles of a service account")
+            .query::<Reach>()
             .lists_names(),
         route!(PUT "/v1/accounts/{account}/users/{user}/roles/{role}", Writer<AssignRoles> => assign, "users", user, role)
             .write("assignUserRole", "Assigns a role to a user")
@@ -73,9 +75,21 @@ impl PrincipalView {
     }
 }
 
-async fn list(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
+/// Unknown parameters are ignored, as they were before these lists had any.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(super) struct Reach {
+    /// `true` includes what is inherited through groups. By default, only what was assigned directly is listed.
+    pub(super) transitive: Option<bool>,
+}
+
+async fn list(_: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
-    let roles = membership::roles_of(permit.rows(), permit.account(), about)?;
+    let roles = if call.query::<Reach>()?.transitive == Some(true) {
+        effective::roles_of(permit.rows(), permit.account(), about)?.into_iter().collect()
+    } else {
+        membership::roles_of(permit.rows(), permit.account(), about)?
+    };
     let items: Vec<String> = roles.iter().map(ToString::to_string).collect();
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
 }

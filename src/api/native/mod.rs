@@ -7,6 +7,7 @@ mod accounts;
 mod admins;
 pub(super) mod audit;
 mod backups;
+mod bindings;
 mod checks;
 mod client_body;
 mod client_options;
@@ -106,7 +107,8 @@ pub(super) fn operations() -> Vec<Section> {
         section("Service accounts", "Machine identities and their API keys.", service_accounts::operations()),
         section("Roles", "Named sets of permissions (RBAC).", roles::operations()),
         section("Memberships", "Role assignments.", memberships::operations()),
-        section("Groups", "Named sets of users and service accounts.", groups::operations()),
+        section("Groups", "Named sets of users, service accounts and other groups.", groups::operations()),
+        section("Bindings", "Roles of groups, and roles on resources.", bindings::operations()),
         section(
             "Clients",
             "Applications that sign their users in with OpenID Connect (OIDC).",

@@ -15,7 +15,7 @@ use crate::app::permit::Introspect;
 use crate::app::refresh::Asked;
 use crate::auth::claims::Audience;
 use crate::domain::session::TokenProfile;
-use crate::domain::{Rejection, membership};
+use crate::domain::{Rejection, effective};
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -142,7 +142,7 @@ struct Introspection<'t> {
 impl<'t> Introspection<'t> {
     fn new(caller: &'t Caller, now: &View) -> Result<Self, Rejection> {
         let claims = caller.claims();
-        let roles = membership::roles_of(now, caller.account(), &caller.principal())?;
+        let roles = effective::roles_of(now, caller.account(), &caller.principal())?;
         Ok(Self {
             active: true,
             sub: &claims.sub,

@@ -7,14 +7,17 @@ use utoipa::openapi::{Object, Ref, RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 use warp::http::StatusCode;
 
+use super::bindings::{self, NewBinding};
 use super::roles::{NewRole, RolePatch, role_name};
 use super::users::{NewUser, UserPatch};
-use super::{Answer, Api, Call, Operation, find_principal, find_user, route};
+use super::{Answer, Api, Call, Operation, find_principal, find_user, references, route};
 use crate::api::call::bad_id;
 use crate::api::reply;
 use crate::api::signed::{Varied, Writer};
 use crate::app::{Caller, Request};
 use crate::domain::authority::{self, permission};
+use crate::domain::binding::Grantee;
+use crate::domain::group::GroupCommand;
 use crate::domain::user::UserStatus;
 use crate::domain::{Action, Expectation, MAX_TRANSACTION, Principal, Rejection, Resource, UserId};
 use crate::http::json::or_default;
@@ -79,6 +82,10 @@ enum Step {
     AssignRole { principal: String, role: String },
     UnassignRole { principal: String, role: String },
     EndSessions { principal: String },
+    CreateBinding(NewBinding),
+    DeleteBinding { principal: String, role: String, on: String },
+    AddGroupMember { group: String, member: String },
+    RemoveGroupMember { group: String, member: String },
 }
 
 impl PartialSchema for Step {
@@ -105,6 +112,8 @@ impl PartialSchema for Step {
         let user = || text("user", "The user's ID, username or email address.");
         let role = || text("role", "The role's name.");
         let principal = || text("principal", "`users/{user}` or `service-accounts/{service}`.");
+        let grantee = |name| text(name, "`users/{user}`, `service-accounts/{service}` or `groups/{group}`.");
+        let group = || text("group", "The group's ID or name.");
         let changes = |name: &str| {
             let mut changes = Ref::from_schema_name(name);
             "The changes, as in a `PATCH` request.".clone_into(&mut changes.description);
@@ -122,6 +131,10 @@ impl PartialSchema for Step {
             of("assign_role", &[principal(), role()]),
             of("unassign_role", &[principal(), role()]),
             of("end_sessions", &[principal()]),
+            whole("create_binding", NewBinding::schema()),
+            of("delete_binding", &[grantee("principal"), role(), text("on", "The binding's `on`.")]),
+            of("add_group_member", &[group(), grantee("member")]),
+            of("remove_group_member", &[group(), grantee("member")]),
         ];
         let about = "One action. `principal` is `users/{user}` or `service-accounts/{service}`.";
         let either = OneOfBuilder::new().description(Some(about));
@@ -229,7 +242,27 @@ impl Step {
     /// The permissions that the rules require at least. Some actions need none if they are about the caller itself.
     fn needs(&self, rows: &View, caller: &Caller) -> AnyOf {
         let is_own = |who: Result<Principal, Problem>| who.is_ok_and(|who| who == caller.principal());
+        let manages_role = |text: &str| {
+            role_name(text).is_ok_and(|role| caller.managed(rows).is_ok_and(|all| all.roles.contains(&role)))
+        };
+        let manages_group = |text: &str| {
+            let group = references::group(rows, caller.account(), text, "group");
+            group.is_ok_and(|group| caller.managed(rows).is_ok_and(|all| all.groups.contains(&group)))
+        };
         match self {
+            Self::AssignRole { role, .. }
+            | Self::UnassignRole { role, .. }
+            | Self::CreateBinding(NewBinding { role, .. })
+            | Self::DeleteBinding { role, .. } => {
+                if manages_role(role) {
+                    &[]
+                } else {
+                    &[permission::ASSIGN_ROLES]
+                }
+            }
+            Self::AddGroupMember { group, .. } | Self::RemoveGroupMember { group, .. } => {
+                if manages_group(group) { &[] } else { &[permission::WRITE_GROUPS] }
+            }
             Self::UpdateUser { user, .. } | Self::EnableUser { user }
                 if is_own(find_principal(rows, caller, "users", user)) =>
             {
@@ -244,7 +277,6 @@ impl Step {
             Self::CreateRole(_) | Self::UpdateRole { .. } | Self::DeleteRole { .. } => {
                 &[permission::WRITE_ROLES]
             }
-            Self::AssignRole { .. } | Self::UnassignRole { .. } => &[permission::ASSIGN_ROLES],
             Self::EndSessions { .. } => &[permission::END_SESSIONS],
         }
     }
@@ -259,6 +291,10 @@ impl Step {
         ids: &mut impl Iterator<Item = UserId>,
     ) -> Result<Vec<Action>, Problem> {
         let user = |text: &str| find_user(rows, caller, text);
+        let membership = |group: &str, member: &str| -> Result<_, Problem> {
+            let group = references::group(rows, caller.account(), group, "group")?;
+            Ok((group, bindings::grantee(rows, caller, member, "member")?))
+        };
         Ok(vec![match self {
             Self::CreateUser(new) => {
                 let id = ids.next().ok_or_else(Problem::internal)?;
@@ -297,6 +333,18 @@ impl Step {
             Self::EndSessions { principal } => {
                 Action::EndSessions { principal: named(rows, caller, &principal)?, except: None }
             }
+            Self::CreateBinding(new) => new.parse(api, rows, caller)?.1,
+            Self::DeleteBinding { principal, role, on } => {
+                bindings::parse_key(rows, caller, &principal, &role, &on)?.delete()
+            }
+            Self::AddGroupMember { group, member } => Action::Group(match membership(&group, &member)? {
+                (group, Grantee::Principal(member)) => GroupCommand::AddMember { group, member },
+                (group, Grantee::Group(member)) => GroupCommand::AddGroup { group, member },
+            }),
+            Self::RemoveGroupMember { group, member } => Action::Group(match membership(&group, &member)? {
+                (group, Grantee::Principal(member)) => GroupCommand::RemoveMember { group, member },
+                (group, Grantee::Group(member)) => GroupCommand::RemoveGroup { group, member },
+            }),
         }])
     }
 }

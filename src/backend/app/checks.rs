@@ -1,16 +1,26 @@
 //! Answers which principals have a permission, and which roles give it. Changes nothing.
 
 use super::permit::{Check, Permit};
-use crate::domain::{Permission, Principal, Rejection, RoleName, membership, role};
+use crate::domain::group::nested;
+use crate::domain::{GroupId, Permission, Principal, Rejection, RoleName, effective, role};
 
 /// The principals that have a permission.
 #[derive(Debug)]
 pub struct Holders {
     /// Each principal with each role that gives it the permission. The root user, who has every permission without a role, is
     /// not in the list.
-    pub holders: Vec<(Principal, RoleName)>,
+    pub holders: Vec<Holder>,
     /// Whether there are more than the list holds.
     pub is_cut: bool,
+}
+
+/// A principal with a role on `*`.
+#[derive(Debug)]
+pub struct Holder {
+    pub principal: Principal,
+    pub role: RoleName,
+    /// From a group of the principal up to the group that has the role. Empty if the role is assigned directly.
+    pub through: Vec<GroupId>,
 }
 
 /// Whether a principal has a permission, and why.
@@ -41,11 +51,16 @@ pub fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> 
     let (mut holders, mut is_cut) = (Vec::new(), false);
     for name in role::which_hold(rows, account, permission.as_str())? {
         let room = most.saturating_sub(holders.len());
-        let mut members = membership::members_of(rows, account, &name, None, room + 1)?;
+        let members = effective::holders_of(rows, account, &name, room + 1)?;
         is_cut |= members.len() > room;
-        members.truncate(room);
-        members.retain(|member| member.standing(rows, account).is_ok());
-        holders.extend(members.into_iter().map(|member| (member, name.clone())));
+        let active = members.into_iter().take(room).filter(|(one, _)| one.standing(rows, account).is_ok());
+        for (principal, group) in active {
+            let through = match group {
+                Some(group) => nested::all_groups_of(rows, account, &principal)?.path(group),
+                None => Vec::new(),
+            };
+            holders.push(Holder { principal, role: name.clone(), through });
+        }
     }
     Ok(Holders { holders, is_cut })
 }
@@ -66,6 +81,6 @@ pub fn verdict(
         Err(other) => return Err(other),
     }
     let holding = role::which_hold(rows, account, permission.as_str())?;
-    let roles = membership::roles_of(rows, account, principal)?;
+    let roles = effective::roles_of(rows, account, principal)?;
     Ok(Verdict::Roles(roles.into_iter().filter(|role| holding.contains(role)).collect()))
 }

@@ -20,6 +20,16 @@ impl App {
     pub(super) fn ahead(&self, view: &View) -> Ahead {
         Ahead::between(self.now(view), Timestamp(self.cluster.wall_time().0))
     }
+
+    /// The date to show for a stored deadline.
+    pub fn date_of(&self, view: &View, time: Timestamp) -> Timestamp {
+        self.ahead(view).in_minutes().date(time)
+    }
+
+    /// The deadline to store for a date in a request.
+    pub fn time_of(&self, view: &View, date: Timestamp) -> Timestamp {
+        self.ahead(view).in_minutes().time(date)
+    }
 }
 
 impl Ahead {

@@ -142,7 +142,8 @@ pub fn scopes_of(
     Ok(held.into_iter().filter(is_scope).collect())
 }
 
-/// The scopes in the order in which the roles were given: if there is no room for all, a new role displaces none.
+/// The scopes in the order in which the roles were given: if there is no room for all, a new role displaces none. The
+/// scopes that only groups give come last.
 pub(super) fn scopes_as_given(
     view: &View,
     account: AccountId,
@@ -155,6 +156,7 @@ pub(super) fn scopes_as_given(
         let held = role.iter().flat_map(|role| &role.value.permissions);
         scopes.extend(held.filter_map(|held| owned.take(held)));
     }
+    scopes.extend(owned);
     Ok(scopes)
 }
 

@@ -16,7 +16,7 @@ use crate::domain::openid::session::{Factor, authenticated_at, factors};
 use crate::domain::session::TokenProfile;
 use crate::domain::{
     AccountId, Action, Actor, Command, Noun, Permission, Principal, Rejection, Reply, Timestamp, authority,
-    level, membership, session, user,
+    effective, level, session, user,
 };
 use crate::secret::Secret;
 
@@ -108,7 +108,7 @@ impl App {
         let roles = if is_client {
             None
         } else {
-            let first = membership::first_roles_of(view, account, &session.principal, MORE_ROLES_THAN_FIT)?;
+            let first = effective::first_roles_of(view, account, &session.principal, MORE_ROLES_THAN_FIT)?;
             Some(first.iter().map(ToString::to_string).collect())
         };
         let client = grant.client.as_ref().map(ToString::to_string);

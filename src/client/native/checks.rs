@@ -39,6 +39,26 @@ impl Question {
     pub fn of_service(service: impl Display, permission: impl Into<String>) -> Self {
         Self { service_account: Some(service.to_string()), ..Self::of_me(permission) }
     }
+
+    /// The same question about one resource, such as the `record` with the ID `42`.
+    pub fn on(self, kind: impl Into<String>, id: impl Display) -> ResourceQuestion {
+        ResourceQuestion { question: self, resource: Resource { kind: kind.into(), id: id.to_string() } }
+    }
+}
+
+/// Asks whether a principal has a permission on a resource. Create it with [`Question::on`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ResourceQuestion {
+    #[serde(flatten)]
+    question: Question,
+    resource: Resource,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct Resource {
+    #[serde(rename = "type")]
+    kind: String,
+    id: String,
 }
 
 /// The answer to a permission check.
@@ -104,8 +124,8 @@ pub struct Holders {
 }
 
 #[derive(Serialize)]
-struct Batch<'q> {
-    checks: &'q [Question],
+struct Batch<'q, Q> {
+    checks: &'q [Q],
 }
 
 #[derive(Deserialize)]
@@ -128,6 +148,20 @@ impl Checks {
 
     /// Checks up to 200 permissions at the same revision. The answers have the order of the questions.
     pub fn many(&self, questions: &[Question]) -> Call<Answer<Vec<Verdict>>, Read> {
+        self.batch(questions)
+    }
+
+    /// Checks one permission on a resource.
+    pub fn on_resource(&self, question: &ResourceQuestion) -> Call<Answer<Verdict>, Read> {
+        self.0.query(self.0.below("check")).json(question)
+    }
+
+    /// Like [`Checks::many`], on resources.
+    pub fn on_resources(&self, questions: &[ResourceQuestion]) -> Call<Answer<Vec<Verdict>>, Read> {
+        self.batch(questions)
+    }
+
+    fn batch(&self, questions: &[impl Serialize]) -> Call<Answer<Vec<Verdict>>, Read> {
         let target = self.0.below("check").word("batch");
         let read = |raw| {
             let answer = super::answer::<Verdicts>(raw)?;

@@ -1,4 +1,4 @@
-//! Groups: named sets of users and service accounts. Groups grant no permissions, only roles do.
+//! Groups: named sets of users, service accounts and other groups. Members inherit the roles that are bound to a group.
 
 use std::fmt::Display;
 use std::time::SystemTime;
@@ -113,13 +113,42 @@ impl Groups {
         self.0.write(Method::PUT, self.one(group).word("members")).json(&body)
     }
 
-    /// Lists all groups that a principal is in.
+    /// Lists the members of a group and of all groups inside it.
+    pub fn transitive_members(&self, group: impl Display) -> Pages<PrincipalView> {
+        Pages::new(&self.0, self.one(group).word("members").query("transitive", Some(true)))
+    }
+
+    /// Lists the groups that are direct members of a group.
+    pub fn nested(&self, group: impl Display) -> Pages<Group> {
+        Pages::new(&self.0, self.inside(group))
+    }
+
+    /// Adds the group `member` to a group. Fails with `group_cycle` if it contains that group.
+    pub fn add_group(&self, group: impl Display, member: impl Display) -> Call<Answer<Changed>, Write> {
+        self.0.write(Method::PUT, self.inside(group).name(member))
+    }
+
+    /// Removes the group `member` from a group.
+    pub fn remove_group(&self, group: impl Display, member: impl Display) -> Call<Answer<Changed>, Write> {
+        self.0.write(Method::DELETE, self.inside(group).name(member))
+    }
+
+    /// Lists the groups of a principal, and all groups that contain them.
+    pub fn transitive_of(&self, principal: &Principal) -> Call<Answer<Page<Group>>, Read> {
+        self.0.get(principal.below(&self.0).word("groups").query("transitive", Some(true)))
+    }
+
+    /// Lists the groups of which a principal is a direct member.
     pub fn of(&self, principal: &Principal) -> Call<Answer<Page<Group>>, Read> {
         self.0.get(principal.below(&self.0).word("groups"))
     }
 
     fn one(&self, group: impl Display) -> Target {
         self.0.below("groups").name(group)
+    }
+
+    fn inside(&self, group: impl Display) -> Target {
+        self.one(group).word("members").word("groups")
     }
 
     fn member(&self, group: impl Display, member: &Principal) -> Target {

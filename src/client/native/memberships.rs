@@ -98,7 +98,12 @@ impl Memberships {
         Pages::new(&self.0, self.0.below("roles").name(role).word("members"))
     }
 
-    /// Lists the roles of a principal.
+    /// Lists the roles of a principal, including those of its groups.
+    pub fn transitive_roles(&self, principal: &Principal) -> Call<Answer<Page<String>>, Read> {
+        self.0.get(principal.below(&self.0).word("roles").query("transitive", Some(true)))
+    }
+
+    /// Lists the roles that are assigned to a principal directly.
     pub fn roles(&self, principal: &Principal) -> Call<Answer<Page<String>>, Read> {
         self.0.get(principal.below(&self.0).word("roles"))
     }

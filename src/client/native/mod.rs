@@ -7,6 +7,7 @@
 mod accounts;
 mod applications;
 mod audit;
+mod bindings;
 mod checks;
 mod cluster;
 mod events;
@@ -38,7 +39,10 @@ pub use applications::{
     ListedSecret, NewApplication, NewApplicationSecret, OpenIdBase, OpenIdSettings, OpenIdSettingsChanges,
 };
 pub use audit::{Audit, AuditHead, AuditQuery, AuditRecord, Trail};
-pub use checks::{Checks, Holder, Holders, Question, Run, Runners, Verdict, WorkflowQuestion};
+pub use bindings::{Binding, BindingFilter, Bindings, Grantee, NewBinding};
+pub use checks::{
+    Checks, Holder, Holders, Question, ResourceQuestion, Run, Runners, Verdict, WorkflowQuestion,
+};
 pub use cluster::{
     Admin, ClusterStatus, KeyStatus, ListedAccount, MemberStatus, NewAdmin, NodeRole, Operator,
     OperatorRights, Operators, ReloadedKeys, ReopenedAccount, SealingKey, SealingRole,
@@ -179,6 +183,12 @@ impl Account {
     #[must_use]
     pub fn groups(&self) -> Groups {
         Groups(self.clone())
+    }
+
+    /// The role bindings.
+    #[must_use]
+    pub fn bindings(&self) -> Bindings {
+        Bindings(self.clone())
     }
 
     /// The applications that sign their users in here.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::Rejection;
+use crate::{Permission, Rejection};
 
 /// `*`, `record/*` or `record/42`. The resources are those of applications: Conclave stores nothing else about them.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -62,6 +62,11 @@ impl Target {
         &self.0
     }
 
+    /// The text in audit records. Spaces and commas separate the objects of a record, so an ID with them could name others.
+    pub fn escaped(&self) -> String {
+        self.0.replace('%', "%25").replace(' ', "%20").replace(',', "%2C")
+    }
+
     pub fn is_all(&self) -> bool {
         self.0 == "*"
     }
@@ -74,6 +79,16 @@ impl Target {
     /// All resources of the same type; `None` for `*`.
     pub fn whole_type(&self) -> Option<Self> {
         Some(Self(format!("{}/*", self.kind()?)))
+    }
+
+    /// The permission that a check on this resource is about. A single word is an action on the type: `record:read`.
+    pub fn permission(&self, asked: Permission) -> Result<Permission, Rejection> {
+        match self.kind() {
+            Some(kind) if !asked.as_str().contains([':', '.', '/']) => {
+                Permission::parse(&format!("{kind}:{asked}"))
+            }
+            Some(_) | None => Ok(asked),
+        }
     }
 
     /// Whether a role that is bound here applies to `resource`.
@@ -108,6 +123,11 @@ mod tests {
         {
             assert!(Target::parse(bad).is_err(), "{bad}");
         }
+    }
+
+    #[test]
+    fn an_id_is_one_word_of_an_audit_record() {
+        assert_eq!(Target::parse("file/a user/7,b 5%").unwrap().escaped(), "file/a%20user/7%2Cb%205%25");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::outbox::{self, Notice};
-use crate::{Context, Principal, Rejection, UserId, account, membership, role};
+use crate::{Context, Principal, Rejection, UserId, account, effective, role};
 
 /// The most administrators who get one notice.
 const MAX_ADMINISTRATORS: usize = 20;
@@ -14,7 +14,7 @@ pub(crate) fn notify(context: &mut Context<'_>, permission: &str, notice: &Notic
     let root = account::find(rows, id)?.and_then(|row| row.value.root());
     let mut found: BTreeSet<UserId> = root.into_iter().collect();
     for role in role::which_hold(rows, id, permission)? {
-        for member in membership::members_of(rows, id, &role, None, MAX_ADMINISTRATORS)? {
+        for member in effective::holders_of(rows, id, &role, MAX_ADMINISTRATORS)?.into_keys() {
             if let Principal::User(user) = member
                 && found.len() < MAX_ADMINISTRATORS
             {

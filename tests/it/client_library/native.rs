@@ -57,6 +57,7 @@ async fn every_operation_has_a_method_that_works() {
     registration(&root).await;
     programs(&root).await;
     groups(&root).await;
+    super::bindings::through_groups(&root.account()).await;
     applications(&root).await;
     factors(&client, &root).await;
     mails(&client, &root).await;

@@ -10,8 +10,23 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     asker.ask(&at("POST ../service-accounts"), &[], Some(json!({"name": "builder"})), 201).await;
     let made = asker.example_of(&at("POST ../groups"), &[], 201).await;
     asker.example_of(&at("POST ../groups"), &[], 409).await;
-    let names = &[("group", made["id"].as_str().unwrap()), ("user", "me"), ("service", "builder")];
+    let inner = asker.ask(&at("POST ../groups"), &[], Some(json!({"name": "Backend"})), 201).await;
+    asker.ask(&at("POST ../roles"), &[], Some(json!({"name": "editor"})), 201).await;
+    let binding = asker.example_of(&at("POST ../bindings"), &[], 201).await;
+    let names = &[
+        ("group", made["id"].as_str().unwrap()),
+        ("member", inner["id"].as_str().unwrap()),
+        ("binding", binding["id"].as_str().unwrap()),
+        ("user", "me"),
+        ("service", "builder"),
+    ];
     for (route, status) in [
+        ("POST ../bindings", 200),
+        ("GET ../bindings", 200),
+        ("DELETE ../bindings/{binding}", 204),
+        ("PUT ../groups/{group}/members/groups/{member}", 200),
+        ("GET ../groups/{group}/members/groups", 200),
+        ("DELETE ../groups/{group}/members/groups/{member}", 200),
         ("GET ../groups", 200),
         ("GET ../groups/{group}", 200),
         ("PATCH ../groups/{group}", 200),

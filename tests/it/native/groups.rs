@@ -92,7 +92,7 @@ async fn members_are_added_once_removed_once_and_gone_when_they_are_deleted() {
     assert_eq!((first.items().len(), rest.json.get("next")), (2, None));
     assert_eq!([first.items(), rest.items()].concat(), all.items());
 
-    // Everybody sees their own groups; all else takes a permission, and a group gives none.
+    // Everybody sees their own groups; all else takes a permission, and this group has no roles.
     for (node, own, token) in
         [(0, "/users/me/groups", &ann.token), (1, "/service-accounts/me/groups", &robot.token)]
     {

@@ -111,6 +111,7 @@ const LABELS: &[(&str, &str)] = &[
     ("certificate.revoke", "Certificate revoked"),
     ("check.membership", "Role checked"),
     ("check.permission", "Permission checked"),
+    ("check.resource", "Permission on a resource checked"),
     ("check.user-key", "Key checked"),
     ("check.user-key-permission", "Permission of a key checked"),
     ("check.who-can", "Holders of a permission listed"),

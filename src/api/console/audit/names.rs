@@ -106,7 +106,8 @@ impl<'r> Names<'r> {
         if record.action == "user.invite" {
             targets = self.invited(record)?;
         }
-        for word in things(&record.target) {
+        // The type of an application's resource may be one of ours, such as `client`.
+        for word in things(&record.target).skip(usize::from(record.action == "check.resource")) {
             targets.extend(self.of_word(&word)?);
         }
         if !targets.iter().any(Name::is_principal) {

@@ -129,6 +129,11 @@ impl Values<'_> {
             }
             // `GET /v1/… iam:users:read`
             "permission" => target.split(' ').nth(2).filter(|word| word.contains(':')).map(str::to_owned),
+            // `record/42 record:read for user/…`
+            "check" => {
+                let (resource, rest) = target.split_once(' ')?;
+                Some(format!("{} on {resource}", rest.split(' ').next()?))
+            }
             "number" => target.split_once('/').map(|(_, number)| number.to_owned()),
             "template" => {
                 let (kind, language) = target.strip_prefix("mail-text/")?.split_once('/')?;

@@ -35,6 +35,7 @@ const TARGETS: &[(&[&str], &str)] = &[
     (&["certificate.", "node.demote", "node.promote", "node.re"], "node/2"),
     (&["check.membership"], "role/editor of subject/amara"),
     (&["check.permission"], "docs:write for user/ID"),
+    (&["check.resource"], "record/42 record:read for user/ID"),
     (&["check.user-key", "user-key."], "subject/amara/KEY"),
     (&["check.who-can"], "docs:write"),
     (&["check.workflow-who"], "docs:write,docs:publish"),
