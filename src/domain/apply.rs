@@ -6,6 +6,7 @@
 //! effect one step, so this check decides.
 
 use crate::authority::{self, Caller, administrators};
+use crate::openid::revocation::Review;
 use crate::restore::RestoreCommand;
 use crate::rows::check_available;
 use crate::rule::WHOLE_COMMAND;
@@ -62,6 +63,7 @@ pub fn apply(
     let mut context = Context { rows, level, account, at, revision, caller: &caller, origin };
     let (page, action) = command.action.without_page();
     page.map_or(Ok(()), |page| page.before(&mut context, action))?;
+    let review = Review::begin(&mut context, action)?;
     let reply = if let Action::Transaction(actions) = action {
         if actions.is_empty() || actions.len() > MAX_TRANSACTION {
             return Err(Rejection::invalid("actions", "a transaction has 1 to 100 actions"));
@@ -76,6 +78,7 @@ pub fn apply(
     } else {
         perform(&mut context, action)?
     };
+    review.finish(&mut context, &reply)?;
     page.map_or(Ok(()), |page| page.after(&mut context, action))?;
     administrators::check(context.rows, &caller, administrators_before)?;
     if !matches!(action, Action::Restore(_)) || check_available(context.rows, account).is_ok() {

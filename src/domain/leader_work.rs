@@ -14,6 +14,8 @@ pub enum Work {
     Logouts,
     /// Continues a restore in steps, and deletes its staged parts.
     Restore,
+    /// Ends the sessions of principals who have lost access to an application.
+    Revocations,
 }
 
 impl Work {
@@ -24,6 +26,7 @@ impl Work {
             Self::Deletions => b'd',
             Self::Logouts => b'l',
             Self::Restore => b'r',
+            Self::Revocations => b'a',
         }
     }
 }

@@ -110,6 +110,9 @@ pub enum Rejection {
     /// A group would be inside itself.
     #[error("a group cannot contain itself, or a group that it is in")]
     GroupCycle,
+    /// The change could make sessions valid again that a sweep is about to end.
+    #[error("sessions are still being revoked after an earlier change of access; try again in a few seconds")]
+    RevocationPending,
 }
 
 /// The kinds of resources that can be missing.
@@ -216,6 +219,7 @@ impl Rejection {
             Self::UrlAlreadySet(_) => "url_already_set",
             Self::ClusterInUse => "cluster_in_use",
             Self::GroupCycle => "group_cycle",
+            Self::RevocationPending => "revocation_pending",
         }
     }
 }

@@ -268,6 +268,7 @@ impl From<Rejection> for Problem {
             | Rejection::NodeRemoved
             | Rejection::ClusterInUse
             | Rejection::GroupCycle
+            | Rejection::RevocationPending
             | Rejection::IdTaken => Self::conflict(code, said),
             Rejection::SlugTaken => Self::conflict(code, said).with("field", "slug"),
             Rejection::UrlAlreadySet(_) => Self::conflict(code, said).with("field", "organization.url"),

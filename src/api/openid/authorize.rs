@@ -4,6 +4,7 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 use warp::reply::Response;
 
+use super::admission::{Admission, Obstacle};
 use super::pages::Consent;
 use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
@@ -12,10 +13,12 @@ use super::way_back::Application;
 use super::{redirect, rights};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
+use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused, SCOPES};
 use crate::domain::audit::Observation;
+use crate::domain::openid::access;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{Actor, Principal, user};
 use crate::http::problem::Problem;
@@ -88,8 +91,8 @@ async fn sign_in_at_once(api: &Api, call: &Call, account: &str) -> Option<Respon
         return None;
     }
     let read = api.app.read_request(&visit.view, visit.account, parameters, &resources).ok()?;
-    let (authorization, _) = read.ok().filter(|(authorization, _)| !authorization.is_silent)?;
-    go_to_sign_in(&visit, authorization).ok()
+    let (authorization, client) = read.ok().filter(|(authorization, _)| !authorization.is_silent)?;
+    go_to_sign_in(&visit, authorization, &client).ok()
 }
 
 /// Redirects to the sign-in form if the document of the client must still be read. The request starts again after the sign-in.
@@ -197,7 +200,11 @@ pub(super) fn continue_authorization(
     mut authorization: AuthorizationRequest,
     client: &KnownClient,
 ) -> Answer {
-    match next(visit, &authorization, client)? {
+    let step = next(visit, &authorization, client)?;
+    if let Some(denied) = check_access(visit, &authorization, client, step)? {
+        return Ok(denied);
+    }
+    match step {
         (Next::Answer, Some(browser)) => {
             let (app, to) = (&visit.api.app, authorization.to.clone());
             let code =
@@ -213,14 +220,60 @@ pub(super) fn continue_authorization(
             let how = "The user must sign in or give consent: repeat the request without `prompt=none`.";
             visit.tell_unasked(&authorization.to, OAuthError(error, how))
         }
-        (Next::SignIn | Next::Answer | Next::Consent, _) => go_to_sign_in(visit, authorization),
+        (Next::SignIn | Next::Answer | Next::Consent, _) => go_to_sign_in(visit, authorization, client),
     }
 }
 
-fn go_to_sign_in(visit: &Visit<'_>, mut authorization: AuthorizationRequest) -> Answer {
+/// The response for a user whose session satisfies the request, but not the access rules.
+fn check_access(
+    visit: &Visit<'_>,
+    authorization: &AuthorizationRequest,
+    client: &KnownClient,
+    (step, browser): (Next, Option<&Browser>),
+) -> Result<Option<Response>, Problem> {
+    let needs_sign_in = matches!(step, Next::SignIn | Next::Refuse("login_required"));
+    let Some(browser) = browser.filter(|_| !needs_sign_in) else { return Ok(None) };
+    let admission = Admission {
+        client: &client.row.id,
+        name: client.row.name.as_str(),
+        resources: &authorization.resources,
+        has_signed_in: authorization.browser.is_some(),
+    };
+    if !authorization.is_silent {
+        let sealed = || sealed_for_sign_in(visit, authorization.clone(), client);
+        return admission.check(visit, browser, || Ok(visit.at("sign-in", &[("r", &sealed()?)])));
+    }
+    let error = match admission.obstacle(visit, browser)? {
+        None => return Ok(None),
+        Some(Obstacle::WeakSession(_)) => OAuthError(
+            "login_required",
+            "The user must sign in with a stronger factor: repeat the request without `prompt=none`.",
+        ),
+        Some(Obstacle::NotAdmitted | Obstacle::NoFactor(_)) => {
+            OAuthError("access_denied", "An access rule denies this user.")
+        }
+    };
+    visit.tell_unasked(&authorization.to, error).map(Some)
+}
+
+fn go_to_sign_in(visit: &Visit<'_>, authorization: AuthorizationRequest, client: &KnownClient) -> Answer {
+    visit.go_to("sign-in", &[("r", &sealed_for_sign_in(visit, authorization, client)?)])
+}
+
+/// The request for the sign-in form, which then asks for the factor that the access rules require.
+fn sealed_for_sign_in(
+    visit: &Visit<'_>,
+    mut authorization: AuthorizationRequest,
+    client: &KnownClient,
+) -> Result<String, Problem> {
+    let required =
+        access::required_assurance(&visit.view, visit.account, &client.row.id, &authorization.resources)?;
+    if required > Assurance::Password {
+        authorization.acr = authorization.acr.max(Some(required));
+    }
     // If the session that met the sign-in requirements is gone, the user must sign in again.
     authorization.wants_sign_in |= authorization.browser.take().is_some();
-    visit.go_to("sign-in", &[("r", &visit.api.app.seal_authorization(visit.account, &authorization)?)])
+    Ok(visit.api.app.seal_authorization(visit.account, &authorization)?)
 }
 
 /// The next step of a request, and the browser's session if it may continue the request.
@@ -314,7 +367,10 @@ pub(super) fn open(
 
 fn ask_consent(visit: &Visit<'_>, mut authorization: AuthorizationRequest, client: &KnownClient) -> Answer {
     // A user who has consented meanwhile and comes back sees the page again: the application already has its response.
-    if let (Next::Consent | Next::Answer, Some(browser)) = next(visit, &authorization, client)? {
+    if let step @ (Next::Consent | Next::Answer, Some(browser)) = next(visit, &authorization, client)? {
+        if let Some(denied) = check_access(visit, &authorization, client, step)? {
+            return Ok(denied);
+        }
         settle(&mut authorization, browser);
         return consent_page(visit, &authorization, client, browser, None);
     }

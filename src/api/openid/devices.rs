@@ -2,9 +2,12 @@
 
 use serde::Deserialize;
 use warp::http::StatusCode;
+use warp::reply::Response;
 
+use super::admission::Admission;
 use super::authorize::signed_in_as;
 use super::pages::{Consent, Device};
+use super::pending::PendingRequest;
 use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
@@ -16,6 +19,7 @@ use crate::app::openid::authorize::Browser;
 use crate::app::openid::device::shown_code;
 use crate::domain::openid::device::{DeviceAnswer, DeviceRequest};
 use crate::domain::{Rejection, SecretHash};
+use crate::http::problem::Problem;
 
 #[derive(Deserialize)]
 struct Form {
@@ -69,10 +73,30 @@ async fn ask(visit: &Visit<'_>, browser: &Browser, typed: &str) -> Answer {
     let none = || code_page(visit, StatusCode::UNPROCESSABLE_ENTITY, typed, Some(visit.texts.no_device));
     let Some((device, hash)) = found else { return none() };
     match device.answer {
-        DeviceAnswer::Awaited => question_page(visit, browser, typed, (&device, &hash), None),
+        DeviceAnswer::Awaited => match check_access(visit, browser, typed, &device)? {
+            Some(denied) => Ok(denied),
+            None => question_page(visit, browser, typed, (&device, &hash), None),
+        },
         DeviceAnswer::Allowed { browser: id } if id == browser.session.id => decided_page(visit, true),
         DeviceAnswer::Allowed { .. } | DeviceAnswer::Refused => none(),
     }
+}
+
+/// The page for a user whom the access rules deny. The device keeps waiting, because another user may still allow it.
+fn check_access(
+    visit: &Visit<'_>,
+    browser: &Browser,
+    typed: &str,
+    device: &DeviceRequest,
+) -> Result<Option<Response>, Problem> {
+    let admission = Admission {
+        client: &device.client,
+        name: device.client_name.as_str(),
+        resources: &device.resources,
+        // The URL does not tell, and a page is safe in both cases.
+        has_signed_in: true,
+    };
+    admission.check(visit, browser, || Ok(PendingRequest::device_step_up(typed).through(visit, "sign-in")))
 }
 
 /// Asks whether to allow a device, and shows the reason if an answer was refused.
@@ -138,6 +162,9 @@ pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
         DeviceAnswer::Allowed { .. } => return again(),
     }
     let (asked, is_allowed) = ((&device, hash), answer == "allow");
+    if is_allowed && let Some(denied) = check_access(&visit, browser, &typed, &device)? {
+        return Ok(denied);
+    }
     let deciding = api.app.decide_device(visit.account, &browser.session, asked, is_allowed, &request);
     match in_time(&visit, deciding).await {
         Ok(()) => decided_page(&visit, is_allowed),

@@ -4,6 +4,7 @@
 //! all addresses begin with the one that an operator has set.
 
 mod address;
+mod admission;
 mod authorize;
 pub(in crate::api) mod brand;
 mod devices;

@@ -82,7 +82,7 @@ impl Frame {
     }
 
     /// The URL of the style sheet, which may contain the colors of the account.
-    fn style(&self) -> String {
+    pub(super) fn style(&self) -> String {
         match &self.brand {
             Some(brand) if brand.has_color => format!("brand.css?{RELEASE}/{}", brand.since),
             Some(_) | None => format!("/oidc/ui.css?{RELEASE}"),
@@ -90,7 +90,7 @@ impl Frame {
     }
 
     /// The buttons were escaped when they were rendered.
-    fn languages(&self) -> HtmlSafeOutput<&'static str> {
+    pub(super) fn languages(&self) -> HtmlSafeOutput<&'static str> {
         let made = LANGUAGES.iter().find(|(tag, _)| *tag == self.t.tag);
         HtmlSafeOutput(made.map_or("", |(_, buttons)| buttons.as_str()))
     }

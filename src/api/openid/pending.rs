@@ -86,6 +86,15 @@ impl PendingRequest {
         Self::Own { page: OwnPage::Factors, user_code: None, to: needs_factor.then(|| SENT_AGAIN.to_owned()) }
     }
 
+    /// A new sign-in for the device with this code. Users who have a second factor must use it.
+    pub(super) fn device_step_up(user_code: &str) -> Self {
+        Self::Own {
+            page: OwnPage::Device,
+            user_code: Some(user_code.to_owned()),
+            to: Some(SENT_AGAIN.to_owned()),
+        }
+    }
+
     /// The hidden fields of the form.
     pub(super) fn hidden(&self) -> Vec<(&'static str, String)> {
         match self {

@@ -113,6 +113,29 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
     Ok(tables::CLIENT_ACCESS.get(rows, account, client.as_str().as_bytes())?.map(|row| row.value))
 }
 
+/// The highest assurance that `client` and the owners of `resources` require.
+pub fn required_assurance(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    resources: &[Label],
+) -> Result<Assurance, Rejection> {
+    let owners = owners_of(rows, account, resources)?;
+    let mut required = Assurance::Password;
+    for id in owners.iter().flat_map(ResourceOwner::clients).chain([client]) {
+        required = required.max(of(rows, account, id)?.map(|access| access.assurance).unwrap_or_default());
+    }
+    Ok(required)
+}
+
+fn owners_of(
+    rows: &dyn Read,
+    account: AccountId,
+    resources: &[Label],
+) -> Result<Vec<ResourceOwner>, Rejection> {
+    resources.iter().filter_map(|one| resource::owner_of(rows, account, one.as_str()).transpose()).collect()
+}
+
 /// Applies the rules of `client` and of all clients that own one of `resources`. `reached` is the assurance of the session.
 ///
 /// A service account that acts through its own client needs no admission there, and has no factors to show.
@@ -124,10 +147,7 @@ pub fn denial(
     reached: Assurance,
 ) -> Result<Option<Denial>, Rejection> {
     let is_user = matches!(who, Principal::User(_));
-    let mut owners = Vec::new();
-    for resource in resources {
-        owners.extend(resource::owner_of(rows, account, resource.as_str())?);
-    }
+    let owners = owners_of(rows, account, resources)?;
     let others = owners.iter().flat_map(ResourceOwner::clients).filter(|owner| *owner != client);
     let (mut required, mut denial) = (reached, None);
     for id in is_user.then_some(client).into_iter().chain(others) {

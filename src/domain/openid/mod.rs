@@ -27,6 +27,7 @@ pub mod pattern;
 pub mod proxy;
 pub mod redirect;
 pub mod resource;
+pub mod revocation;
 pub mod secret;
 pub mod session;
 pub mod settings;
@@ -195,6 +196,8 @@ pub enum OpenIdCommand {
     SettleLogouts {
         logouts: Vec<Logout>,
     },
+    /// Ends more of the sessions whose principals have lost access.
+    ContinueRevocation,
 }
 
 /// The most clients that an audit record names.
@@ -228,6 +231,9 @@ impl Rule for OpenIdCommand {
             Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
                 Spec::new(level::CLIENT_SESSIONS, Callers::System).standalone(UNAUDITED).unaudited()
             }
+            Self::ContinueRevocation => {
+                Spec::new(level::CLIENT_OPTIONS, Callers::System).standalone(UNAUDITED).unaudited()
+            }
             Self::SignInBrowser { new, .. } => {
                 Spec::new(new.level().max(level::OPENID), Callers::Anyone).standalone(SESSION)
             }
@@ -249,6 +255,7 @@ impl Rule for OpenIdCommand {
             | Self::RefreshWithKey { .. }
             | Self::SignOutExpired { .. }
             | Self::ContinueLogouts
+            | Self::ContinueRevocation
             | Self::SettleLogouts { .. }
             | Self::RequestDevice(_) => Err(system_only()),
             // These change only the caller's own data.
@@ -295,6 +302,7 @@ impl Rule for OpenIdCommand {
             | Self::RefreshWithKey { .. }
             | Self::SignOutExpired { .. }
             | Self::ContinueLogouts
+            | Self::ContinueRevocation
             | Self::SettleLogouts { .. }
             | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
@@ -334,6 +342,7 @@ impl Rule for OpenIdCommand {
                 logout::notify(context, Scope::Browser(*user, *browser)).map(Reply::Changed)
             }
             Self::ContinueLogouts => logout::resume(context),
+            Self::ContinueRevocation => revocation::resume(context),
             Self::SettleLogouts { logouts } => logout::settle(context, logouts),
         }
     }
@@ -376,9 +385,10 @@ impl Rule for OpenIdCommand {
             Self::ForgetNotices { notices } => notified(notices.iter().map(|notice| &notice.client)),
             Self::SettleLogouts { logouts } => notified(logouts.iter().map(|logout| &logout.target.client)),
             Self::SignOutExpired { browser, .. } => ("session.end", format!("session/{browser}")),
-            Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
-                ("", String::new())
-            }
+            Self::UseAssertion { .. }
+            | Self::RefreshWithKey { .. }
+            | Self::ContinueLogouts
+            | Self::ContinueRevocation => ("", String::new()),
             Self::RequestDevice(new) => ("client.request-device", of_client(&new.client)),
             Self::DecideDevice { is_allowed, .. } => {
                 ("client.decide-device", if *is_allowed { "allowed" } else { "refused" }.to_owned())

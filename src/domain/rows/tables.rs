@@ -38,6 +38,7 @@ use crate::openid::mapping::Mapping;
 use crate::openid::options::{Integration, SharedGroups};
 use crate::openid::proxy::Proxy;
 use crate::openid::resource::ResourceOwner;
+use crate::openid::revocation;
 use crate::openid::secret::ClientSecret;
 use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
@@ -267,6 +268,8 @@ tables! {
     CLIENT_INTEGRATION: Integration = 0xce, since CLIENT_OPTIONS, restore FromBackup, times none;
     /// By session id.
     API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;
+    /// Only while sessions must still be compared with the access rules.
+    REVOCATION_SWEEP: revocation::Sweep = 0xd2, since CLIENT_OPTIONS, restore Never, times dropped;
 }
 
 /// By folded email address of a root user.

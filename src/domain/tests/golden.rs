@@ -270,6 +270,7 @@ fn access_lines(text: &mut String) {
     variants_of("Assurance", &crate::openid::assurance::Assurance::ALL, text);
     variants_of("SharedGroups", &access::shared_groups(), text);
     variants_of("LauncherSetting", &access::launcher_settings(), text);
+    variants_of("RevocationSweep", &openid::revocation_sweeps(), text);
     variants_of("Source", &access::sources(), text);
     variants_of("Destination", &access::destinations(), text);
     writeln!(text, "binding-key {}", hex(&access::binding_key().to_bytes())).unwrap();
@@ -404,6 +405,7 @@ fn rows(text: &mut String) {
         CLIENT_API_ACCESS(b"id") = access::api_access();
         CLIENT_INTEGRATION(b"id") = access::integration();
         API_SESSION(b"id") = access::api_session();
+        REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }
     cluster_rows(rows, text);
     let chain = Chain { account, trail: Trail::Acts };

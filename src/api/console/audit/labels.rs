@@ -125,6 +125,7 @@ const LABELS: &[(&str, &str)] = &[
     ("client.notice-failed", "Back-channel logout failed"),
     ("client.open-session", "Machine-to-machine sign-in"),
     ("client.refuse", "Client authentication failed"),
+    ("client.refuse-access", "Application access denied"),
     ("client.refuse-grant", "Authorization code or refresh token rejected"),
     ("client.refuse-redirect", "Redirect URI rejected"),
     ("client.request-device", "Device flow started"),

@@ -265,6 +265,7 @@ const FAILED: &[(&str, &str)] = &[
     ("client.end-on-reuse", "A session in {client} was revoked because its authorization code was reused"),
     ("client.notice-failed", "The back-channel logout of {client} failed"),
     ("client.refuse", "Client authentication failed for {client} | Client authentication failed"),
+    ("client.refuse-access", "{actor} was denied access to {client}"),
     ("client.refuse-grant", "An authorization code or refresh token of {client} was rejected | An authorization code or refresh token was rejected"),
     ("client.refuse-redirect", "A sign-in to {client} failed: the redirect URI is not registered"),
     ("denied", "{actor} was denied access: missing permission {permission} | {actor} was denied access"),

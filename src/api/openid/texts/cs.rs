@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Tyto aplikace používají váš účet.",
     no_apps: "Váš účet nepoužívá žádná aplikace. Až se do nějaké přihlásíte, objeví se tady.",
     disconnect: "Odpojit",
+    my_apps: "Moje aplikace",
+    search_apps: "Hledat aplikace",
+    no_match: "Hledání neodpovídá žádná aplikace.",
+    no_access: "Nemáte přístup k aplikaci {app}",
+    no_access_hint: "Požádejte správce o přístup, nebo použijte jiný účet.",
+    needs_factor: "{app} vyžaduje dvoufázové ověření",
+    needs_passkey: "{app} vyžaduje přístupový klíč",
 
     sign_out: "Odhlásit se",
     sign_out_title: "Odhlásit se?",

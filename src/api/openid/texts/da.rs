@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Disse apps bruger din konto.",
     no_apps: "Ingen apps bruger din konto. Apps, du logger ind i, vises her.",
     disconnect: "Fjern adgang",
+    my_apps: "Mine apps",
+    search_apps: "Søg efter apps",
+    no_match: "Ingen apps matcher din søgning.",
+    no_access: "Du har ikke adgang til {app}",
+    no_access_hint: "Bed en administrator om adgang, eller brug en anden konto.",
+    needs_factor: "{app} kræver totrinsbekræftelse",
+    needs_passkey: "{app} kræver en adgangsnøgle",
 
     sign_out: "Log ud",
     sign_out_title: "Vil du logge ud?",

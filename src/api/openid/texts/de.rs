@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Diese Apps verwenden Ihr Konto.",
     no_apps: "Keine App verwendet Ihr Konto. Wenn Sie sich bei einer App anmelden, erscheint sie hier.",
     disconnect: "Trennen",
+    my_apps: "Meine Apps",
+    search_apps: "Apps suchen",
+    no_match: "Keine App passt zu Ihrer Suche.",
+    no_access: "Sie haben keinen Zugriff auf {app}",
+    no_access_hint: "Bitten Sie einen Administrator um Zugriff, oder verwenden Sie ein anderes Konto.",
+    needs_factor: "{app} erfordert die Bestätigung in zwei Schritten",
+    needs_passkey: "{app} erfordert einen Passkey",
 
     sign_out: "Abmelden",
     sign_out_title: "Abmelden?",

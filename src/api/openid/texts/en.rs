@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "These applications use your account.",
     no_apps: "No application uses your account. When you sign in to one, it appears here.",
     disconnect: "Disconnect",
+    my_apps: "My apps",
+    search_apps: "Search apps",
+    no_match: "No apps match your search.",
+    no_access: "You do not have access to {app}",
+    no_access_hint: "Ask an administrator for access, or use another account.",
+    needs_factor: "{app} requires two-step verification",
+    needs_passkey: "{app} requires a passkey",
 
     sign_out: "Sign out",
     sign_out_title: "Sign out?",

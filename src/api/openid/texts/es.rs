@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Estas aplicaciones usan tu cuenta.",
     no_apps: "Ninguna aplicación usa tu cuenta. Cuando inicies sesión en una, aparecerá aquí.",
     disconnect: "Desconectar",
+    my_apps: "Mis aplicaciones",
+    search_apps: "Buscar aplicaciones",
+    no_match: "Ninguna aplicación coincide con la búsqueda.",
+    no_access: "No tienes acceso a {app}",
+    no_access_hint: "Pide acceso a un administrador o usa otra cuenta.",
+    needs_factor: "{app} requiere la verificación en dos pasos",
+    needs_passkey: "{app} requiere una llave de acceso",
 
     sign_out: "Cerrar sesión",
     sign_out_title: "¿Cerrar sesión?",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Nämä sovellukset käyttävät tiliäsi.",
     no_apps: "Mikään sovellus ei käytä tiliäsi. Sovellukset, joihin kirjaudut, näkyvät täällä.",
     disconnect: "Poista käyttöoikeus",
+    my_apps: "Omat sovellukset",
+    search_apps: "Hae sovelluksia",
+    no_match: "Mikään sovellus ei vastaa hakua.",
+    no_access: "Sinulla ei ole pääsyä sovellukseen {app}",
+    no_access_hint: "Pyydä käyttöoikeutta ylläpitäjältä tai käytä toista tiliä.",
+    needs_factor: "{app} edellyttää kaksivaiheista vahvistusta",
+    needs_passkey: "{app} edellyttää pääsyavainta",
 
     sign_out: "Kirjaudu ulos",
     sign_out_title: "Kirjaudutaanko ulos?",

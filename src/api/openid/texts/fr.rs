@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Ces applications utilisent votre compte.",
     no_apps: "Aucune application n’utilise votre compte. Celles auxquelles vous vous connecterez apparaîtront ici.",
     disconnect: "Déconnecter",
+    my_apps: "Mes applications",
+    search_apps: "Rechercher une application",
+    no_match: "Aucune application ne correspond à votre recherche.",
+    no_access: "Vous n’avez pas accès à {app}",
+    no_access_hint: "Demandez l’accès à un administrateur ou utilisez un autre compte.",
+    needs_factor: "{app} exige la validation en deux étapes",
+    needs_passkey: "{app} exige une clé d’accès",
 
     sign_out: "Se déconnecter",
     sign_out_title: "Se déconnecter ?",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Aplikasi berikut menggunakan akun Anda.",
     no_apps: "Belum ada aplikasi yang menggunakan akun Anda. Jika Anda masuk ke suatu aplikasi, aplikasi itu akan muncul di sini.",
     disconnect: "Putuskan koneksi",
+    my_apps: "Aplikasi saya",
+    search_apps: "Cari aplikasi",
+    no_match: "Tidak ada aplikasi yang cocok dengan pencarian Anda.",
+    no_access: "Anda tidak memiliki akses ke {app}",
+    no_access_hint: "Minta akses kepada administrator, atau gunakan akun lain.",
+    needs_factor: "{app} memerlukan verifikasi dua langkah",
+    needs_passkey: "{app} memerlukan kunci sandi",
 
     sign_out: "Keluar",
     sign_out_title: "Keluar dari akun?",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Queste app usano il tuo account.",
     no_apps: "Nessuna app usa il tuo account. Quando accederai a un’app, la troverai qui.",
     disconnect: "Scollega",
+    my_apps: "Le mie app",
+    search_apps: "Cerca app",
+    no_match: "Nessuna app corrisponde alla ricerca.",
+    no_access: "Non hai accesso a {app}",
+    no_access_hint: "Chiedi l’accesso a un amministratore o usa un altro account.",
+    needs_factor: "{app} richiede la verifica in due passaggi",
+    needs_passkey: "{app} richiede una passkey",
 
     sign_out: "Esci",
     sign_out_title: "Vuoi uscire?",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "次のアプリがあなたのアカウントを使用しています。",
     no_apps: "アカウントを使用しているアプリはありません。アプリにログインすると、ここに表示されます。",
     disconnect: "連携を解除",
+    my_apps: "マイアプリ",
+    search_apps: "アプリを検索",
+    no_match: "一致するアプリはありません。",
+    no_access: "{app} へのアクセス権がありません",
+    no_access_hint: "管理者にアクセス権を依頼するか、別のアカウントを使用してください。",
+    needs_factor: "{app} には 2 段階認証が必要です",
+    needs_passkey: "{app} にはパスキーが必要です",
 
     sign_out: "ログアウト",
     sign_out_title: "ログアウトしますか？",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "다음 앱에서 내 계정을 사용하고 있습니다.",
     no_apps: "내 계정을 사용하는 앱이 없습니다. 앱에 로그인하면 여기에 표시됩니다.",
     disconnect: "연결 해제",
+    my_apps: "내 앱",
+    search_apps: "앱 검색",
+    no_match: "검색과 일치하는 앱이 없습니다.",
+    no_access: "{app}에 대한 접근 권한이 없습니다",
+    no_access_hint: "관리자에게 접근 권한을 요청하거나 다른 계정을 사용하세요.",
+    needs_factor: "{app}에는 2단계 인증이 필요합니다",
+    needs_passkey: "{app}에는 패스키가 필요합니다",
 
     sign_out: "로그아웃",
     sign_out_title: "로그아웃하시겠습니까?",

@@ -203,6 +203,13 @@ pub(in crate::api) struct Texts {
     pub(in crate::api) apps_hint: &'static str,
     pub(in crate::api) no_apps: &'static str,
     pub(in crate::api) disconnect: &'static str,
+    pub(in crate::api) my_apps: &'static str,
+    pub(in crate::api) search_apps: &'static str,
+    pub(in crate::api) no_match: &'static str,
+    pub(in crate::api) no_access: &'static str,
+    pub(in crate::api) no_access_hint: &'static str,
+    pub(in crate::api) needs_factor: &'static str,
+    pub(in crate::api) needs_passkey: &'static str,
 
     // Signing out
     pub(in crate::api) sign_out: &'static str,

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Disse appene bruker kontoen din.",
     no_apps: "Ingen apper bruker kontoen din. Apper du logger på, vises her.",
     disconnect: "Fjern tilgang",
+    my_apps: "Mine apper",
+    search_apps: "Søk etter apper",
+    no_match: "Ingen apper samsvarer med søket.",
+    no_access: "Du har ikke tilgang til {app}",
+    no_access_hint: "Be en administrator om tilgang, eller bruk en annen konto.",
+    needs_factor: "{app} krever totrinnsbekreftelse",
+    needs_passkey: "{app} krever en passnøkkel",
 
     sign_out: "Logg av",
     sign_out_title: "Vil du logge av?",

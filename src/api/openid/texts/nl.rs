@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Deze apps gebruiken je account.",
     no_apps: "Geen enkele app gebruikt je account. Als je bij een app inlogt, zie je die hier.",
     disconnect: "Ontkoppelen",
+    my_apps: "Mijn apps",
+    search_apps: "Apps zoeken",
+    no_match: "Geen apps gevonden.",
+    no_access: "Geen toegang tot {app}",
+    no_access_hint: "Vraag een beheerder om toegang of gebruik een ander account.",
+    needs_factor: "{app} vereist verificatie in twee stappen",
+    needs_passkey: "{app} vereist een passkey",
 
     sign_out: "Uitloggen",
     sign_out_title: "Uitloggen?",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Te aplikacje korzystają z Twojego konta.",
     no_apps: "Żadna aplikacja nie korzysta z Twojego konta. Aplikacje, do których się zalogujesz, pojawią się tutaj.",
     disconnect: "Odłącz",
+    my_apps: "Moje aplikacje",
+    search_apps: "Szukaj aplikacji",
+    no_match: "Żadna aplikacja nie pasuje do wyszukiwania.",
+    no_access: "Nie masz dostępu do aplikacji {app}",
+    no_access_hint: "Poproś administratora o dostęp lub użyj innego konta.",
+    needs_factor: "{app} wymaga weryfikacji dwuetapowej",
+    needs_passkey: "{app} wymaga klucza dostępu",
 
     sign_out: "Wyloguj się",
     sign_out_title: "Wylogować się?",

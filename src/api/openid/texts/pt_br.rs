@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Estes aplicativos usam sua conta.",
     no_apps: "Nenhum aplicativo usa sua conta. Quando você entrar em um, ele aparecerá aqui.",
     disconnect: "Desconectar",
+    my_apps: "Meus aplicativos",
+    search_apps: "Pesquisar aplicativos",
+    no_match: "Nenhum aplicativo corresponde à pesquisa.",
+    no_access: "Você não tem acesso a {app}",
+    no_access_hint: "Peça acesso a um administrador ou use outra conta.",
+    needs_factor: "{app} exige a verificação em duas etapas",
+    needs_passkey: "{app} exige uma chave de acesso",
 
     sign_out: "Sair",
     sign_out_title: "Deseja sair?",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Aceste aplicații vă folosesc contul.",
     no_apps: "Nicio aplicație nu vă folosește contul. Când vă conectați la o aplicație, aceasta apare aici.",
     disconnect: "Retrageți accesul",
+    my_apps: "Aplicațiile mele",
+    search_apps: "Căutați aplicații",
+    no_match: "Nicio aplicație nu corespunde căutării.",
+    no_access: "Nu aveți acces la {app}",
+    no_access_hint: "Cereți acces unui administrator sau folosiți alt cont.",
+    needs_factor: "{app} necesită verificarea în doi pași",
+    needs_passkey: "{app} necesită o cheie de acces",
 
     sign_out: "Deconectare",
     sign_out_title: "Doriți să vă deconectați?",

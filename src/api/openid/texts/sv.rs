@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "De här apparna använder ditt konto.",
     no_apps: "Inga appar använder ditt konto. Appar som du loggar in i visas här.",
     disconnect: "Ta bort åtkomst",
+    my_apps: "Mina appar",
+    search_apps: "Sök appar",
+    no_match: "Inga appar matchar sökningen.",
+    no_access: "Du har inte åtkomst till {app}",
+    no_access_hint: "Be en administratör om åtkomst eller använd ett annat konto.",
+    needs_factor: "{app} kräver tvåstegsverifiering",
+    needs_passkey: "{app} kräver en lösennyckel",
 
     sign_out: "Logga ut",
     sign_out_title: "Vill du logga ut?",

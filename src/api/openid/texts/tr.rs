@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Bu uygulamalar hesabınızı kullanıyor.",
     no_apps: "Hesabınızı kullanan uygulama yok. Oturum açtığınız uygulamalar burada görünür.",
     disconnect: "Bağlantıyı kes",
+    my_apps: "Uygulamalarım",
+    search_apps: "Uygulama ara",
+    no_match: "Aramanızla eşleşen uygulama yok.",
+    no_access: "{app} uygulamasına erişiminiz yok",
+    no_access_hint: "Bir yöneticiden erişim isteyin veya başka bir hesap kullanın.",
+    needs_factor: "{app} iki adımlı doğrulama gerektiriyor",
+    needs_passkey: "{app} geçiş anahtarı gerektiriyor",
 
     sign_out: "Oturumu kapat",
     sign_out_title: "Oturum kapatılsın mı?",

@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "Các ứng dụng này sử dụng tài khoản của bạn.",
     no_apps: "Chưa có ứng dụng nào sử dụng tài khoản của bạn. Khi bạn đăng nhập vào một ứng dụng, ứng dụng đó sẽ xuất hiện ở đây.",
     disconnect: "Ngắt kết nối",
+    my_apps: "Ứng dụng của tôi",
+    search_apps: "Tìm ứng dụng",
+    no_match: "Không có ứng dụng nào khớp với tìm kiếm.",
+    no_access: "Bạn không có quyền truy cập {app}",
+    no_access_hint: "Hãy đề nghị quản trị viên cấp quyền, hoặc sử dụng tài khoản khác.",
+    needs_factor: "{app} yêu cầu xác minh hai bước",
+    needs_passkey: "{app} yêu cầu khóa truy cập",
 
     sign_out: "Đăng xuất",
     sign_out_title: "Đăng xuất?",

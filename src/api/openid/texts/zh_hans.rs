@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "以下应用正在使用您的账号。",
     no_apps: "没有应用在使用您的账号。您登录某个应用后，它会显示在这里。",
     disconnect: "取消关联",
+    my_apps: "我的应用",
+    search_apps: "搜索应用",
+    no_match: "没有匹配的应用。",
+    no_access: "无权访问 {app}",
+    no_access_hint: "请向管理员申请访问权限，或使用其他账号。",
+    needs_factor: "{app} 要求两步验证",
+    needs_passkey: "{app} 要求使用通行密钥",
 
     sign_out: "退出登录",
     sign_out_title: "要退出登录吗？",

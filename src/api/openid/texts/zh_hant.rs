@@ -162,6 +162,13 @@ pub(super) const TEXTS: Texts = Texts {
     apps_hint: "下列應用程式正在使用您的帳戶。",
     no_apps: "沒有應用程式在使用您的帳戶。您登入應用程式後，它就會顯示在這裡。",
     disconnect: "解除連結",
+    my_apps: "我的應用程式",
+    search_apps: "搜尋應用程式",
+    no_match: "沒有相符的應用程式。",
+    no_access: "沒有 {app} 的存取權",
+    no_access_hint: "請向管理員申請存取權，或使用其他帳戶。",
+    needs_factor: "{app} 需要兩步驟驗證",
+    needs_passkey: "{app} 需要密碼金鑰",
 
     sign_out: "登出帳戶",
     sign_out_title: "要登出嗎？",

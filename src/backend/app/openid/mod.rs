@@ -4,6 +4,7 @@
 //! node can open, see [`crate::auth::sealed_value`].
 
 pub mod access;
+pub mod admission;
 mod assertion;
 pub mod assurance;
 pub mod authorize;
@@ -23,6 +24,7 @@ pub mod pushed;
 mod refresh_token;
 pub mod registration;
 pub mod request;
+mod revocations;
 mod seen;
 pub mod token;
 

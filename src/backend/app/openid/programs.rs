@@ -87,17 +87,21 @@ impl App {
             resources,
             access: client.row.access.unwrap_or(ACCESS_LIFETIME),
         };
-        self.run_program(account, client, program, scopes_omitted, request).await
+        self.run_program(view, account, client, program, scopes_omitted, request).await
     }
 
     async fn run_program(
         &self,
+        view: &View,
         account: AccountId,
         client: &KnownClient,
         program: Program,
         scopes_omitted: bool,
         request: &Request,
     ) -> Outcome {
+        if let Some(error) = self.program_denial(view, account, client, &program, request)? {
+            return Ok(Err(error));
+        }
         let key = program.key.clone();
         let action = Action::OpenId(OpenIdCommand::OpenProgram(program));
         let done = match self.execute_as_system_for(account, action, request).await {
@@ -190,7 +194,7 @@ impl App {
             resources,
             access: Lifetime::from_secs(left).min(client.row.access.unwrap_or(ACCESS_LIFETIME)),
         };
-        self.run_program(account, client, program, scopes_omitted, request).await
+        self.run_program(view, account, client, program, scopes_omitted, request).await
     }
 }
 

@@ -18,7 +18,7 @@ use crate::openid::resource::ResourceOwner;
 use crate::openid::secret::{ClientSecret, ClientSecretId, NewClientSecret, SecretTerms};
 use crate::openid::session::{ClientSession, Factor, Program, Redemption, SessionProof};
 use crate::openid::settings::{OpenIdSetting, OpenIdSettings};
-use crate::openid::{Base, OpenIdCommand};
+use crate::openid::{Base, OpenIdCommand, revocation};
 use crate::session::{NewRefresh, RefreshHash, Succession};
 use crate::{Lifetime, Permission, ServiceId, SessionId};
 
@@ -137,6 +137,7 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
         OpenIdCommand::SignOutExpired { user: user(), browser: browser() },
         OpenIdCommand::ContinueLogouts,
         OpenIdCommand::SettleLogouts { logouts: vec![Logout { revision: 300, target: target_key() }] },
+        OpenIdCommand::ContinueRevocation,
     ]
 }
 
@@ -365,4 +366,8 @@ pub(super) fn stored_assertion() -> UsedAssertion {
 
 pub(super) fn stored_cutoff() -> Cutoff {
     Cutoff { at: at() }
+}
+
+pub(super) fn revocation_sweeps() -> Vec<revocation::Sweep> {
+    vec![revocation::Sweep::Targets(None), revocation::Sweep::Sessions(Some(vec![4, 5]))]
 }

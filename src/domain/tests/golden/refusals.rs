@@ -38,6 +38,7 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::UrlAlreadySet("u".to_owned()),
         Rejection::ClusterInUse,
         Rejection::GroupCycle,
+        Rejection::RevocationPending,
     ]
 }
 

@@ -415,6 +415,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::UrlAlreadySet(_)
         | Rejection::ClusterInUse
         | Rejection::GroupCycle
+        | Rejection::RevocationPending
         | Rejection::NodeRemoved => format!("{rejection:?}"),
         Rejection::AddressChanged { .. } => "AddressChanged".to_owned(),
         Rejection::JoinToken(fault) => format!("{fault:?}"),
