@@ -18,6 +18,7 @@ pub mod native;
 pub mod openid;
 mod people;
 mod permissions;
+pub mod recipes;
 pub mod reply;
 pub mod rodmena;
 pub mod routes;

@@ -16,6 +16,7 @@ mod invitations;
 mod mail;
 mod me;
 mod overview;
+mod recipes;
 mod roles;
 mod services;
 mod settings;

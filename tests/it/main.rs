@@ -48,6 +48,7 @@ mod passwords;
 mod processes;
 mod races;
 mod raw;
+mod recipe_pages;
 mod reference;
 mod release;
 mod requests;

@@ -68,6 +68,9 @@ fn links_between_pages_lead_somewhere() {
 fn the_index_lists_every_page() {
     let (docs, index) = (root().join("docs"), include_str!("../../docs/README.md"));
     for page in pages().keys().filter_map(|page| page.strip_prefix(&docs).ok()) {
+        // Recipes have an index of their own.
+        let page =
+            if page.starts_with("connect/recipes") { Path::new("connect/recipes/README.md") } else { page };
         let is_listed = index.contains(&format!("]({})", page.display()));
         assert!(is_listed || page == Path::new("README.md"), "docs/README.md lacks {}", page.display());
     }

@@ -6,6 +6,7 @@ mod edit;
 mod fields;
 mod kind;
 mod list;
+mod recipes;
 mod secrets;
 mod users;
 

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::fields::{ID, NAME, ROLES, SERVICE_ACCOUNT};
 use super::kind::Kind;
-use super::secrets;
+use super::{recipes, secrets};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::controls::{Controls, Field, Rejected, Values, field_error, words};
@@ -15,6 +15,7 @@ use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{find_role, quoted, some_roles};
 use crate::api::console::page::Page;
 use crate::api::native::client_settings;
+use crate::api::recipes::{Category, Recipe};
 use crate::app::Failure;
 use crate::domain::openid::client::{self, ClientId, ClientSetting, NewClient};
 use crate::domain::openid::pattern;
@@ -28,6 +29,7 @@ struct NewApplication {
     kinds: Vec<Kind>,
     kind: Kind,
     controls: Controls,
+    categories: Vec<Category>,
     /// The body of the equivalent API request.
     example: String,
 }
@@ -48,6 +50,9 @@ enum Identity {
 
 pub(super) async fn form(page: &Page<'_>) -> Answer {
     let selected: Selected = page.call.query()?;
+    if let Some(recipe) = Recipe::named(&selected.r#type) {
+        return recipes::form(page, recipe, None);
+    }
     show(page, Kind::named(&selected.r#type).unwrap_or(Kind::Web), None)
 }
 
@@ -65,6 +70,7 @@ fn show(page: &Page<'_>, kind: Kind, rejected: Option<&Rejected>) -> Answer {
         kinds: Kind::ALL.into(),
         kind,
         controls: Controls::new(&kind.new_fields(), &Values::default(), rejected, &roles),
+        categories: recipes::categories(page)?,
         example: example.to_string().replacen('{', "{\"name\":\"Orders\",", 1),
     };
     page.render(Rejected::status(rejected), &template)
@@ -77,6 +83,9 @@ pub(super) async fn create_untyped(page: &Page<'_>) -> Answer {
 }
 
 pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
+    if let Some(recipe) = Recipe::named(kind) {
+        return recipes::create(page, recipe).await;
+    }
     create_as(page, Kind::named(kind).ok_or_else(bad_id)?).await
 }
 

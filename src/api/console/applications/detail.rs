@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::fields::{Tab, values_of};
 use super::kind::{Endpoint, Kind};
+use super::recipes::{self, Setup};
 use super::secrets::SecretRow;
 use super::users::Users;
 use super::{enabling, existing, page_of};
@@ -40,6 +41,7 @@ struct ApplicationPage {
     /// The page of its service account, and the roles of that.
     service: Option<(String, Vec<String>)>,
     users: Option<Users>,
+    setup: Option<Setup>,
     may: May,
     /// Whether users choose the username that the application gets.
     users_change_names: bool,
@@ -72,7 +74,9 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
     let has_users = !client.grants.is_empty();
     let is_shown =
         |tab: &Tab| if *tab == Tab::Consents { has_users } else { !tab.fields(&client, level).is_empty() };
-    let tabs: Vec<Tab> = Tab::ALL.into_iter().filter(is_shown).collect();
+    let recipe = recipes::of(page, rows, &client)?;
+    let has_setup = |tab: &Tab| *tab == Tab::Setup && recipe.is_some();
+    let tabs: Vec<Tab> = Tab::ALL.into_iter().filter(|tab| is_shown(tab) || has_setup(tab)).collect();
     let tab = if tabs.contains(&tab) { tab } else { Tab::Settings };
     let fields = tab.fields(&client, level);
     let edit = page.may(rows, &enabling(&client.id, true))?;
@@ -102,6 +106,7 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         endpoints: kind.endpoints(page.issuer),
         service: service_of(page, rows, &client)?,
         users,
+        setup: recipe.filter(|_| tab == Tab::Setup).map(|recipe| Setup::new(page, recipe, &client, None)),
         may,
         users_change_names: !client.redirect_uris.is_empty()
             && self_service::of(rows, account)?.changes_names,

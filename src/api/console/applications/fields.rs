@@ -18,6 +18,8 @@ use crate::http::problem::Problem;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tab {
     Settings,
+    /// The instructions of its recipe.
+    Setup,
     Flows,
     Tokens,
     Scopes,
@@ -26,8 +28,8 @@ pub(super) enum Tab {
 }
 
 impl Tab {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Settings, Self::Flows, Self::Tokens, Self::Scopes, Self::Keys, Self::Consents];
+    pub(super) const ALL: [Self; 7] =
+        [Self::Settings, Self::Setup, Self::Flows, Self::Tokens, Self::Scopes, Self::Keys, Self::Consents];
 
     /// The first tab if the name is unknown.
     pub(super) fn named(name: &str) -> Self {
@@ -38,6 +40,7 @@ impl Tab {
     const fn described(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::Settings => ("settings", "Settings", "Main settings"),
+            Self::Setup => ("setup", "Setup", ""),
             Self::Flows => ("flows", "Flows", "How it gets tokens"),
             Self::Tokens => ("tokens", "Tokens", "Lifetimes and claims"),
             Self::Scopes => ("scopes", "Scopes and APIs", "What its tokens allow"),

@@ -1,0 +1,232 @@
+//! Recipes: the client settings and the configuration that connect a known product. Each is a file in `recipes/`, from which
+//! both the console's pages and those in `docs/connect/recipes/` are made.
+//!
+//! Texts in `client` and `steps` may contain the placeholders `@URL@`, `@ISSUER@`, `@ENDPOINTS@`, `@CLIENT_ID@` and
+//! `@CLIENT_SECRET@`. Other texts mark code with backticks.
+
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+macro_rules! sources {
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("recipes/", $name, ".toml")))),*] };
+}
+
+/// The name and the file of each recipe. Clients store the name, so it must not change.
+const SOURCES: &[(&str, &str)] = sources![
+    "argo-cd",
+    "aspnet-core",
+    "authjs",
+    "django",
+    "flask",
+    "forgejo",
+    "gitea",
+    "gitlab",
+    "grafana",
+    "harbor",
+    "immich",
+    "jupyterhub",
+    "kubernetes",
+    "minio",
+    "nextcloud",
+    "oauth2-proxy",
+    "openbao",
+    "outline",
+    "proxmox",
+    "spring-boot",
+    "synapse",
+    "vault",
+];
+
+/// A test makes sure that every file parses.
+static ALL: LazyLock<Vec<Recipe>> =
+    LazyLock::new(|| SOURCES.iter().filter_map(|(name, text)| Recipe::parse(name, text).ok()).collect());
+
+/// How to connect one product.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Recipe {
+    /// Its name in URLs, and in the member `recipe` of a client.
+    #[serde(skip)]
+    pub name: &'static str,
+    pub label: String,
+    pub category: Category,
+    pub example_url: String,
+    /// The version with which `scripts/recipes.sh` has passed, and what it checks. Without it, the recipe is untested.
+    pub tested: Option<String>,
+    /// What groups mean to the product with this configuration.
+    pub groups: Option<String>,
+    pub notes: Vec<String>,
+    /// The members of a `createClient` request that differ between products.
+    client: Map<String, Value>,
+    steps: Vec<Step>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub enum Category {
+    Development,
+    Infrastructure,
+    Collaboration,
+    Frameworks,
+}
+
+/// An instruction, with the code to paste.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Step {
+    pub text: String,
+    /// The language of the code block in Markdown.
+    pub language: String,
+    pub code: String,
+}
+
+/// The values of the placeholders.
+pub struct Connection<'c> {
+    pub url: &'c BaseUrl,
+    pub issuer: &'c str,
+    /// The beginning of the URLs of the issuer's endpoints.
+    pub endpoints: &'c str,
+    pub client_id: &'c str,
+    /// `None` leaves [`SECRET_PLACEHOLDER`] in its place.
+    pub client_secret: Option<&'c str>,
+}
+
+/// Stands for a secret that is not known.
+pub const SECRET_PLACEHOLDER: &str = "YOUR_CLIENT_SECRET";
+
+/// The URL of an application without a trailing slash. It has no character that ends a string or starts a substitution in a
+/// shell, in a configuration file or in source code.
+#[derive(Debug, PartialEq, Eq)]
+pub struct BaseUrl(String);
+
+impl BaseUrl {
+    pub fn parse(text: &str) -> Option<Self> {
+        let text = text.trim().trim_end_matches('/');
+        let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"))?;
+        (!rest.starts_with(['/', ':']) && rest.chars().all(is_inert)).then(|| Self(text.to_owned()))
+    }
+}
+
+fn is_inert(character: char) -> bool {
+    character.is_ascii_alphanumeric() || "-._~:/[]".contains(character)
+}
+
+impl Category {
+    pub const ALL: [Self; 4] =
+        [Self::Development, Self::Infrastructure, Self::Collaboration, Self::Frameworks];
+
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Development => "Development",
+            Self::Infrastructure => "Infrastructure",
+            Self::Collaboration => "Collaboration",
+            Self::Frameworks => "Frameworks",
+        }
+    }
+
+    pub fn recipes(self) -> Vec<&'static Recipe> {
+        Recipe::all().iter().filter(|recipe| recipe.category == self).collect()
+    }
+}
+
+impl Recipe {
+    fn parse(name: &'static str, text: &str) -> Result<Self, toml::de::Error> {
+        Ok(Self { name, ..toml::from_str::<Self>(text)? })
+    }
+
+    pub fn all() -> &'static [Self] {
+        &ALL
+    }
+
+    pub fn named(name: &str) -> Option<&'static Self> {
+        Self::all().iter().find(|recipe| recipe.name == name)
+    }
+
+    pub fn example(&self) -> BaseUrl {
+        BaseUrl(self.example_url.clone())
+    }
+
+    /// Whether the recipe was tested, and how.
+    pub fn status(&self) -> String {
+        match &self.tested {
+            Some(how) => format!("Tested with {how}."),
+            None => format!("Untested: this recipe follows the documentation of {}.", self.label),
+        }
+    }
+
+    /// The body of the `createClient` request for the product at this URL.
+    pub fn client(&self, BaseUrl(url): &BaseUrl) -> Map<String, Value> {
+        let common = [
+            ("name", json!(self.label)),
+            ("recipe", json!(self.name)),
+            ("home_page", json!(url)),
+            ("groups_claim", json!("groups")),
+        ];
+        let mut body: Map<String, Value> =
+            common.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
+        body.extend(self.client.iter().map(|(name, value)| (name.clone(), with_url(value, url))));
+        // Logout tokens are sent only with TLS.
+        if !url.starts_with("https://") {
+            body.remove("backchannel_logout_uri");
+        }
+        body
+    }
+
+    /// The steps with their placeholders filled in.
+    pub fn steps(&self, connection: &Connection<'_>) -> Vec<Step> {
+        let values = [
+            ("@URL@", connection.url.0.as_str()),
+            ("@ISSUER@", connection.issuer),
+            ("@ENDPOINTS@", connection.endpoints),
+            ("@CLIENT_ID@", connection.client_id),
+            ("@CLIENT_SECRET@", connection.client_secret.unwrap_or(SECRET_PLACEHOLDER)),
+        ];
+        // Valid values are inert already. This keeps the code safe to paste whatever their rules become.
+        let values =
+            values.map(|(placeholder, value)| (placeholder, value.replace(|c: char| !is_inert(c), "_")));
+        let fill = |code: &str| {
+            values.iter().fold(code.trim_end().to_owned(), |code, (placeholder, value)| {
+                code.replace(*placeholder, value)
+            })
+        };
+        self.steps.iter().map(|step| Step { code: fill(&step.code), ..step.clone() }).collect()
+    }
+}
+
+fn with_url(value: &Value, url: &str) -> Value {
+    match value {
+        Value::String(text) => Value::String(text.replace("@URL@", url)),
+        Value::Array(items) => items.iter().map(|item| with_url(item, url)).collect(),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::Object(_) => value.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_file_is_listed_and_parses() {
+        for (name, text) in SOURCES {
+            let recipe = Recipe::parse(name, text).unwrap();
+            assert_eq!(BaseUrl::parse(&recipe.example_url), Some(recipe.example()));
+        }
+        let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/api/recipes")).unwrap();
+        assert_eq!(files.count(), Recipe::all().len());
+    }
+
+    #[test]
+    fn a_base_url_has_only_inert_characters() {
+        assert_eq!(
+            BaseUrl::parse(" https://a.test:8/git/ "),
+            Some(BaseUrl("https://a.test:8/git".to_owned()))
+        );
+        for text in ["", "a.test", "https://", "https:///a", "ftp://a.test", "https://ä.test"] {
+            assert_eq!(BaseUrl::parse(text), None, "{text}");
+        }
+        for character in "'\"`$\\ \n;&|#?@%{}()<>*!,".chars() {
+            assert_eq!(BaseUrl::parse(&format!("https://a.test/a{character}b")), None, "{character}");
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! Applications that are created from recipes. `scripts/recipes.sh` runs the products themselves.
+
+use conclave::api::recipes::{BaseUrl, Recipe, SECRET_PLACEHOLDER};
+use serde_json::{Value, json};
+
+use super::form::unescape;
+use super::{Page, Visitor};
+use crate::harness::World;
+
+const URL: &str = "https://product.stories.test/base";
+
+/// The code in the element with this ID.
+fn code(page: &Page, id: &str) -> Option<String> {
+    let (_, rest) = page.text.split_once(&format!("<code id=\"{id}\">"))?;
+    rest.split('<').next().map(unescape)
+}
+
+fn configuration(page: &Page) -> String {
+    (1..).map_while(|step| code(page, &format!("step-{step}"))).collect::<Vec<_>>().join("\n")
+}
+
+/// Whether `stored` has all that is in `sent`. It may add defaults, and sort lists.
+fn includes(stored: &Value, sent: &Value) -> bool {
+    match (stored, sent) {
+        (_, Value::Object(members)) => members.iter().all(|(name, value)| includes(&stored[name], value)),
+        (Value::Array(all), Value::Array(items)) => {
+            all.len() == items.len() && items.iter().all(|item| all.iter().any(|one| includes(one, item)))
+        }
+        _ => stored == sent,
+    }
+}
+
+#[tokio::test]
+async fn every_recipe_creates_its_client_and_shows_the_secret_once() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let offered = ada.get("/new-application").await.text;
+    assert!(Recipe::all().len() >= 22);
+    for recipe in Recipe::all() {
+        let name = recipe.name;
+        assert!(offered.contains(&format!("?type={name}\"")), "{name}");
+        let form = ada.get(&format!("/new-application?type={name}")).await.form(name);
+        let created = form.with(&[("home_page", &format!("{URL}/")), ("id", name)]).submit(&mut ada).await;
+        let created = created.says("Application created").says(if recipe.tested.is_some() {
+            "Tested"
+        } else {
+            "Untested"
+        });
+
+        let stored = account.ask(&world, 1, "GET", &format!("/clients/{name}")).await.is(200).json;
+        let sent = Value::Object(recipe.client(&BaseUrl::parse(URL).unwrap()));
+        assert!(includes(&stored, &sent), "{stored} lacks {sent}");
+
+        let (shown, secret) = (configuration(&created), code(&created, "client-secret"));
+        assert!(shown.contains(&format!("/oidc/{}", account.id)), "{shown}");
+        let is_placeholder = |part: &str| part.starts_with(|c: char| c.is_ascii_uppercase());
+        assert!(!shown.split('@').skip(1).any(is_placeholder), "{shown}");
+        assert_eq!(
+            secret.as_ref().is_some_and(|secret| shown.contains(secret)),
+            stored["type"] == "confidential"
+        );
+        let later = ada.get(&format!("/applications/{name}?tab=setup")).await;
+        let expected =
+            secret.map_or_else(|| shown.clone(), |secret| shown.replace(&secret, SECRET_PLACEHOLDER));
+        assert_eq!(configuration(&later), expected);
+    }
+}
+
+#[tokio::test]
+async fn text_from_users_cannot_break_out_of_a_configuration() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let form = ada.get("/new-application?type=vault").await.form("vault").with(&[("id", "vault")]);
+    let unsafe_url = "https://vault.stories.test/';$(id)'";
+    let form = form.with(&[("home_page", unsafe_url)]);
+    form.submit(&mut ada).await.answers(422, "Enter a URL such as");
+    let form = form.with(&[("home_page", "http://vault.stories.test")]);
+    form.submit(&mut ada).await.answers(422, "id=\"home_page-error\"");
+    account.ask(&world, 1, "GET", "/clients/vault").await.is(404);
+
+    let form = form.with(&[("home_page", URL), ("name", "'$(id)")]);
+    assert!(!configuration(&form.submit(&mut ada).await.says("Application created")).contains("$(id)"));
+    let again = [("home_page", URL), ("name", "Vault"), ("id", "vault")];
+    ada.post("/new-application/vault", &again).await.answers(422, "Another application has this client ID");
+
+    // The API accepts more in a home page than the form of a recipe does.
+    account.send(&world, 1, "PATCH", "/clients/vault", json!({"home_page": unsafe_url})).await.is(200);
+    let later = ada.get("/applications/vault?tab=setup").await.says("These steps use an example URL");
+    assert!(configuration(&later).contains("'https://vault.example.com:8200/ui/"));
+
+    account.send(&world, 1, "PATCH", "/clients/vault", json!({"recipe": "of-a-later-release"})).await.is(200);
+    assert!(
+        !ada.get("/applications/vault?tab=setup").await.says("Main settings").text.contains("tab=setup\"")
+    );
+}
