@@ -84,7 +84,7 @@ impl Options {
     fn set(&mut self, option: ClientOption) {
         match option {
             ClientOption::Access(changes) => {
-                self.access = changes.map(|new| new.applied_to(self.access.take()))
+                self.access = changes.map(|new| new.applied_to(self.access.take()));
             }
             ClientOption::SharedGroups(groups) => self.shared_groups = groups,
             ClientOption::Launcher(setting) => self.launcher.set(&setting),

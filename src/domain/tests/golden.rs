@@ -305,6 +305,7 @@ fn one<V: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(
 }
 
 /// Writes a row of each table of an account, with its key.
+#[expect(clippy::too_many_lines, reason = "one line for each table")]
 fn rows(text: &mut String) {
     let rows = &mut MemoryRows::of_the_first_release();
     let account = sample::account();
