@@ -203,6 +203,18 @@ back_up() {
 leaver=$(expect 201 POST "${urls[0]}$there/users" "$carol" '{"name":"leaver","password":"KettleOnShelf9"}' | member id)
 expect 201 POST "${urls[1]}$there/roles" "$carol" '{"name":"ops","permissions":["a:b"]}' > /dev/null
 back_up save
+if ! is_before_openid; then
+  team=$(expect 201 POST "${urls[0]}$there/groups" "$carol" '{"name":"Team"}' | member id)
+  expect 200 PUT "${urls[1]}$there/groups/$team/members/users/$leaver" "$carol" > /dev/null
+  expect 201 POST "${urls[2]}$there/clients" "$carol" '{"id":"wiki","name":"Wiki"}' > /dev/null
+  if [ -z "${SAME_LEVEL:-}" ]; then
+    at_new=${urls[order[0] - 1]}$there
+    expect 503 POST "$at_new/bindings" "$carol" "{\"principal\":\"groups/$team\",\"role\":\"ops\",\"on\":\"*\"}" > /dev/null
+    expect 503 PATCH "$at_new/clients/wiki" "$carol" '{"access":{"groups":["Team"]}}' > /dev/null
+  fi
+  expect 204 DELETE "${urls[0]}$there/groups/$team" "$carol" > /dev/null
+  expect 204 DELETE "${urls[1]}$there/clients/wiki" "$carol" > /dev/null
+fi
 expect 200 PATCH "${urls[2]}$there/roles/ops" "$carol" '{"description":"all","add_permissions":["a:c","a:d"]}' > /dev/null
 expect 204 DELETE "${urls[0]}$there/users/$leaver" "$carol" > /dev/null
 back_up restore
