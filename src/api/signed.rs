@@ -12,7 +12,7 @@ use super::Api;
 use super::access::{Access, Authorized, Need};
 use super::call::{Call, bad_id};
 use crate::app::caller::BadToken;
-use crate::app::permit::Reading;
+use crate::app::permit::{Listing, Reading};
 use crate::app::{Caller, Failure, Permit, Request};
 use crate::domain::authority::{self, permission};
 use crate::domain::session::TokenProfile;
@@ -29,11 +29,18 @@ pub struct Signed {
     pub rows: View,
 }
 
-/// A caller with permission for one kind of read.
+/// A caller with permission for one kind of read, or a manager of the role or group in the path.
 #[derive(Debug)]
 pub struct Reader<R> {
     pub signed: Signed,
     pub permit: Permit<R>,
+}
+
+/// A caller that lists roles or groups: all with the permission, or else those that it manages by name.
+#[derive(Debug)]
+pub struct Lister<R> {
+    pub signed: Signed,
+    pub listing: Listing<R>,
 }
 
 /// A caller with permission for one kind of read about the user or service account in the path. Every caller may read
@@ -134,8 +141,18 @@ impl<R: Reading + Send + Sync> Authorized for Reader<R> {
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let signed = Signed::authorize(api, call).await?;
-        let permit = signed.caller.authorize::<R>(&signed.now, &signed.rows)?;
+        let permit = signed.caller.authorize_managed::<R>(role_and_group(call), &signed.now, &signed.rows)?;
         Ok(Self { signed, permit })
+    }
+}
+
+impl<R: Reading + Send + Sync> Authorized for Lister<R> {
+    const ACCESS: Access = Access::Bearer(Need::Permission(R::PERMISSION));
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        let signed = Signed::authorize(api, call).await?;
+        let listing = signed.caller.authorize_listing::<R>(&signed.now, &signed.rows)?;
+        Ok(Self { signed, listing })
     }
 }
 
@@ -200,8 +217,27 @@ fn may(view: &View, call: &Call, caller: &Caller, need: Need, permission: &str) 
     match authority::holds(view, caller.account(), &caller.principal(), permission) {
         // A node that is behind may not know the caller yet.
         Err(Rejection::NotFound(_)) => Ok(false),
-        other => Ok(other?),
+        other => Ok(other? || is_manager(view, call, caller, permission)?),
     }
+}
+
+/// Whether the caller manages what the request changes. Requests about bindings do not have their role in the path.
+fn is_manager(view: &View, call: &Call, caller: &Caller, permission: &str) -> Result<bool, Rejection> {
+    let (managed, (role, group)) = (caller.managed(view)?, role_and_group(call));
+    if permission == permission::ASSIGN_ROLES && role.is_empty() {
+        return Ok(managed.replaces_for_some(permission));
+    }
+    Ok(managed.replaces(permission, role, group))
+}
+
+/// The name of the role and the ID of the group in the path; empty if it has none.
+pub(super) fn role_and_group(call: &Call) -> (&str, &str) {
+    (call.parameter("role"), call.parameter("group"))
+}
+
+/// One action as itself, and several as a transaction.
+pub(super) fn atomically(actions: Vec<Action>) -> Action {
+    <[Action; 1]>::try_from(actions).map_or_else(Action::Transaction, |[action]| action)
 }
 
 fn must_be_of_path(caller: &Caller, call: &Call) -> Result<(), Problem> {

@@ -26,6 +26,7 @@ use crate::{
     AccountId, Action, Actor, Noun, Principal, Rejection, RoleName, SecretHash, SessionId, Timestamp, UserId,
     account, effective, holder, membership, self_service, session, sign_in,
 };
+pub use grants::givable;
 
 /// The caller of a command, as found in the rows.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,6 +5,8 @@
 //! # Why this is a field of a role, not a permission
 //! A new `iam:` permission would go to every holder of `iam:*`.
 
+mod template;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
@@ -16,6 +18,7 @@ use crate::{
     AccountId, Context, GroupId, Principal, Read, Rejection, Reply, Resource, RoleName, effective, group,
     level, role,
 };
+pub use template::{Template, create_role};
 
 /// What the holders of a role manage. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +60,29 @@ impl Managed {
 
     pub fn has_group(&self, group: GroupId) -> bool {
         self.is_all || self.groups.contains(&group)
+    }
+
+    /// Whether this replaces an `iam:` permission in a request about the role with this name, or the group with this ID. Only
+    /// what is managed by name does, and only for reading it and changing its members.
+    pub fn replaces(&self, permission: &str, role: &str, group: &str) -> bool {
+        match permission {
+            permission::READ_ROLES | permission::ASSIGN_ROLES => {
+                self.roles.iter().any(|one| one.as_str() == role)
+            }
+            permission::READ_GROUPS | permission::WRITE_GROUPS => {
+                group.parse::<GroupId>().is_ok_and(|id| self.groups.contains(&id))
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether [`Managed::replaces`] holds for any role or group.
+    pub fn replaces_for_some(&self, permission: &str) -> bool {
+        match permission {
+            permission::READ_ROLES | permission::ASSIGN_ROLES => !self.roles.is_empty(),
+            permission::READ_GROUPS | permission::WRITE_GROUPS => !self.groups.is_empty(),
+            _ => false,
+        }
     }
 
     /// Whether this is at least as much as `other`.

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::account::{self, NewAccount};
 use crate::apply::perform;
 use crate::authority::{Me, system_only};
+use crate::delegation::{DelegationCommand, Template};
 use crate::openid::brand::Brand;
 use crate::openid::settings::OpenIdSetting;
 use crate::openid::{self, Base, OpenIdCommand};
@@ -136,17 +137,32 @@ fn set_up(
             in_default(context, &Action::DeleteRole { role })?;
         }
     }
+    create_templates(context)?;
     let name = organization.name.clone();
     let brand = Brand { name, logo: None, color: None, help: None, privacy: None, terms: None };
     let slug = organization.slug.clone().map(|slug| SlugChange(Some(slug)));
     for action in [
         Action::OpenId(OpenIdCommand::ChangeSettings(vec![OpenIdSetting::Brand(Some(brand))])),
         Action::ChangeSignIn(vec![SignInSetting::UsersChangeNames(false)]),
+        Action::Delegation(DelegationCommand::SetStrict(true)),
         Action::Setup(SetupCommand::UpdateAccount { slug, is_main: Some(true) }),
     ] {
         in_default(context, &action)?;
     }
     Ok(Reply::Changed(true))
+}
+
+/// A role that already has the name of a template stays as it is.
+fn create_templates(context: &mut Context<'_>) -> Result<(), Rejection> {
+    for template in Template::ALL {
+        let name = RoleName::parse(template.name())?;
+        if role::find(context.rows, AccountId::DEFAULT, &name)?.is_none() {
+            for action in template.copy(name, None)? {
+                in_default(context, &action)?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// An existing URL stays as it is, because applications may know their issuers already.

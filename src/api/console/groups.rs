@@ -30,10 +30,10 @@ use crate::http::problem::Problem;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        page!(GET "/console/{account}/groups", permission::READ_GROUPS => list),
-        page!(GET "/console/{account}/groups/{group}", permission::READ_GROUPS => group_page),
-        page!(POST "/console/{account}/groups/{group}/add", permission::WRITE_GROUPS => change_member, true),
-        page!(POST "/console/{account}/groups/{group}/remove", permission::WRITE_GROUPS => change_member, false),
+        page!(GET "/console/{account}/groups", by_handler => list),
+        page!(GET "/console/{account}/groups/{group}", or_manager(permission::READ_GROUPS) => group_page),
+        page!(POST "/console/{account}/groups/{group}/add", or_manager(permission::WRITE_GROUPS) => change_member, true),
+        page!(POST "/console/{account}/groups/{group}/remove", or_manager(permission::WRITE_GROUPS) => change_member, false),
         page!(POST "/console/{account}/groups/{group}/add-role", permission::ASSIGN_ROLES => add_role),
         page!(POST "/console/{account}/groups/{group}/remove-role", permission::ASSIGN_ROLES => remove_role),
         page!(POST "/console/{account}/groups/{group}/restore-role", by_handler => restore_role),
@@ -132,7 +132,13 @@ impl Roles {
         }
         let picker = if page.holds(permission::ASSIGN_ROLES)? && !members.is_empty() {
             let (to, input) = (format!("{}/add-role", page_of(page, group)), input.unwrap_or_default());
-            Some(Picker { to, texts: &ROLE_FOR_ALL, input, picks: picker::roles(page)?, search: None })
+            Some(Picker {
+                to,
+                texts: &ROLE_FOR_ALL,
+                input,
+                picks: picker::assignable_roles(page)?,
+                search: None,
+            })
         } else {
             None
         };
@@ -162,9 +168,9 @@ fn existing(permit: &Permit<ReadGroups>, call: &Call) -> Result<Stored<Group>, P
 }
 
 async fn list(page: &Page<'_>) -> Answer {
-    let permit = page.permit::<ReadGroups>()?;
-    let (rows, account) = (permit.rows(), permit.account());
-    let found = group::list(rows, account, None, MAX_ROWS + 1)?;
+    let listing = page.caller.authorize_listing::<ReadGroups>(page.view, page.view)?;
+    let (rows, account) = (listing.permit().rows(), listing.permit().account());
+    let found = listing.groups(None, MAX_ROWS + 1)?;
     let is_cut = found.len() > MAX_ROWS;
     let list = Listed::sorted(&page.call.path(), &page.call.query::<ListQuery>()?, found, |row| {
         row.value.name.as_str()
@@ -203,7 +209,7 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
         None => (None, None),
     };
     let may_write = page.holds(permission::WRITE_GROUPS)?;
-    let member = may_write.then(|| member.unwrap_or_default());
+    let member = page.holds_or_manages(permission::WRITE_GROUPS)?.then(|| member.unwrap_or_default());
     let members = Members::new(page, page_of(page, group.id), found, member).await?;
     let template = GroupPage {
         frame: Frame::new(page, Section::Groups, group.name.to_string())?,

@@ -5,10 +5,11 @@ use serde::Deserialize;
 
 use super::numbers::grouped;
 use super::page::Page;
-use super::picker::{Pick, Picker, Texts};
+use super::picker::{self, Pick, Picker, Texts};
 use super::search::users_named;
 use super::users::with;
 use crate::api::permissions::nearest;
+use crate::api::signed::role_and_group;
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::role::{self, Role};
@@ -35,6 +36,8 @@ pub(super) struct Names<'s> {
     page: &'s Page<'s>,
     users: bool,
     services: bool,
+    /// Whether the user manages the role or group of the page, and so sees who its members are.
+    is_manager: bool,
 }
 
 /// The typed value of a field, and why it was rejected.
@@ -97,7 +100,11 @@ const LONGEST_QUOTED: usize = 128;
 impl<'s> Names<'s> {
     pub(super) fn new(page: &'s Page<'s>) -> Result<Self, Problem> {
         let users = page.holds(permission::READ_USERS)?;
-        Ok(Self { page, users, services: page.holds(permission::READ_SERVICES)? })
+        let (managed, (role, group)) = (page.caller.managed(page.view)?, role_and_group(page.call));
+        let is_manager = [permission::READ_ROLES, permission::READ_GROUPS]
+            .iter()
+            .any(|one| managed.replaces(one, role, group));
+        Ok(Self { page, users, services: page.holds(permission::READ_SERVICES)?, is_manager })
     }
 
     pub(super) fn of(&self, principal: &Principal) -> Result<Somebody, Problem> {
@@ -111,7 +118,7 @@ impl<'s> Names<'s> {
             page: None,
         };
         Ok(match principal {
-            Principal::User(id) if self.users => match user::find(view, account, *id)? {
+            Principal::User(id) if self.users || self.is_manager => match user::find(view, account, *id)? {
                 Some(Stored { value: user, .. }) if user.status != UserStatus::Deleted => {
                     let (name, login) = (called(&user), email_or_login(&user));
                     let about = match (name == login, user.is_active()) {
@@ -120,19 +127,25 @@ impl<'s> Names<'s> {
                         (false, true) => login,
                         (false, false) => format!("{login}, disabled"),
                     };
-                    let page = Some(format!("/console/{account}/users/{id}"));
+                    let page = self.users.then(|| format!("/console/{account}/users/{id}"));
                     Somebody { name, about, page, ..unnamed("") }
                 }
                 Some(_) | None => unnamed("deleted"),
             },
-            Principal::Service(id) if self.services => match service::find(view, account, *id)? {
-                Some(Stored { value: service, .. }) => Somebody {
-                    name: service.name.to_string(),
-                    page: Some(page_of(&service, account)),
-                    ..unnamed(if service.is_active { "service account" } else { "disabled service account" })
-                },
-                None => unnamed("deleted"),
-            },
+            Principal::Service(id) if self.services || self.is_manager => {
+                match service::find(view, account, *id)? {
+                    Some(Stored { value: service, .. }) => Somebody {
+                        name: service.name.to_string(),
+                        page: self.services.then(|| page_of(&service, account)),
+                        ..unnamed(if service.is_active {
+                            "service account"
+                        } else {
+                            "disabled service account"
+                        })
+                    },
+                    None => unnamed("deleted"),
+                }
+            }
             Principal::User(_) | Principal::Subject(_) => unnamed(""),
             Principal::Service(_) => unnamed("service account"),
         })
@@ -332,6 +345,11 @@ pub(super) fn some_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Pr
     }
     let roles = role::list(view, page.account, None, 200)?;
     Ok(roles.into_iter().map(|row| String::from(row.value.name)).collect())
+}
+
+/// The same, but only the roles that the user may give to others.
+pub(super) fn assignable_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Problem> {
+    Ok(picker::assignable_at(page, view)?.into_iter().map(|pick| pick.value).collect())
 }
 
 /// Reads [`Somebody::key`].

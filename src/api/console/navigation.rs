@@ -179,11 +179,13 @@ pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
 
 /// The links that a user may follow, by heading.
 fn groups(view: &View, caller: &Caller) -> Result<Vec<(&'static str, Vec<&'static Link>)>, Rejection> {
-    let mut groups = Vec::new();
+    let (mut groups, managed) = (Vec::new(), caller.managed(view)?);
     for (heading, all) in GROUPS {
         let mut links = Vec::new();
         for link in all {
-            if authority::holds(view, caller.account(), &caller.principal(), link.permission)? {
+            if managed.replaces_for_some(link.permission)
+                || authority::holds(view, caller.account(), &caller.principal(), link.permission)?
+            {
                 links.push(link);
             }
         }

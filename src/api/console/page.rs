@@ -12,6 +12,7 @@ use super::frame::{self, Undo};
 use super::signed_in::{self, SignedIn};
 use crate::api::call::Call;
 use crate::api::openid::redirect;
+use crate::api::signed::role_and_group;
 use crate::api::{Answer, Api, reply};
 use crate::app::admit::reads::{LongRead, TooManyReads};
 use crate::app::openid::IssuerUrls;
@@ -31,6 +32,7 @@ use crate::replica::Consistency;
 /// | access | who decides |
 /// |---|---|
 /// | `permission::…` | the route, before the handler runs: errors of a form would reveal which names exist |
+/// | `or_manager(permission::…)` | the same, but a manager of the role or group in the path needs no permission |
 /// | `by_apply` | `domain::apply`, when it gets the command |
 /// | `by_handler` | the handler, because the permission depends on the request |
 /// | `signed_in` | nobody: the page is for every user, like `/me` |
@@ -46,14 +48,17 @@ macro_rules! page {
     ($method:ident $pattern:literal, by_apply => $($rest:tt)+) => { page!(@user $method $pattern, [] $($rest)+) };
     ($method:ident $pattern:literal, by_handler => $($rest:tt)+) => { page!(@user $method $pattern, [] $($rest)+) };
     ($method:ident $pattern:literal, signed_in => $($rest:tt)+) => { page!(@user $method $pattern, [] $($rest)+) };
-    ($method:ident $pattern:literal, $permission:path => $($rest:tt)+) => {
-        page!(@user $method $pattern, [$permission] $($rest)+)
+    ($method:ident $pattern:literal, or_manager($permission:path) => $($rest:tt)+) => {
+        page!(@user $method $pattern, [require_or_manage $permission] $($rest)+)
     };
-    (@user $method:ident $pattern:literal, [$($permission:path)?] $handler:path $(, $argument:tt)*) => {
+    ($method:ident $pattern:literal, $permission:path => $($rest:tt)+) => {
+        page!(@user $method $pattern, [require $permission] $($rest)+)
+    };
+    (@user $method:ident $pattern:literal, [$($check:ident $permission:path)?] $handler:path $(, $argument:tt)*) => {
         page!(@route $method $pattern, |api, call| Box::pin(async move {
             let signed: crate::api::console::signed_in::SignedIn = crate::api::routes::caller(&api, &call).await?;
             let context = crate::api::console::page::Page::new(&api, &call, &signed);
-            $(context.require($permission)?;)?
+            $(context.$check($permission)?;)?
             $handler(&context $(, crate::api::route!(@argument call, $argument))*).await
         }))
     };
@@ -140,6 +145,20 @@ impl Page<'_> {
         if self.holds(permission)? { Ok(()) } else { Err(Rejection::Forbidden(permission.to_owned()).into()) }
     }
 
+    /// Whether the user has the permission, or manages the role or group in the path by name, which replaces it.
+    pub(super) fn holds_or_manages(&self, permission: &str) -> Result<bool, Problem> {
+        let (role, group) = role_and_group(self.call);
+        Ok(self.holds(permission)? || self.caller.managed(self.view)?.replaces(permission, role, group))
+    }
+
+    pub(super) fn require_or_manage(&self, permission: &str) -> Result<(), Problem> {
+        if self.holds_or_manages(permission)? {
+            Ok(())
+        } else {
+            Err(Rejection::Forbidden(permission.to_owned()).into())
+        }
+    }
+
     /// Whether the user may run an action in these rows, by the rule that decides the command.
     pub(super) fn may(&self, view: &View, action: &Action) -> Result<bool, Rejection> {
         let by = authority::caller(view, self.account, &self.caller.actor(), self.app.now(view))?;
@@ -160,7 +179,7 @@ impl Page<'_> {
     pub(super) fn permit_at<R: Reading>(&self, rows: &View) -> Result<Permit<R>, Problem> {
         // The permission may have been revoked since the request began.
         let newest = if rows.revision() > self.view.revision() { rows } else { self.view };
-        Ok(self.caller.authorize(newest, rows)?)
+        Ok(self.caller.authorize_managed(role_and_group(self.call), newest, rows)?)
     }
 
     /// Requires step-up if the user's sign-ins need a second factor and none was verified recently.

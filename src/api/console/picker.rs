@@ -1,10 +1,14 @@
 //! Pickers: dialogs in which a role, a group or a member is chosen from a list, or typed by its name.
 
+use conclave_cluster::state::View;
+
 use super::members::{FieldInput, quoted};
 use super::page::Page;
+use crate::app::permit::ReadRoles;
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
-use crate::domain::{GroupId, role};
+use crate::domain::role::{self, Role};
+use crate::domain::{GroupId, Stored};
 use crate::http::problem::Problem;
 
 /// A form with one field. After an error, the page shows it in place, because only a script could open the dialog.
@@ -55,13 +59,30 @@ pub(super) fn roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
     if !page.holds(permission::READ_ROLES)? {
         return Ok(Vec::new());
     }
-    let found = role::list(page.view, page.account, None, MAX_PICKS)?;
-    let picks = found.into_iter().map(|row| Pick {
+    Ok(role::list(page.view, page.account, None, MAX_PICKS)?.into_iter().map(role_pick).collect())
+}
+
+/// Those of the first roles that the user may see and give to others.
+pub(super) fn assignable_roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
+    assignable_at(page, page.view)
+}
+
+/// The same in the rows of another revision.
+pub(super) fn assignable_at(page: &Page<'_>, view: &View) -> Result<Vec<Pick>, Problem> {
+    let Ok(listing) = page.caller.authorize_listing::<ReadRoles>(page.view, view) else {
+        return Ok(Vec::new());
+    };
+    let found = listing.roles(None, MAX_PICKS)?;
+    let assignable = page.caller.assignable(view, &found)?;
+    Ok(found.into_iter().filter(|row| assignable.contains(&row.value.name)).map(role_pick).collect())
+}
+
+fn role_pick(row: Stored<Role>) -> Pick {
+    Pick {
         value: row.value.name.to_string(),
         name: row.value.name.to_string(),
         about: row.value.description.map(String::from).unwrap_or_default(),
-    });
-    Ok(picks.collect())
+    }
 }
 
 /// The first groups, sorted by name; none if the user may not see them.

@@ -2,6 +2,7 @@
 
 pub(super) mod form;
 pub(super) mod held;
+mod manages;
 
 use askama::Template;
 use warp::http::StatusCode;
@@ -21,19 +22,20 @@ use crate::app::console::effect::{Difference, Effect, of_role};
 use crate::app::permit::ReadRoles;
 use crate::domain::authority::permission;
 use crate::domain::mail::invitation;
-use crate::domain::role::{self, Role};
+use crate::domain::role::Role;
 use crate::domain::{
-    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, level, membership, settings,
-    sign_in,
+    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, delegation, level, membership,
+    settings, sign_in,
 };
 use crate::http::problem::Problem;
+use manages::ManagesPanel;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        page!(GET "/console/{account}/roles", permission::READ_ROLES => list),
-        page!(GET "/console/{account}/roles/{role}", permission::READ_ROLES => role_page, role),
-        page!(POST "/console/{account}/roles/{role}/add", permission::ASSIGN_ROLES => add, role),
-        page!(POST "/console/{account}/roles/{role}/remove", permission::ASSIGN_ROLES => remove, role),
+        page!(GET "/console/{account}/roles", by_handler => list),
+        page!(GET "/console/{account}/roles/{role}", or_manager(permission::READ_ROLES) => role_page, role),
+        page!(POST "/console/{account}/roles/{role}/add", or_manager(permission::ASSIGN_ROLES) => add, role),
+        page!(POST "/console/{account}/roles/{role}/remove", or_manager(permission::ASSIGN_ROLES) => remove, role),
         page!(GET "/console/{account}/roles/{role}/delete", permission::WRITE_ROLES => ask_to_delete, role),
         page!(POST "/console/{account}/roles/{role}/delete", by_apply => delete, role),
         page!(GET "/console/{account}/new-role", permission::WRITE_ROLES => form::new_form),
@@ -50,6 +52,8 @@ struct Roles {
     frame: Frame,
     list: Listed<RoleRow>,
     may_write: bool,
+    /// Whether to warn that `strict_delegation` is off.
+    is_lenient: bool,
 }
 
 struct RoleRow {
@@ -66,6 +70,7 @@ struct RoleRow {
 struct RolePage {
     frame: Frame,
     role: Role,
+    manages: Option<ManagesPanel>,
     members: Members,
     may_write: bool,
     /// Whether a permission links to the list of users who have it.
@@ -207,15 +212,17 @@ async fn effect_of(
 }
 
 async fn list(page: &Page<'_>) -> Answer {
-    let permit = page.permit::<ReadRoles>()?;
+    let listing = page.caller.authorize_listing::<ReadRoles>(page.view, page.view)?;
     let query: ListQuery = page.call.query()?;
     let after = query.after.as_deref().and_then(|name| RoleName::parse(name).ok());
-    let rows = role::list(permit.rows(), permit.account(), after.as_ref(), MAX_ROWS)?;
+    let rows = listing.roles(after.as_ref(), MAX_ROWS)?;
     let goes_on = rows.len() == MAX_ROWS;
     let list = Listed::new(&page.call.path(), &query, rows, goes_on, |row| row.value.name.as_str());
     let template = Roles {
         frame: Frame::new(page, Section::Roles, "Roles")?,
-        list: list.show(|row| RoleRow::new(&permit, &row.value))?,
+        list: list.show(|row| RoleRow::new(listing.permit(), &row.value))?,
+        is_lenient: page.holds(permission::READ_SETTINGS)?
+            && !delegation::is_strict(page.view, page.account)?,
         may_write: page.holds(permission::WRITE_ROLES)?,
     };
     page.show(&template)
@@ -233,13 +240,14 @@ async fn show_role(page: &Page<'_>, name: &str, invalid: Option<FieldInput>) -> 
     let after = page.call.query::<Cursor>()?.principal();
     let found = membership::members_of(rows, account, &role.name, after.as_ref(), BATCH + 1)?;
     let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let input = page.holds(permission::ASSIGN_ROLES)?.then(|| invalid.unwrap_or_default());
+    let input = page.holds_or_manages(permission::ASSIGN_ROLES)?.then(|| invalid.unwrap_or_default());
     let members = Members::new(page, page_of(page, &role.name), found, input).await?;
     let template = RolePage {
         frame: Frame::new(page, Section::Roles, role.name.to_string())?,
         members,
         may_write: page.holds(permission::WRITE_ROLES)?,
         may_check: page.holds(permission::CHECK)?,
+        manages: ManagesPanel::new(page, &role.name)?,
         role,
     };
     page.render(status, &template)

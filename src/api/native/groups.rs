@@ -11,7 +11,7 @@ use super::{Answer, Api, Call, Operation, find_for_writing, location, route};
 use crate::api::call::bad_id;
 use crate::api::names::given;
 use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Reader, ReaderOf, WriteGroups, Writer, signed_command};
+use crate::api::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer, signed_command};
 use crate::app::permit::ReadGroups;
 use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup, nested};
 use crate::domain::{Action, GroupId, Label, Reply, Resource};
@@ -23,8 +23,9 @@ pub(super) fn operations() -> Vec<Operation> {
     let patch = json!({"name": "Development"});
     let members = json!({"members": ["users/me"]});
     vec![
-        route!(GET "/v1/accounts/{account}/groups", Reader<ReadGroups> => list)
+        route!(GET "/v1/accounts/{account}/groups", Lister<ReadGroups> => list)
             .read("listGroups", "Lists the groups")
+            .about("Without the permission, a manager of named groups gets those groups.")
             .query::<GroupQuery>()
             .lists::<GroupView>(),
         route!(POST "/v1/accounts/{account}/groups", Writer<WriteGroups> => create)
@@ -181,8 +182,8 @@ struct MemberQuery {
     cursor: Option<String>,
 }
 
-async fn list(_: &Api, call: &Call, by: &Reader<ReadGroups>) -> Answer {
-    let Reader { signed, permit } = by;
+async fn list(_: &Api, call: &Call, by: &Lister<ReadGroups>) -> Answer {
+    let Lister { signed, listing } = by;
     let GroupQuery { mut name, limit, cursor } = call.query()?;
     // No group has an empty name. A client that forgot the name must not get the first group of the list.
     if call.leaves_empty("name") {
@@ -191,8 +192,8 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadGroups>) -> Answer {
     let page = PageQuery { limit, cursor };
     let (limit, after) = (page.limit()?, page.after()?);
     let rows = match name {
-        Some(name) => group::find_named(permit.rows(), permit.account(), &name)?.into_iter().collect(),
-        None => group::list(permit.rows(), permit.account(), after, limit + 1)?,
+        Some(name) => listing.group_named(&name)?.into_iter().collect(),
+        None => listing.groups(after, limit + 1)?,
     };
     let page = Page::new(rows, limit, |row| row.value.id.to_string(), |row| GroupView::new(&row.value));
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))

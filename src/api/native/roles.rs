@@ -1,7 +1,10 @@
 //! Roles and their permissions.
 
+mod manages;
+
 use std::collections::BTreeSet;
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -12,13 +15,15 @@ use crate::api::call::bad_id;
 use crate::api::names::given;
 use crate::api::permissions::must_exist;
 use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{Reader, WriteRoles, Writer, signed_command};
+use crate::api::signed::{Lister, Reader, WriteRoles, Writer, atomically, signed_command};
 use crate::app::permit::ReadRoles;
+use crate::domain::delegation::{self, DelegationCommand, Template};
 use crate::domain::role::{self, Role, RoleChanges};
-use crate::domain::{Action, Label, Permission, Resource, RoleName};
+use crate::domain::{AccountId, Action, Label, Permission, Rejection, Resource, RoleName, level};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use manages::{ManagesField, TemplateName};
 
 pub(super) fn operations() -> Vec<Operation> {
     let new_role = json!({
@@ -28,13 +33,17 @@ pub(super) fn operations() -> Vec<Operation> {
     });
     let role_patch = json!({"add_permissions": ["orders:write"], "remove_permissions": ["carts:*"]});
     vec![
-        route!(GET "/v1/accounts/{account}/roles", Reader<ReadRoles> => list)
+        route!(GET "/v1/accounts/{account}/roles", Lister<ReadRoles> => list)
             .read("listRoles", "Lists the roles")
-            .query::<PageQuery>()
+            .about("Without the permission, a manager of named roles gets those roles.")
+            .query::<RolesQuery>()
             .lists::<RoleView>(),
         route!(POST "/v1/accounts/{account}/roles", Writer<WriteRoles> => create)
             .write("createRole", "Creates a role")
-            .about("You can only grant permissions that you have yourself.")
+            .about(
+                "You can only grant permissions that you have yourself. If you manage all roles, this applies only to \
+                 `*` and to permissions that start with `iam:` or `admin:`.",
+            )
             .takes::<NewRole>(new_role)
             .creates::<RoleView>()
             .refuses(&[409]),
@@ -68,6 +77,10 @@ struct RoleView {
     description: Option<String>,
     /// The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard.
     permissions: Vec<String>,
+    /// The roles and groups that its holders manage, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    manages: Option<ManagesField>,
     /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
@@ -77,14 +90,15 @@ struct RoleView {
 }
 
 impl RoleView {
-    fn new(role: &Role) -> Self {
-        Self {
+    fn new(rows: &View, account: AccountId, role: &Role) -> Result<Self, Rejection> {
+        Ok(Self {
             name: role.name.to_string(),
             description: role.description.as_ref().map(ToString::to_string),
             permissions: role.permissions.iter().map(ToString::to_string).collect(),
+            manages: delegation::of_role(rows, account, &role.name)?.as_ref().map(ManagesField::new),
             created_at: time(role.created_at),
             updated_at: time(role.updated_at),
-        }
+        })
     }
 }
 
@@ -98,15 +112,25 @@ pub(super) struct NewRole {
     /// The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard.
     #[serde(default, deserialize_with = "or_default")]
     permissions: Vec<String>,
+    /// The roles and groups that its holders manage. You must have `*`, or manage at least the same. Requires recent MFA.
+    manages: Option<ManagesField>,
+    /// A template to copy, instead of `permissions` and `manages`.
+    template: Option<TemplateName>,
 }
 
 impl NewRole {
-    pub(super) fn parse(&self) -> Result<role::NewRole, Problem> {
-        Ok(role::NewRole {
-            name: RoleName::parse(&self.name)?,
-            description: given(self.description.as_deref(), Label::parse)?,
-            permissions: granted(&self.permissions)?,
-        })
+    pub(super) fn parse(&self) -> Result<Vec<Action>, Problem> {
+        let name = RoleName::parse(&self.name)?;
+        let description = given(self.description.as_deref(), Label::parse)?;
+        if let Some(template) = self.template {
+            if !self.permissions.is_empty() || self.manages.is_some() {
+                let rule = "cannot be combined with `permissions` or `manages`";
+                return Err(Rejection::invalid("template", rule).into());
+            }
+            return Ok(Template::from(template).copy(name, description)?);
+        }
+        let new = role::NewRole { name, description, permissions: granted(&self.permissions)? };
+        Ok(delegation::create_role(new, self.manages.as_ref().map(ManagesField::parse).transpose()?))
     }
 }
 
@@ -124,15 +148,30 @@ pub(super) struct RolePatch {
     /// Permissions to remove.
     #[serde(default, deserialize_with = "or_default")]
     remove_permissions: Vec<String>,
+    /// Replaces the roles and groups that its holders manage; `null` removes them. You must have `*`, or manage at least
+    /// the same. Requires recent MFA.
+    #[serde(default)]
+    #[schema(value_type = Option<ManagesField>)]
+    manages: Patch<ManagesField>,
 }
 
 impl RolePatch {
-    pub(super) fn parse(&self) -> Result<RoleChanges, Problem> {
-        Ok(RoleChanges {
+    /// `role` is the name as the request has it.
+    pub(super) fn parse(&self, api: &Api, role: &str) -> Result<Vec<Action>, Problem> {
+        let changes = RoleChanges {
             description: self.description.as_deref().or("").map(Label::parse).transpose()?,
             add: granted(&self.add_permissions)?,
             remove: permissions(&self.remove_permissions)?,
-        })
+        };
+        let role = role_name(role)?;
+        let update = Action::UpdateRole { role: role.clone(), changes };
+        let manages = match &self.manages {
+            Patch::Set(manages) => Some(manages.parse()?),
+            // During a rolling upgrade, no role manages anything yet.
+            Patch::Remove if api.app.level()? >= level::DELEGATION => None,
+            Patch::Remove | Patch::Keep => return Ok(vec![update]),
+        };
+        Ok(vec![update, Action::Delegation(DelegationCommand::SetManages { role, manages })])
     }
 }
 
@@ -152,44 +191,66 @@ pub(super) fn role_name(text: &str) -> Result<RoleName, Problem> {
     RoleName::parse(text).map_err(|_| bad_id())
 }
 
-async fn list(_: &Api, call: &Call, by: &Reader<ReadRoles>) -> Answer {
-    let Reader { signed, permit } = by;
-    let page: PageQuery = call.query()?;
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct RolesQuery {
+    /// With `true`, only the roles that you can give to others. A short page can then have `next`.
+    assignable: Option<bool>,
+    /// The page size: 1 to 200, by default 50.
+    #[param(value_type = Option<usize>)]
+    limit: Option<String>,
+    /// `next` from the previous page.
+    cursor: Option<String>,
+}
+
+async fn list(_: &Api, call: &Call, by: &Lister<ReadRoles>) -> Answer {
+    let Lister { signed, listing } = by;
+    let RolesQuery { assignable, limit, cursor } = call.query()?;
+    let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
     let after = page.after::<String>()?.map(|name| role_name(&name)).transpose()?;
-    let rows = role::list(permit.rows(), permit.account(), after.as_ref(), limit + 1)?;
-    let page = Page::new(rows, limit, |row| row.value.name.to_string(), |row| RoleView::new(&row.value));
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    let rows = listing.roles(after.as_ref(), limit + 1)?;
+    let Page { mut items, next } = Page::new(rows, limit, |row| row.value.name.to_string(), |row| row);
+    if assignable == Some(true) {
+        let assignable = signed.caller.assignable(&signed.now, &items)?;
+        items.retain(|row| assignable.contains(&row.value.name));
+    }
+    let permit = listing.permit();
+    let items = items.iter().map(|row| RoleView::new(permit.rows(), permit.account(), &row.value));
+    let items: Vec<RoleView> = items.collect::<Result<_, _>>()?;
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next }))
 }
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteRoles>) -> Answer {
     let Writer { caller, request, .. } = by;
-    let new = call.json::<NewRole>()?.parse()?;
-    let name = new.name.clone();
-    let command = signed_command(call, caller, request, None, Action::CreateRole(new))?;
+    let new: NewRole = call.json()?;
+    let command = signed_command(call, caller, request, None, atomically(new.parse()?))?;
+    let name = role_name(&new.name)?;
     let done = api.app.execute(&command, request).await?;
     let stored = role::find(&done.view, caller.account(), &name)?.ok_or_else(bad_id)?;
     let location = location(caller.account(), "roles", &name);
-    Ok(reply::created(done.revision, stored.revision, &location, &RoleView::new(&stored.value)))
+    let body = RoleView::new(&done.view, caller.account(), &stored.value)?;
+    Ok(reply::created(done.revision, stored.revision, &location, &body))
 }
 
 async fn show(_: &Api, _: &Call, by: &Reader<ReadRoles>, text: &str) -> Answer {
     let Reader { signed, permit } = by;
     let stored = role::find(permit.rows(), permit.account(), &role_name(text)?)?.ok_or_else(bad_id)?;
-    let body = RoleView::new(&stored.value);
+    let body = RoleView::new(permit.rows(), permit.account(), &stored.value)?;
     Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteRoles>, text: &str) -> Answer {
     let Writer { caller, request, .. } = by;
-    let changes = call.json::<RolePatch>()?.parse()?;
+    let actions = call.json::<RolePatch>()?.parse(api, text)?;
     let role = role_name(text)?;
     let about = Some(Resource::Role(role.clone()));
-    let command =
-        signed_command(call, caller, request, about, Action::UpdateRole { role: role.clone(), changes })?;
+    let command = signed_command(call, caller, request, about, atomically(actions))?;
     let done = api.app.execute(&command, request).await?;
     let stored = role::find(&done.view, caller.account(), &role)?.ok_or_else(bad_id)?;
-    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &RoleView::new(&stored.value)))
+    let body = RoleView::new(&done.view, caller.account(), &stored.value)?;
+    Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
 }
 
 #[derive(Deserialize, IntoParams)]

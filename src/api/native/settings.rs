@@ -9,8 +9,9 @@ use super::passwords::PasswordsRule;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::names::domain;
 use crate::api::reply;
-use crate::api::signed::{Reader, WriteSettings, Writer, signed_command};
+use crate::api::signed::{Reader, WriteSettings, Writer, atomically, signed_command};
 use crate::app::permit::ReadSettings;
+use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
 use crate::domain::self_service::{self, SelfService};
 use crate::domain::settings::{self, Registration, Retention, Settings, SettingsChanges};
@@ -79,6 +80,9 @@ struct SettingsView {
     /// Whether users change their own email address. If not, they can still confirm the current one. Disable it if
     /// applications identify users by `email` and ignore `email_verified`.
     users_change_email: bool,
+    /// Whether assigning any role or group, or taking over or disabling a user who has it, requires having it, managing
+    /// it, or `*`. If not, the permissions of the role are enough.
+    strict_delegation: bool,
     /// The retention of the audit log.
     retention: RetentionRule,
 }
@@ -141,6 +145,11 @@ struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     users_change_email: Patch<bool>,
+    /// Whether assigning any role or group, or taking over or disabling a user who has it, requires having it, managing
+    /// it, or `*`. Disabling this setting requires `*`.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    strict_delegation: Patch<bool>,
     /// Must be `true` to require MFA for everyone, because the older APIs do not support it.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -210,7 +219,7 @@ struct RetentionRule {
 }
 
 impl SettingsView {
-    fn new(settings: &Settings, policy: SignInPolicy, own: SelfService) -> Self {
+    fn new(settings: &Settings, policy: SignInPolicy, own: SelfService, strict_delegation: bool) -> Self {
         let registration = match &settings.registration {
             Registration::Closed => RegistrationRule { open: false, roles: Vec::new() },
             Registration::Open { roles } => {
@@ -234,6 +243,7 @@ impl SettingsView {
             users_delete_themselves: policy.users_leave,
             users_change_names: own.changes_names,
             users_change_email: own.changes_email,
+            strict_delegation,
             retention: RetentionRule {
                 acts_for_s: settings.retention.acts.seconds(),
                 checks: settings.retention.checks,
@@ -351,25 +361,31 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
     let Writer { caller, request, .. } = by;
-    let (settings, mut sign_in) = call.json::<SettingsPatch>()?.parse()?;
+    let patch: SettingsPatch = call.json()?;
+    let mut is_strict = patch.strict_delegation.or(false);
+    let (settings, mut sign_in) = patch.parse()?;
     // During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
     if api.app.level()? < level::ADDRESSES {
         let defaults = [SignInSetting::UsersChangeNames(true), SignInSetting::UsersChangeEmail(true)];
         sign_in.retain(|setting| !defaults.contains(setting));
+    }
+    if api.app.level()? < level::DELEGATION {
+        is_strict = is_strict.filter(|is_on| *is_on);
     }
     for setting in &sign_in {
         if let SignInSetting::Demand { roles, .. } = setting {
             check_demand(&api.app.rows_for(request).await?, caller.account(), roles)?;
         }
     }
-    let is_other = settings != SettingsChanges::default();
-    let action = match (is_other, sign_in.is_empty()) {
-        (_, true) => Action::ChangeSettings(settings),
-        (false, false) => Action::ChangeSignIn(sign_in),
-        (true, false) => {
-            Action::Transaction(vec![Action::ChangeSettings(settings), Action::ChangeSignIn(sign_in)])
-        }
-    };
+    let mut actions = Vec::new();
+    if !sign_in.is_empty() {
+        actions.push(Action::ChangeSignIn(sign_in));
+    }
+    actions.extend(is_strict.map(|is_on| Action::Delegation(DelegationCommand::SetStrict(is_on))));
+    if actions.is_empty() || settings != SettingsChanges::default() {
+        actions.insert(0, Action::ChangeSettings(settings));
+    }
+    let action = atomically(actions);
     let command = signed_command(call, caller, request, Some(Resource::Settings), action)?;
     let done = api.app.execute(&command, request).await?;
     shown(&done.view, caller.account(), done.revision)
@@ -393,8 +409,8 @@ fn check_demand(rows: &View, account: AccountId, roles: &[RoleName]) -> Result<(
 }
 
 fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
-    let own = self_service::of(rows, account)?;
-    let view = SettingsView::new(&settings::of(rows, account)?, sign_in::of(rows, account)?, own);
+    let (own, is_strict) = (self_service::of(rows, account)?, delegation::is_strict(rows, account)?);
+    let view = SettingsView::new(&settings::of(rows, account)?, sign_in::of(rows, account)?, own, is_strict);
     let tag = Resource::Settings.revision(rows, account)?;
     Ok(reply::tagged(revision, tag, StatusCode::OK, &view))
 }

@@ -217,7 +217,13 @@ type AnyOf = &'static [&'static str];
 /// other principals. No action gives its caller a permission that a later action needs.
 fn must_be_allowed(rows: &View, caller: &Caller, body: &Transaction) -> Result<(), Problem> {
     let actions = body.actions.iter().map(|step| step.needs(rows, caller));
-    let preconditions = body.preconditions.iter().map(|one| reveals_to(rows, caller, &one.resource));
+    // For a manager, `apply` decides whether it manages the role or group of each action.
+    let managed = caller.managed(rows)?;
+    let actions = actions.filter(|any_of| !any_of.iter().any(|one| managed.replaces_for_some(one)));
+    let is_managed = |role: &str| managed.replaces(permission::READ_ROLES, role, "");
+    let preconditions =
+        body.preconditions.iter().filter(|one| !one.resource.strip_prefix("roles/").is_some_and(is_managed));
+    let preconditions = preconditions.map(|one| reveals_to(rows, caller, &one.resource));
     let mut needed: Vec<AnyOf> = actions.chain(preconditions).collect();
     // Most transactions repeat the same action.
     needed.dedup();
@@ -319,10 +325,8 @@ impl Step {
                 Action::SetUserStatus { user: user(&text)?, status: UserStatus::Active }
             }
             Self::DeleteUser { user: text } => Action::DeleteUser { user: user(&text)? },
-            Self::CreateRole(new) => Action::CreateRole(new.parse()?),
-            Self::UpdateRole { role, changes } => {
-                Action::UpdateRole { role: role_name(&role)?, changes: changes.parse()? }
-            }
+            Self::CreateRole(new) => return new.parse(),
+            Self::UpdateRole { role, changes } => return changes.parse(api, &role),
             Self::DeleteRole { role } => Action::DeleteRole { role: role_name(&role)? },
             Self::AssignRole { principal, role } => {
                 Action::AssignRole { principal: named(rows, caller, &principal)?, role: role_name(&role)? }

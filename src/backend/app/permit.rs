@@ -3,13 +3,17 @@
 //!
 //! Writes need no permit: their command names the caller, and `domain::apply` decides in log order.
 
+use std::collections::BTreeSet;
 use std::marker::PhantomData;
 
 use conclave_cluster::state::View;
 
 use super::{Caller, Failure};
-use crate::domain::authority::permission;
-use crate::domain::{AccountId, Principal, Rejection};
+use crate::domain::authority::{self, permission};
+use crate::domain::delegation::Managed;
+use crate::domain::group::{self, Group};
+use crate::domain::role::{self, Role};
+use crate::domain::{AccountId, GroupId, Principal, Rejection, RoleName, Stored};
 
 /// A kind of reading that needs a permission.
 pub trait Reading {
@@ -66,7 +70,85 @@ impl<R: Reading> Permit<R> {
     }
 }
 
+/// The roles or groups that a caller may list: all of them, or those that it manages by name.
+#[derive(Clone, Debug)]
+pub struct Listing<R> {
+    permit: Permit<R>,
+    only: Option<Managed>,
+}
+
+impl<R: Reading> Listing<R> {
+    /// The permit to read more about what is listed.
+    pub const fn permit(&self) -> &Permit<R> {
+        &self.permit
+    }
+}
+
+impl Listing<ReadRoles> {
+    /// At most `limit` roles that follow `after`, ordered by name.
+    pub fn roles(&self, after: Option<&RoleName>, limit: usize) -> Result<Vec<Stored<Role>>, Rejection> {
+        let (rows, account) = (self.permit.rows(), self.permit.account());
+        let Some(only) = &self.only else { return role::list(rows, account, after, limit) };
+        let names = only.roles.iter().filter(|name| after.is_none_or(|after| *name > after));
+        names.filter_map(|name| role::find(rows, account, name).transpose()).take(limit).collect()
+    }
+}
+
+impl Listing<ReadGroups> {
+    /// At most `limit` groups that follow `after`, ordered by ID.
+    pub fn groups(&self, after: Option<GroupId>, limit: usize) -> Result<Vec<Stored<Group>>, Rejection> {
+        let (rows, account) = (self.permit.rows(), self.permit.account());
+        let Some(only) = &self.only else { return group::list(rows, account, after, limit) };
+        let ids = only.groups.iter().filter(|id| after.is_none_or(|after| **id > after));
+        ids.filter_map(|id| group::find(rows, account, *id).transpose()).take(limit).collect()
+    }
+
+    /// The group with this name, ignoring case.
+    pub fn group_named(&self, name: &str) -> Result<Option<Stored<Group>>, Rejection> {
+        let found = group::find_named(self.permit.rows(), self.permit.account(), name)?;
+        Ok(found.filter(|row| self.only.as_ref().is_none_or(|only| only.groups.contains(&row.value.id))))
+    }
+}
+
 impl Caller {
+    /// Like [`Caller::authorize`], but also permits a manager of the role with this name, or of the group with this ID.
+    ///
+    /// # Errors
+    /// [`Rejection::Forbidden`] naming the permission.
+    pub fn authorize_managed<R: Reading>(
+        &self,
+        (role, group): (&str, &str),
+        now: &View,
+        rows: &View,
+    ) -> Result<Permit<R>, Failure> {
+        let is_named = !role.is_empty() || !group.is_empty();
+        if is_named && self.managed(now)?.replaces(R::PERMISSION, role, group) {
+            return Ok(Permit { account: self.account(), rows: rows.clone(), reading: PhantomData });
+        }
+        self.authorize(now, rows)
+    }
+
+    /// Permits the caller to list roles or groups.
+    ///
+    /// # Errors
+    /// [`Rejection::Forbidden`] naming the permission, if the caller lacks it and manages none of them by name.
+    pub fn authorize_listing<R: Reading>(&self, now: &View, rows: &View) -> Result<Listing<R>, Failure> {
+        let only = if self.holds(now, R::PERMISSION)? { None } else { Some(self.managed(now)?) };
+        if only.as_ref().is_some_and(|only| !only.replaces_for_some(R::PERMISSION)) {
+            return Err(Rejection::Forbidden(R::PERMISSION.to_owned()).into());
+        }
+        Ok(Listing {
+            permit: Permit { account: self.account(), rows: rows.clone(), reading: PhantomData },
+            only,
+        })
+    }
+
+    /// Those of `roles` that the caller may give to others.
+    pub fn assignable(&self, now: &View, roles: &[Stored<Role>]) -> Result<BTreeSet<RoleName>, Rejection> {
+        let names = roles.iter().map(|row| &row.value.name);
+        authority::givable(now, self.account(), (&self.principal(), self.session()), names)
+    }
+
     /// Permits the caller to read `rows` if it has the permission in `now`: a read of old rows is judged by the current
     /// permissions.
     ///

@@ -10,6 +10,7 @@ mod audit;
 mod bindings;
 mod checks;
 mod cluster;
+mod delegation;
 mod events;
 mod factors;
 mod groups;
@@ -47,6 +48,7 @@ pub use cluster::{
     Admin, ClusterStatus, KeyStatus, ListedAccount, MemberStatus, NewAdmin, NodeRole, Operator,
     OperatorRights, Operators, ReloadedKeys, ReopenedAccount, SealingKey, SealingRole,
 };
+pub use delegation::{DelegationSettings, Manages, RoleDelegation, RoleTemplate};
 pub use events::{Event, EventQuery, Events};
 pub use factors::{
     Factor, FactorKind, Factors, NewAuthenticatorApp, OfferedFactor, PasskeyOptions, RecoveryCodes,

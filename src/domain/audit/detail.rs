@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
+use crate::delegation::{self, DelegationCommand, Manages};
 use crate::openid::OpenIdCommand;
 use crate::openid::settings::{self as openid, OpenIdSettings};
 use crate::policy::{CharacterClasses, PasswordPolicy};
@@ -55,6 +56,10 @@ pub(crate) fn facts(context: &Context<'_>, action: &Action) -> Result<Facts, Rej
         Some(
             facts.with("users_change_names", own.changes_names).with("users_change_email", own.changes_email),
         )
+    } else if let Action::Delegation(DelegationCommand::SetStrict(_)) = action {
+        Some(Facts::default().with("strict_delegation", delegation::is_strict(context.rows, account)?))
+    } else if let Action::Delegation(DelegationCommand::SetManages { role, .. }) = action {
+        delegation::of_role(context.rows, account, role)?.as_ref().map(Facts::of_manages)
     } else if let Action::OpenId(OpenIdCommand::ChangeSettings(_)) = action {
         Some(Facts::of_openid(&openid::of(context.rows, account)?))
     } else {
@@ -109,6 +114,13 @@ impl Facts {
             facts = facts.with("description", description);
         }
         permissions.iter().fold(facts, |facts, permission| facts.with(&format!("+{permission}"), ""))
+    }
+
+    fn of_manages(manages: &Manages) -> Self {
+        let Manages::Named { roles, groups } = manages else { return Self::default().with("manages", "all") };
+        let roles = roles.iter().map(|role| format!("+role/{role}"));
+        let named = roles.chain(groups.iter().map(|group| format!("+group/{group}")));
+        named.fold(Self::default(), |facts, name| facts.with(&name, ""))
     }
 
     /// The roles of a principal.

@@ -14,7 +14,37 @@ use super::{Me, permission};
 use crate::binding::{self, Filter, Grantee};
 use crate::delegation::{self, Manages};
 use crate::group::{self, nested};
-use crate::{GroupId, Noun, Permission, Principal, Rejection, RoleName, effective, membership, role};
+use crate::openid::api_access;
+use crate::{
+    AccountId, GroupId, Noun, Permission, Principal, Read, Rejection, RoleName, SessionId, effective,
+    membership, role,
+};
+
+/// Those of `roles` that the principal may give in this session. The action that gives one may require an `iam:` permission too.
+pub fn givable<'r>(
+    rows: &dyn Read,
+    account: AccountId,
+    (principal, session): (&Principal, SessionId),
+    roles: impl Iterator<Item = &'r RoleName>,
+) -> Result<BTreeSet<RoleName>, Rejection> {
+    let me = Me { limit: api_access::limit_of(rows, account, session)?, ..Me::of(rows, account, principal)? };
+    let mut givable = BTreeSet::new();
+    for role in roles {
+        if is_allowed(me.give(role))? {
+            givable.insert(role.clone());
+        }
+    }
+    Ok(givable)
+}
+
+/// Tells a denial from rows that cannot be read.
+fn is_allowed(decision: Result<(), Rejection>) -> Result<bool, Rejection> {
+    match decision {
+        Ok(()) => Ok(true),
+        Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
+        Err(other) => Err(other),
+    }
+}
 
 impl Me<'_> {
     /// Adding a member to a role, or binding it.
@@ -132,7 +162,7 @@ impl Me<'_> {
 
     /// Removing a principal or a group from a group.
     pub(crate) fn remove_from_group(&self, group: GroupId) -> Result<(), Rejection> {
-        if self.managed()?.groups.contains(&group) && self.give_group(group).is_ok() {
+        if self.managed()?.groups.contains(&group) && is_allowed(self.give_group(group))? {
             return Ok(());
         }
         self.write_group(group)?;

@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::*;
 use crate::account::{DefaultAccount, Owner};
 use crate::audit::{self, Trail};
+use crate::delegation::{self, Manages};
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::operator::{self, Rights};
 use crate::restore::{NewPart, Renewal, RestoredRow, WholeRestore, renew};
@@ -108,7 +109,11 @@ fn one_command_sets_everything_up_and_a_second_changes_nothing() {
         |number| user::find(&rows, DEFAULT, person(number).id).unwrap().unwrap().value.is_active();
     assert_eq!((is_active(1), is_active(2)), (true, false));
     let roles = role::list(&rows, DEFAULT, None, 10).unwrap();
-    assert_eq!(roles.iter().map(|row| row.value.name.as_str()).collect::<Vec<_>>(), ["admin"]);
+    let names: Vec<_> = roles.iter().map(|row| row.value.name.as_str()).collect();
+    assert_eq!(names, ["admin", "administrator", "auditor", "help-desk"]);
+    let manages = roles.iter().map(|row| delegation::of_role(&rows, DEFAULT, &row.value.name).unwrap());
+    assert_eq!(manages.collect::<Vec<_>>(), [None, Some(Manages::All), None, Some(Manages::All)]);
+    assert_eq!(delegation::is_strict(&rows, DEFAULT), Ok(true));
     let base = openid::base(&rows).unwrap().unwrap();
     assert_eq!((base.address.as_str(), base.root), (URL, Some(DEFAULT)));
     assert_eq!(openid::settings::brand(&rows, DEFAULT).unwrap().unwrap().0.name.as_str(), "Fernway");
@@ -224,7 +229,8 @@ fn no_restore_reopens_a_closed_cluster_or_takes_its_slugs() {
     ] {
         run(&mut rows, DEFAULT, action).unwrap();
     }
-    assert_eq!(role::list(&rows, DEFAULT, None, 10).unwrap().len(), 4, "the backup is from before the setup");
+    let trader = role::find(&rows, DEFAULT, &RoleName::parse("trader").unwrap()).unwrap();
+    assert!(trader.is_some(), "the backup is from before the setup");
     for rows in [rows, renewed] {
         assert_eq!(sign_up::of(&rows), Ok(SignUp::CLOSED));
         assert_eq!(settings::of(&rows, DEFAULT).unwrap().registration, Registration::Closed);

@@ -19,6 +19,7 @@ fn defaults() -> Value {
         "users_delete_themselves": false,
         "users_change_names": true,
         "users_change_email": true,
+        "strict_delegation": false,
         "retention": {"acts_for_s": 400 * 86_400, "checks": 10_000},
     })
 }

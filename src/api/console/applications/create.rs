@@ -12,7 +12,7 @@ use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::controls::{Controls, Field, Rejected, Values, field_error, words};
 use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{find_role, quoted, some_roles};
+use crate::api::console::members::{assignable_roles, find_role, quoted};
 use crate::api::console::page::Page;
 use crate::api::native::client_settings;
 use crate::api::recipes::{Category, Recipe};
@@ -57,7 +57,7 @@ pub(super) async fn form(page: &Page<'_>) -> Answer {
 }
 
 fn show(page: &Page<'_>, kind: Kind, rejected: Option<&Rejected>) -> Answer {
-    let roles = some_roles(page, page.view)?;
+    let roles = assignable_roles(page, page.view)?;
     let example = match kind {
         Kind::Web => json!({"redirect_uris": ["https://orders.example.com/callback"]}),
         Kind::Browser => json!({"type": "public", "redirect_uris": ["https://orders.example.com/callback"]}),

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use askama::Template;
+use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::{RolePreview, effect_of, existing, page_of};
+use super::{RolePreview, effect_of, existing, manages, page_of};
 use crate::api::Answer;
 use crate::api::console::forms::{Change, Errors, undo_of};
 use crate::api::console::frame::{Frame, Section};
@@ -14,11 +15,13 @@ use crate::api::console::page::{Page, Saved};
 use crate::api::console::time::Moment;
 use crate::api::console::undo::offered;
 use crate::api::permissions::{misspelt, nearest};
+use crate::api::signed::atomically;
 use crate::app::permit::ReadRoles;
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
+use crate::domain::delegation::{self, DelegationCommand, Manages};
 use crate::domain::role::{self, NewRole, Role, RoleChanges};
-use crate::domain::{Action, Label, Permission, Rejection, Resource, RoleName, Stored};
+use crate::domain::{AccountId, Action, Label, Permission, Rejection, Resource, RoleName, Stored};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
@@ -38,6 +41,14 @@ struct RoleForm {
     doubts: Vec<(Permission, String)>,
     /// The known permissions, to copy from.
     known: Vec<String>,
+    templates: [delegation::Template; 3],
+}
+
+/// The query of the form for a new role.
+#[derive(Deserialize)]
+struct Start {
+    /// The template that fills in the form.
+    template: Option<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -46,6 +57,9 @@ struct RoleInput {
     name: String,
     description: String,
     permissions: String,
+    manages: String,
+    manages_roles: String,
+    manages_groups: String,
     /// The revision of the edited role.
     revision: u64,
     /// The permissions whose effect the form has already shown.
@@ -59,12 +73,14 @@ struct Theirs {
     description: String,
     /// Each permission, and whether the form contains it too.
     permissions: Vec<(Permission, bool)>,
+    manages_other: bool,
 }
 
 /// The values of the fields.
 struct RoleContent {
     description: Label,
     permissions: BTreeSet<Permission>,
+    manages: Option<Manages>,
 }
 
 /// The maximum number of known permissions in the form.
@@ -99,26 +115,47 @@ impl RoleForm {
             preview: None,
             doubts: Vec::new(),
             known: known(&permit)?.into_iter().take(MAX_KNOWN).collect(),
+            templates: delegation::Template::ALL,
         })
     }
 
     /// The new values of the role, if all fields are valid. Permissions that the role already has are always valid.
-    fn validate(&mut self, had: &BTreeSet<Permission>) -> Option<RoleContent> {
+    fn validate(
+        &mut self,
+        page: &Page<'_>,
+        had: &BTreeSet<Permission>,
+    ) -> Result<Option<RoleContent>, Problem> {
         let rule = "Use at most 200 characters, on one line.";
         let description = Label::parse(self.input.description.trim()).map_err(|_| rule);
         let description = self.errors.check("description", description);
         let permissions = self.errors.check("permissions", permissions(&self.input.permissions, had));
-        Some(RoleContent { description: description?, permissions: permissions? })
+        let Some((description, permissions)) = description.zip(permissions) else { return Ok(None) };
+        let RoleInput { manages: kind, manages_roles, manages_groups, .. } = &self.input;
+        match manages::parse(page, [kind, manages_roles, manages_groups].map(String::as_str))? {
+            Ok(manages) => Ok(Some(RoleContent { description, permissions, manages })),
+            Err(errors) => {
+                self.errors = errors;
+                Ok(None)
+            }
+        }
     }
 
     /// Shows the form next to the version of another user. Saving the form now replaces that version.
-    fn show_conflict(mut self, page: &Page<'_>, stored: &Stored<Role>, content: &RoleContent) -> Answer {
+    fn show_conflict(
+        mut self,
+        page: &Page<'_>,
+        permit: &Permit<ReadRoles>,
+        name: &str,
+        content: &RoleContent,
+    ) -> Answer {
+        let stored = existing(permit, name)?;
         let role = &stored.value;
         let mine = &content.permissions;
         self.theirs = Some(Theirs {
             at: Moment::new(role.updated_at, page.now()),
             description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
             permissions: role.permissions.iter().map(|one| (one.clone(), mine.contains(one))).collect(),
+            manages_other: delegation::of_role(permit.rows(), page.account, &role.name)? != content.manages,
         });
         self.input.revision = stored.revision;
         self.input.confirmed = String::new();
@@ -127,32 +164,71 @@ impl RoleForm {
 }
 
 impl RoleInput {
-    fn of(stored: &Stored<Role>) -> Self {
+    fn of_template(page: &Page<'_>, template: delegation::Template) -> Result<Self, Problem> {
+        let [manages, ..] = manages::texts(page, template.manages().as_ref())?;
+        Ok(Self {
+            name: template.name().to_owned(),
+            description: template.description().to_owned(),
+            permissions: template.permissions().join("\n"),
+            manages,
+            ..Self::default()
+        })
+    }
+
+    fn of(page: &Page<'_>, stored: &Stored<Role>) -> Result<Self, Problem> {
         let role = &stored.value;
-        Self {
+        let managed = delegation::of_role(page.view, page.account, &role.name)?;
+        let [manages, manages_roles, manages_groups] = manages::texts(page, managed.as_ref())?;
+        Ok(Self {
             name: role.name.to_string(),
             description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
             permissions: joined(&role.permissions, "\n"),
+            manages,
+            manages_roles,
+            manages_groups,
             revision: stored.revision,
             confirmed: String::new(),
-        }
+        })
     }
 }
 
 impl RoleContent {
-    fn of(role: &Role) -> Result<Self, Rejection> {
+    fn of(rows: &View, account: AccountId, role: &Role) -> Result<Self, Rejection> {
         let description = role.description.clone().map_or_else(|| Label::parse(""), Ok)?;
-        Ok(Self { description, permissions: role.permissions.clone() })
+        let manages = delegation::of_role(rows, account, &role.name)?;
+        Ok(Self { description, permissions: role.permissions.clone(), manages })
     }
 
-    /// The changes that give `role` these values.
-    fn changes(&self, role: &Role) -> RoleChanges {
-        let description = role.description.as_ref().map_or("", Label::as_str);
+    /// The changes that give a role this description and these permissions.
+    fn changes(&self, before: &Self) -> RoleChanges {
         RoleChanges {
-            description: Some(self.description.clone()).filter(|content| content.as_str() != description),
-            add: self.permissions.difference(&role.permissions).cloned().collect(),
-            remove: role.permissions.difference(&self.permissions).cloned().collect(),
+            description: Some(self.description.clone())
+                .filter(|text| text.as_str() != before.description.as_str()),
+            add: self.permissions.difference(&before.permissions).cloned().collect(),
+            remove: before.permissions.difference(&self.permissions).cloned().collect(),
         }
+    }
+
+    /// The action that gives a role all these values.
+    fn action(&self, role: &RoleName, before: &Self) -> Action {
+        let mut actions = vec![Action::UpdateRole { role: role.clone(), changes: self.changes(before) }];
+        if self.manages != before.manages {
+            actions.push(self.set_manages(role));
+        }
+        atomically(actions)
+    }
+
+    fn set_manages(&self, role: &RoleName) -> Action {
+        Action::Delegation(DelegationCommand::SetManages {
+            role: role.clone(),
+            manages: self.manages.clone(),
+        })
+    }
+
+    /// The error of the field `manages`, if the user may not give it this value.
+    fn manages_error(&self, page: &Page<'_>, role: &RoleName) -> Result<Option<Errors>, Problem> {
+        let is_allowed = self.manages.is_none() || page.may(&page.rows()?, &self.set_manages(role))?;
+        Ok((!is_allowed).then(|| Errors::one("manages", "You can only delegate what you manage yourself.")))
     }
 }
 
@@ -220,7 +296,10 @@ fn errors_of(failure: &Failure, given: &BTreeSet<Permission>) -> Option<Errors> 
 }
 
 pub(super) async fn new_form(page: &Page<'_>) -> Answer {
-    let form = RoleForm::new(page, None, RoleInput::default())?;
+    let Start { template } = page.call.query()?;
+    let template = template.as_deref().and_then(delegation::Template::named);
+    let input = template.map(|template| RoleInput::of_template(page, template)).transpose()?;
+    let form = RoleForm::new(page, None, input.unwrap_or_default())?;
     page.show(&form)
 }
 
@@ -230,7 +309,10 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     let mut form = RoleForm::new(page, None, page.form()?)?;
     let rule = "A name has 1 to 64 ASCII letters, digits or _ - . :";
     let name = form.errors.check("name", RoleName::parse(form.input.name.trim()).map_err(|_| rule));
-    let Some((content, name)) = form.validate(&none).zip(name) else { return page.invalid(&form) };
+    let Some((content, name)) = form.validate(page, &none)?.zip(name) else { return page.invalid(&form) };
+    if let Some(errors) = content.manages_error(page, &name)? {
+        return page.invalid(&RoleForm { errors, ..form });
+    }
     let all = joined(&content.permissions, " ");
     if form.input.confirmed != all {
         let permit = page.current_permit::<ReadRoles>()?;
@@ -240,10 +322,10 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
             return page.show(&form);
         }
     }
-    let RoleContent { description, permissions } = content;
+    let RoleContent { description, permissions, manages } = content;
     let new =
         NewRole { name: name.clone(), description: Some(description), permissions: permissions.clone() };
-    let made = match page.submit(&request, Action::CreateRole(new)).await {
+    let made = match page.submit(&request, atomically(delegation::create_role(new, manages))).await {
         Ok(made) => made,
         Err(failure) => {
             return match errors_of(&failure, &permissions) {
@@ -259,32 +341,34 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
 
 pub(super) async fn edit_form(page: &Page<'_>, name: &str) -> Answer {
     let stored = existing(&page.permit()?, name)?;
-    let form = RoleForm::new(page, Some(&stored.value.name), RoleInput::of(&stored))?;
+    let form = RoleForm::new(page, Some(&stored.value.name), RoleInput::of(page, &stored)?)?;
     page.show(&form)
 }
 
 pub(super) async fn update(page: &Page<'_>, name: &str) -> Answer {
-    let permit = page.permit()?;
+    let permit = page.permit::<ReadRoles>()?;
     let stored = existing(&permit, name)?;
     let role = stored.value.name.clone();
     let mut form = RoleForm::new(page, Some(&role), page.form()?)?;
-    let Some(content) = form.validate(&stored.value.permissions) else { return page.invalid(&form) };
+    let Some(content) = form.validate(page, &stored.value.permissions)? else { return page.invalid(&form) };
     // Before the preview, which would compare the input with a version that the user has not seen.
     if form.input.revision != stored.revision {
-        return form.show_conflict(page, &stored, &content);
+        return form.show_conflict(page, &permit, name, &content);
     }
-    let changes = content.changes(&stored.value);
-    if changes == RoleChanges::default() {
+    if let Some(errors) = content.manages_error(page, &role)? {
+        return page.invalid(&RoleForm { errors, ..form });
+    }
+    let before = RoleContent::of(permit.rows(), page.account, &stored.value)?;
+    let changes = content.changes(&before);
+    if changes == RoleChanges::default() && content.manages == before.manages {
         return page.done(&page_of(page, &role), "Nothing was changed.", None);
     }
-    let (add, remove) = (changes.remove.clone(), changes.add.clone());
-    let opposite = RoleChanges { description: None, add, remove };
     let all = joined(&content.permissions, " ");
     let is_confirmed = form.input.confirmed == all || (changes.add.is_empty() && changes.remove.is_empty());
-    let action = Action::UpdateRole { role: role.clone(), changes };
     if !is_confirmed {
+        let action = Action::UpdateRole { role: role.clone(), changes };
         form.doubts = doubts(&permit, &content.permissions, &stored.value.permissions)?;
-        let effect = match effect_of(page, permit, &role, action.clone()).await? {
+        let effect = match effect_of(page, permit, &role, action).await? {
             Ok(effect) => effect,
             Err(rejection) => {
                 let failure = Failure::from(rejection);
@@ -298,15 +382,13 @@ pub(super) async fn update(page: &Page<'_>, name: &str) -> Answer {
             return page.show(&form);
         }
     }
+    let action = content.action(&role, &before);
     let saved = match page.save(Resource::Role(role.clone()), stored.revision, action).await? {
         Saved::Done(saved) => saved,
-        Saved::Conflict(rows) => {
-            let stored = existing(&page.permit_at(&rows)?, name)?;
-            return form.show_conflict(page, &stored, &content);
-        }
+        Saved::Conflict(rows) => return form.show_conflict(page, &page.permit_at(&rows)?, name, &content),
         Saved::Failed(failure) => return Err(page.problem(failure)),
     };
-    let back = Action::UpdateRole { role: role.clone(), changes: opposite };
+    let back = before.action(&role, &content);
     let path = page_of(page, &role);
     let undo = undo_of(&saved, format!("{path}/restore"));
     let undo = offered(page, &saved.view, &back, undo, None);
@@ -316,11 +398,12 @@ pub(super) async fn update(page: &Page<'_>, name: &str) -> Answer {
 /// Undoes the change of this revision.
 pub(super) async fn restore(page: &Page<'_>, name: &str) -> Answer {
     let change: Change = page.form()?;
-    let now = page.permit()?;
-    let before = existing(&page.permit_at(&change.before(page)?)?, name)?;
-    let changes = RoleContent::of(&before.value)?.changes(&existing(&now, name)?.value);
-    let role = before.value.name;
-    let action = Action::UpdateRole { role: role.clone(), changes };
+    let now = page.permit::<ReadRoles>()?;
+    let then = page.permit_at::<ReadRoles>(&change.before(page)?)?;
+    let before = existing(&then, name)?.value;
+    let current = RoleContent::of(now.rows(), page.account, &existing(&now, name)?.value)?;
+    let action = RoleContent::of(then.rows(), page.account, &before)?.action(&before.name, &current);
+    let role = before.name;
     page.execute_if(Resource::Role(role.clone()), change.revision, action).await?;
     page.done(&page_of(page, &role), &format!("The change to the role {role} was undone."), None)
 }

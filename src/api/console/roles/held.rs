@@ -39,7 +39,7 @@ impl HeldRoles {
         if !page.may(page.view, &Action::SetRoles { principal, roles: Vec::new() })? {
             return Ok(Self { list, picker: None });
         }
-        let mut picks = picker::roles(page)?;
+        let mut picks = picker::assignable_roles(page)?;
         picks.retain(|pick| list.iter().all(|(name, _)| name.as_str() != pick.value));
         let picker =
             Picker { to: format!("{path}/add-role"), texts: &picker::ROLE, input, picks, search: None };

@@ -8,7 +8,7 @@ use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::forms::{Errors, ask_first, by_api};
 use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{find_role, page_of, quoted, some_roles};
+use crate::api::console::members::{assignable_roles, find_role, page_of, quoted};
 use crate::api::console::page::Page;
 use crate::api::names::given;
 use crate::app::Failure;
@@ -62,7 +62,7 @@ struct KeyInput {
 impl ServiceForm {
     fn new(page: &Page<'_>, input: ServiceInput) -> Result<Self, Problem> {
         let frame = Frame::new(page, Section::Services, "Create service account")?;
-        let known = some_roles(page, page.view)?;
+        let known = assignable_roles(page, page.view)?;
         Ok(Self { frame, input, errors: Errors::default(), known })
     }
 

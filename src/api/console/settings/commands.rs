@@ -13,6 +13,7 @@ use crate::api::console::page::Page;
 use crate::api::names::domain;
 use crate::api::native::{openid_changes, openid_json};
 use crate::auth::passkey::RelyingParty;
+use crate::domain::delegation::DelegationCommand;
 use crate::domain::lockout::Lockout;
 use crate::domain::openid::settings::OpenIdSetting;
 use crate::domain::openid::{self, OpenIdCommand};
@@ -105,6 +106,9 @@ impl Form<'_> {
                     SignInSetting::NeedsApproval(self.is_on("needs_approval")),
                 ]),
             ]),
+            Part::Delegation => {
+                Action::Delegation(DelegationCommand::SetStrict(self.is_on("strict_delegation")))
+            }
             Part::Retention => {
                 let acts = self.time("acts_days", DAY_S, old.retention.acts);
                 let retention = Some(Retention { acts, checks: self.number("checks") });

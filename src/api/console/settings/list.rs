@@ -227,6 +227,14 @@ pub(super) static PROFILE: [Setting; 2] = [
     ),
 ];
 
+pub(super) static DELEGATION: [Setting; 1] = [setting(
+    "strict_delegation",
+    "Strict delegation",
+    FLAG,
+    "Administrators can only assign roles and groups that they have or manage, and only reset or disable users who have no others.",
+    |known| switch(known.is_strict),
+)];
+
 pub(super) static RETENTION: [Setting; 2] = [
     setting(
         "acts_days",

@@ -11,7 +11,7 @@ use crate::domain::policy::PasswordPolicy;
 use crate::domain::self_service::{self, SelfService};
 use crate::domain::settings::{self, Settings};
 use crate::domain::sign_in::{self, SignInPolicy};
-use crate::domain::{AccountId, Rejection, Resource, openid};
+use crate::domain::{AccountId, Rejection, Resource, delegation, openid};
 
 /// The stored settings of an account.
 #[derive(Default)]
@@ -19,6 +19,7 @@ pub(in crate::api::console) struct Known {
     pub(super) settings: Settings,
     pub(super) policy: SignInPolicy,
     pub(super) own: SelfService,
+    pub(super) is_strict: bool,
     pub(in crate::api::console) openid: OpenIdSettings,
 }
 
@@ -33,6 +34,7 @@ pub(in crate::api::console) enum Part {
     Profile,
     DynamicClients,
     Tokens,
+    Delegation,
     Retention,
     Compatibility,
     /// It has a page of its own.
@@ -64,6 +66,7 @@ impl Known {
             settings: settings::of(rows, account)?,
             policy: sign_in::of(rows, account)?,
             own: self_service::of(rows, account)?,
+            is_strict: delegation::is_strict(rows, account)?,
             openid: openid::settings::of(rows, account)?,
         })
     }
@@ -75,7 +78,7 @@ impl Known {
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 11] = [
+    pub(super) const ALL: [Self; 12] = [
         Self::Mfa,
         Self::SignIn,
         Self::Lockout,
@@ -84,6 +87,7 @@ impl Part {
         Self::Profile,
         Self::DynamicClients,
         Self::Tokens,
+        Self::Delegation,
         Self::Retention,
         Self::Compatibility,
         Self::Branding,
@@ -103,6 +107,9 @@ impl Part {
                 ("dynamic-clients", OPENID, "Dynamic clients and MCP", OpenId(&list::DYNAMIC_CLIENTS))
             }
             Self::Tokens => ("tokens", OPENID, "Tokens", OpenId(&list::TOKENS)),
+            Self::Delegation => {
+                ("delegation", "advanced", "Delegated administration", Account(&list::DELEGATION))
+            }
             Self::Retention => ("retention", "advanced", "Audit log retention", Account(&list::RETENTION)),
             Self::Compatibility => {
                 ("compatibility", "advanced", "Compatible APIs", Account(&list::COMPATIBILITY))

@@ -2,7 +2,7 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::console::members::{find, some_roles};
+use crate::api::console::members::{assignable_roles, find};
 use crate::api::console::page::Page;
 use crate::api::openid::named_languages;
 use crate::domain::authority::permission;
@@ -30,7 +30,7 @@ impl RoleFields {
         let (chosen, rest) = Self::split_off(text);
         let (like, _) = query::split_off(&rest, "like");
         // The form offers only the first roles, but may contain others.
-        let mut names = some_roles(page, view)?;
+        let mut names = assignable_roles(page, view)?;
         let others = chosen.iter().filter(|name| !names.contains(name)).cloned().collect::<Vec<_>>();
         names.extend(others);
         let names = names.into_iter().map(|name| (chosen.contains(&name), name));
