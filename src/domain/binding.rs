@@ -20,7 +20,7 @@ use crate::{
     AccountId, Action, Context, GroupId, Noun, Principal, Read, Rejection, Reply, Resource, RoleName,
     Timestamp, group, level, role,
 };
-pub use list::{Filter, list};
+pub use list::{Filter, bound, list};
 pub use target::Target;
 
 /// Who gets a role. New variants go at the end.

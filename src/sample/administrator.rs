@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::company::{MAYA, ROLES, WEB_APPLICATIONS, redirect_uri};
+use super::company::{ALL_STAFF, MAYA, ROLES, TEAMS, WEB_APPLICATIONS, redirect_uri};
 use crate::cli::Failure;
 use crate::cli::ask::{ask, ask_as};
 use crate::secret::Secret;
@@ -53,9 +53,9 @@ impl Administrator {
             let role = json!({"name": name, "description": description, "permissions": permissions});
             self.send("POST", "roles", role).await?;
         }
-        for (id, name, _) in WEB_APPLICATIONS {
+        for (id, name, description, _) in WEB_APPLICATIONS {
             let (home, uris) = (format!("https://{id}.example.com"), [redirect_uri(id)]);
-            let client = json!({"id": id, "name": name, "home_page": home, "redirect_uris": uris, "groups_claim": "groups"});
+            let client = json!({"id": id, "name": name, "home_page": home, "redirect_uris": uris, "groups_claim": "groups", "launcher": {"description": description}});
             self.send("POST", "clients", client).await?;
         }
         self.send("POST", "service-accounts", json!({"name": "ci-pipeline", "roles": ["deployer"]})).await?;
@@ -68,6 +68,17 @@ impl Administrator {
             json!({"id": "billing-export", "name": "Billing export", "grant_types": ["client_credentials"], "service_account": export.get("id")}),
         ] {
             self.send("POST", "clients", client).await?;
+        }
+        Ok(())
+    }
+
+    /// Admits to each web application the administrators and the teams that use it. The groups must exist.
+    pub(super) async fn restrict_access(&self) -> Result<(), Failure> {
+        for (id, ..) in WEB_APPLICATIONS {
+            let teams = TEAMS.iter().filter(|team| team.applications.contains(&id)).map(|team| team.name);
+            let groups = if matches!(id, "wiki" | "expenses") { vec![ALL_STAFF] } else { teams.collect() };
+            let access = json!({"access": {"groups": groups, "roles": ["admin"]}});
+            self.send("PATCH", &format!("clients/{id}"), access).await?;
         }
         Ok(())
     }

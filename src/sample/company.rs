@@ -14,6 +14,9 @@ pub(super) const MAYA: Employee = Employee(0);
 /// The second administrator, who makes the [`CHANGES`].
 pub(super) const BEN: Employee = Employee(1);
 
+/// Has the role [`HELP_DESK`].
+pub(super) const FARID: Employee = Employee(6);
+
 /// An employee's MFA.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mfa {
@@ -77,8 +80,43 @@ pub(super) const CIRCLES: [(&str, &str, usize); 3] = [
     ("Managers", "Team leads and above", 13),
 ];
 
+/// Groups of groups, the inner ones first: name, description and members.
+pub(super) const DIVISIONS: [(&str, &str, &[&str]); 3] = [
+    ("Technology", "Builds and runs the product", &["Engineering", "Platform", "Data", "Security"]),
+    ("Go-to-market", "Wins and keeps customers", &["Sales", "Support"]),
+    (ALL_STAFF, "Every team", &["Technology", "Go-to-market", "Design", "Finance", "People"]),
+];
+pub(super) const ALL_STAFF: &str = "All staff";
+
+/// The roles of groups: group, role, and what it applies to.
+pub(super) const BINDINGS: [(&str, &str, &str); 4] = [
+    (ALL_STAFF, "employee", "*"),
+    ("Technology", "code-reader", "*"),
+    ("On-call", "incident-responder", "*"),
+    ("Support", "editor", "space/help-center"),
+];
+
+/// The role that manages all roles and groups.
+pub(super) const HELP_DESK: &str = "help-desk";
+
 /// Name, description and permissions.
-pub(super) const ROLES: [(&str, &str, &[&str]); 8] = [
+pub(super) const ROLES: [(&str, &str, &[&str]); 11] = [
+    ("employee", "Reads the wiki and submits expenses", &["wiki:read", "expenses:submit"]),
+    ("code-reader", "Reads all repositories", &["repos:read"]),
+    (
+        HELP_DESK,
+        "Resets passwords and MFA, and manages group members",
+        &[
+            "iam:users:read",
+            "iam:users:write",
+            "iam:groups:read",
+            "iam:groups:write",
+            "iam:roles:read",
+            "iam:roles:assign",
+            "iam:sessions:read",
+            "iam:sessions:end",
+        ],
+    ),
     (
         "engineer",
         "Writes code and deploys to staging",
@@ -93,15 +131,15 @@ pub(super) const ROLES: [(&str, &str, &[&str]); 8] = [
     ("auditor", "Reads the audit log", &["iam:audit:read", "iam:users:read", "iam:roles:read"]),
 ];
 
-/// Web applications: client ID, name and callback path.
-pub(super) const WEB_APPLICATIONS: [(&str, &str, &str); 7] = [
-    ("grafana", "Grafana", "/login/generic_oauth"),
-    ("gitlab", "GitLab", "/users/auth/openid_connect/callback"),
-    ("argo-cd", "Argo CD", "/auth/callback"),
-    ("vault", "Vault", "/ui/vault/auth/oidc/oidc/callback"),
-    ("wiki", "Wiki", "/auth/oidc.callback"),
-    ("crm", "CRM", "/oauth/callback"),
-    ("expenses", "Expenses", "/oidc/callback"),
+/// Web applications: client ID, name, description and callback path.
+pub(super) const WEB_APPLICATIONS: [(&str, &str, &str, &str); 7] = [
+    ("grafana", "Grafana", "Dashboards and alerts", "/login/generic_oauth"),
+    ("gitlab", "GitLab", "Code, reviews and pipelines", "/users/auth/openid_connect/callback"),
+    ("argo-cd", "Argo CD", "Deployments", "/auth/callback"),
+    ("vault", "Vault", "Secrets and certificates", "/ui/vault/auth/oidc/oidc/callback"),
+    ("wiki", "Wiki", "Handbook and team pages", "/auth/oidc.callback"),
+    ("crm", "CRM", "Customers and deals", "/oauth/callback"),
+    ("expenses", "Expenses", "Receipts and travel", "/oidc/callback"),
 ];
 
 /// By the minutes before the present, the oldest first.
@@ -149,17 +187,22 @@ impl Employee {
         }
     }
 
+    /// The employee's attributes as JSON, with sorted keys.
+    pub(super) fn attributes(self) -> String {
+        format!(r#"{{"department":"{}","employee_number":"E{}"}}"#, self.team().name, 1_001 + self.0)
+    }
+
     /// The day on which the employee was hired, counted back from today. One in six joins during the history.
     pub(super) fn hired_days_ago(self) -> u64 {
         if self.0 < EMPLOYEES * 5 / 6 { DAYS } else { 1 + self.roll("hired", 0, DAYS - 1) }
     }
 
-    /// The employee's MFA, and how many days ago they adopted it. The first administrator has none, so that visitors are
-    /// not asked for a factor that nobody holds.
+    /// The employee's MFA, and how many days ago they adopted it. The first administrator and the help desk have none, so
+    /// that visitors are not asked for a factor that nobody holds.
     pub(super) fn mfa(self) -> Option<(Mfa, u64)> {
         let kind = if self.roll("kind", 0, 5) < 3 { Mfa::Passkey } else { Mfa::AuthenticatorApp };
         match self.roll("adopts", 0, 100) {
-            _ if self == MAYA => None,
+            _ if self == MAYA || self == FARID => None,
             0..65 => Some((kind, DAYS)),
             65..93 => Some((kind, self.roll("adopted", 0, DAYS))),
             _ => None,

@@ -10,12 +10,17 @@ use futures_util::future::try_join_all;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::company::{BEN, CIRCLES, Change, EMPLOYEES, Employee, MAYA, Mfa, TEAMS, redirect_uri};
+use super::company::{
+    BEN, BINDINGS, CIRCLES, Change, DIVISIONS, EMPLOYEES, Employee, FARID, HELP_DESK, MAYA, Mfa, TEAMS,
+    redirect_uri,
+};
 use super::{DAY_MINUTES, DAYS, MINUTE_MS, Slot};
 use crate::app::{App, Request};
 use crate::auth::mint::Mint;
 use crate::auth::token;
 use crate::cli::Failure;
+use crate::domain::binding::{BindingKey, Grantee, Target};
+use crate::domain::delegation::{DelegationCommand, Manages};
 use crate::domain::factor::{self, FactorCommand, FactorKind, Passkey, TOTP_STEP};
 use crate::domain::group::{GroupCommand, NewGroup};
 use crate::domain::lockout::{Lockout, RefusedSignIn, Why};
@@ -26,7 +31,8 @@ use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
 use crate::domain::session::{
     Factors, First, Grant, NewRefresh, NewSession, Proof, Second, TokenProfile, UsedPasskey,
 };
-use crate::domain::user::{self, NewUser, User, UserStatus};
+use crate::domain::user::attributes::Attributes;
+use crate::domain::user::{self, NewUser, User, UserCommand, UserStatus};
 use crate::domain::{
     AccountId, Action, Actor, Command, Email, FactorId, GroupId, Label, Lifetime, Origin, Principal, Reply,
     RoleName, SessionId, UserId, UserName,
@@ -64,7 +70,9 @@ impl<'a> Staff<'a> {
         let mut staff = Self { app, groups: BTreeMap::new() };
         let maya = staff.administrator(MAYA).await?;
         let teams = TEAMS.iter().map(|team| (team.name, team.description));
-        for (name, description) in teams.chain(CIRCLES.map(|(name, description, _)| (name, description))) {
+        let circles = CIRCLES.map(|(name, description, _)| (name, description));
+        let divisions = DIVISIONS.map(|(name, description, _)| (name, description));
+        for (name, description) in teams.chain(circles).chain(divisions) {
             let id = GroupId::new(random_id()?);
             let group =
                 NewGroup { id, name: Label::parse(name)?, description: Some(Label::parse(description)?) };
@@ -73,8 +81,28 @@ impl<'a> Staff<'a> {
         }
         let first = (1..EMPLOYEES).map(Employee).filter(|employee| employee.hired_days_ago() == DAYS);
         try_join_all(first.map(|employee| staff.create(maya, employee))).await?;
+        staff.organize(maya).await?;
         staff.adopt(staff.administrator(BEN).await?, Mfa::Passkey).await?;
         Ok(staff)
+    }
+
+    /// Nests the groups, gives them roles, and appoints the help desk.
+    async fn organize(&self, by: Browser) -> Result<(), Failure> {
+        for (name, _, members) in DIVISIONS {
+            for member in members {
+                let (group, member) = (self.group(name)?, self.group(member)?);
+                self.act(by, Action::Group(GroupCommand::AddGroup { group, member })).await?;
+            }
+        }
+        for (group, role, on) in BINDINGS {
+            let grantee = Grantee::Group(self.group(group)?);
+            let key = BindingKey { grantee, on: Target::parse(on)?, role: RoleName::parse(role)? };
+            self.act(by, key.create(None)?).await?;
+        }
+        let (principal, role) = (Principal::User(self.id(FARID)?), RoleName::parse(HELP_DESK)?);
+        let manages = DelegationCommand::SetManages { role: role.clone(), manages: Some(Manages::All) };
+        self.act(by, Action::Delegation(manages)).await?;
+        self.act(by, Action::AssignRole { principal, role }).await
     }
 
     /// What an employee does in a slot, which is mostly nothing.
@@ -140,7 +168,9 @@ impl<'a> Staff<'a> {
         };
         let circles =
             CIRCLES.iter().filter(|(.., every)| employee.0.is_multiple_of(*every)).map(|(name, ..)| *name);
-        let mut actions = vec![Action::CreateUser(new)];
+        let attributes = Attributes::new(employee.attributes())?;
+        let mut actions =
+            vec![Action::CreateUser(new), Action::User(UserCommand::SetAttributes { user: id, attributes })];
         for group in [employee.team().name].into_iter().chain(circles) {
             actions.push(self.add_to_group(id, group)?);
         }
@@ -249,8 +279,12 @@ impl<'a> Staff<'a> {
     }
 
     fn add_to_group(&self, user: UserId, group: &str) -> Result<Action, Failure> {
-        let group = *self.groups.get(group).ok_or("no such group")?;
+        let group = self.group(group)?;
         Ok(Action::Group(GroupCommand::AddMember { group, member: Principal::User(user) }))
+    }
+
+    fn group(&self, name: &str) -> Result<GroupId, Failure> {
+        Ok(*self.groups.get(name).ok_or("no such group")?)
     }
 
     async fn act(&self, browser: Browser, action: Action) -> Result<(), Failure> {

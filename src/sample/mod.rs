@@ -42,6 +42,7 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     let administrator = Administrator::sign_in(node.http_address(), password).await?;
     administrator.configure().await?;
     let staff = Staff::hire(node.app()).await?;
+    administrator.restrict_access().await?;
     let mut changes = CHANGES.iter().peekable();
     let mut ago = DAYS * DAY_MINUTES;
     while ago > 0 {

@@ -2,6 +2,7 @@
 
 mod applications;
 mod audit;
+mod bindings;
 mod branding;
 mod bulk;
 mod check;

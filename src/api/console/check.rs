@@ -1,12 +1,16 @@
-//! `/console/{account}/check`: what a user may do, who has a permission, and which roles grant it.
+//! `/console/{account}/check`: what a user may do, who has a permission, and through which roles and groups.
 
 use std::collections::BTreeMap;
 
 use askama::Template;
 use serde::Deserialize;
+use serde_json::json;
 use warp::http::StatusCode;
 
+use super::bindings::{Assignments, Grantees};
+use super::forms::rule;
 use super::frame::{Frame, Section};
+use super::groups::GroupLink;
 use super::members::{FieldInput, Names, Somebody, find, quoted};
 use super::page::{Page, page};
 use super::roles::form::known;
@@ -15,8 +19,10 @@ use crate::api::{Answer, Route};
 use crate::app::checks::{Verdict, verdict, who_can};
 use crate::app::permit::{Check, ReadRoles};
 use crate::app::{Failure, Permit};
-use crate::domain::authority::permission;
-use crate::domain::{Permission, Principal, Rejection, RoleName, membership, role};
+use crate::domain::authority::{self, permission};
+use crate::domain::binding::{self, Binding, Filter, Target};
+use crate::domain::effective::{self, Grant};
+use crate::domain::{GroupId, Permission, Principal, Rejection, RoleName, role};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 
@@ -30,6 +36,7 @@ struct CheckPage {
     frame: Frame,
     who: FieldInput,
     permission: FieldInput,
+    resource: FieldInput,
     /// Similar names that the user may have meant, each with the URL of the corrected question.
     resolved: Vec<(String, String)>,
     answer: Option<CheckResult>,
@@ -37,16 +44,21 @@ struct CheckPage {
     known: Vec<String>,
     /// The same question as an API path below the account.
     api: String,
+    /// The body of the same question, if it is about a resource.
+    api_body: Option<String>,
 }
 
 /// An answer.
+#[derive(Default)]
 struct CheckResult {
     /// The CSS class: `bad` if denied, `off` if nothing was found, or empty.
     state: &'static str,
     sentence: String,
-    /// The roles that grant the permission.
-    roles: Vec<RoleName>,
+    /// A title, and the bindings that grant the permission or nearly do.
+    explanation: Option<(&'static str, Assignments)>,
     rows: Vec<Row>,
+    /// Who has the permission only on the resource or on its type.
+    bound: Grantees,
     note: &'static str,
 }
 
@@ -56,56 +68,79 @@ struct Row {
     holder: Option<Somebody>,
     name: String,
     /// The roles that grant the permission.
-    roles: Vec<RoleName>,
+    roles: Vec<Source>,
+}
+
+#[derive(Clone)]
+struct Source {
+    role: RoleName,
+    /// The name of the group that has the role; `None` if the role is assigned directly.
+    group: Option<String>,
 }
 
 #[derive(Deserialize)]
 struct Question {
     who: Option<String>,
     permission: Option<String>,
+    resource: Option<String>,
 }
 
 /// The maximum number of rows in an answer, and of permissions to choose from.
 const MOST: usize = 200;
+/// The most bindings that are searched for an explanation. The decision itself has no such limit.
+const MAX_EXPLAINED: usize = 20_000;
+
+impl Source {
+    fn new(page: &Page<'_>, role: RoleName, through: &[GroupId]) -> Result<Self, Problem> {
+        let group = through.last().map(|id| GroupLink::new(page, *id)).transpose()?;
+        Ok(Self { role, group: group.map(|link| link.name) })
+    }
+}
 
 async fn check(page: &Page<'_>) -> Answer {
     let permit = page.permit::<Check>()?;
-    let Question { who, permission } = page.call.query()?;
+    let Question { who, permission, resource } = page.call.query()?;
     let all = known_to(page)?;
     let resolved = who.as_deref().map(|who| find(page, who)).transpose()?.transpose();
-    let requested = permission.as_deref().map(|text| read(text, &all)).transpose();
-    let is_wrong = resolved.is_err() || requested.is_err();
+    let target = resource.as_deref().map(read_resource).transpose();
+    let on = target.as_ref().ok().and_then(Option::as_ref);
+    let requested = permission.as_deref().map(|text| read(text, on, &all)).transpose();
+    let is_wrong = resolved.is_err() || requested.is_err() || target.is_err();
     let status = if is_wrong { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let input = |text: Option<String>| FieldInput { text: text.unwrap_or_default(), ..FieldInput::default() };
+    let asked = (resolved.as_ref().ok().copied().flatten(), requested.as_ref().ok().and_then(Option::as_ref));
     let mut template = CheckPage {
         frame: Frame::new(page, Section::Check, "Check access")?,
         who: input(who),
         permission: input(permission),
+        resource: input(resource),
         resolved: Vec::new(),
         answer: None,
-        api: same_by_api(
-            resolved.as_ref().ok().copied().flatten(),
-            requested.as_ref().ok().and_then(Option::as_ref),
-        ),
+        api: same_by_api(asked.0, asked.1),
+        api_body: asked.0.zip(asked.1).zip(on).map(|((who, requested), on)| body_of(who, requested, on)),
         known: Vec::new(),
     };
-    match (resolved, requested) {
-        (Ok(who), Ok(requested)) => {
+    match (resolved, requested, target) {
+        (Ok(who), Ok(requested), Ok(on)) => {
             template.permission.nearest =
                 requested.as_ref().and_then(|requested| unheard_of(requested, &all));
             template.answer = match (who, requested) {
-                (Some(who), Some(requested)) => Some(may_do(page, &permit, &who, &requested)?),
-                (None, Some(requested)) => Some(who_may(page, &permit, &requested)?),
-                (Some(who), None) => Some(what_may(page, &who)?),
+                (Some(who), Some(requested)) => Some(may_do(page, &permit, &who, &requested, on.as_ref())?),
+                (None, Some(requested)) => Some(who_may(page, &permit, &requested, on.as_ref())?),
+                (Some(who), None) => Some(what_may(page, &who, on.as_ref())?),
                 (None, None) => None,
             };
         }
-        (who, requested) => {
+        (who, requested, on) => {
             template.who = who.err().unwrap_or(template.who);
             template.permission = requested.err().unwrap_or(template.permission);
+            template.resource = on.err().unwrap_or(template.resource);
         }
     }
-    let ask = |who: &str, requested: &str| format!("?{}", encode(&[("who", who), ("permission", requested)]));
+    let on = template.resource.text.clone();
+    let ask = |who: &str, requested: &str| {
+        format!("?{}", encode(&[("who", who), ("permission", requested), ("resource", &on)]))
+    };
     if let Some(who) = template.who.nearest.take() {
         template.resolved.push((who.clone(), ask(&who, &template.permission.text)));
     }
@@ -114,6 +149,15 @@ async fn check(page: &Page<'_>) -> Answer {
     }
     template.known = all.into_iter().take(MOST).collect();
     page.render(status, &template)
+}
+
+/// The body of `POST check`, for single quotes in a shell.
+fn body_of(who: Principal, requested: &Permission, on: &Target) -> String {
+    let field = if matches!(who, Principal::Service(_)) { "service_account" } else { "user" };
+    let (kind, id) = on.as_str().split_once('/').unwrap_or_default();
+    let body =
+        json!({field: who.id(), "permission": requested.as_str(), "resource": {"type": kind, "id": id}});
+    body.to_string().replace('\'', "\\u0027")
 }
 
 fn same_by_api(who: Option<Principal>, requested: Option<&Permission>) -> String {
@@ -144,8 +188,13 @@ fn known_to(page: &Page<'_>) -> Result<Vec<String>, Problem> {
     }
 }
 
-fn read(text: &str, known: &[String]) -> Result<Permission, FieldInput> {
-    Permission::parse(text.trim()).map_err(|_| FieldInput {
+/// With a resource, a single word is an action on its type.
+fn read(text: &str, on: Option<&Target>, known: &[String]) -> Result<Permission, FieldInput> {
+    let parsed = Permission::parse(text.trim()).and_then(|typed| match on {
+        Some(on) => on.permission(typed),
+        None => Ok(typed),
+    });
+    parsed.map_err(|_| FieldInput {
         text: text.to_owned(),
         error: Some(
             "A permission has ASCII letters, digits and _ - . : / only, such as orders:read.".to_owned(),
@@ -161,40 +210,100 @@ fn unheard_of(requested: &Permission, known: &[String]) -> Option<String> {
     nearest.map(str::to_owned)
 }
 
+fn read_resource(text: &str) -> Result<Target, FieldInput> {
+    let parts =
+        text.trim().split_once('/').ok_or_else(|| "Enter a type and an ID, such as record/42.".to_owned());
+    let target = parts.and_then(|(kind, id)| Target::resource(kind, id).map_err(rule));
+    target.map_err(|error| FieldInput { text: text.to_owned(), error: Some(error), nearest: None })
+}
+
+/// Whether a binding gives a permission of its role on a resource, or without one.
+fn applies(page: &Page<'_>, binding: &Binding, requested: &Permission, on: Option<&Target>) -> bool {
+    let on = on.filter(|_| !permission::is_administrative(requested.as_str()));
+    let is_covered = binding.key.on.is_all() || on.is_some_and(|on| binding.key.on.covers(on));
+    is_covered && !binding.validity.has_expired(page.now())
+}
+
+fn is_granting(page: &Page<'_>, binding: &Binding, requested: &Permission) -> bool {
+    role::grants(page.view, page.account, &binding.key.role, requested.as_str())
+}
+
+/// The end of a sentence that names the resource, if there is one.
+fn on_resource(on: Option<&Target>) -> String {
+    on.map(|on| format!(" on {}", quoted(on.as_str()))).unwrap_or_default()
+}
+
 fn may_do(
     page: &Page<'_>,
     permit: &Permit<Check>,
     who: &Principal,
     requested: &Permission,
+    on: Option<&Target>,
 ) -> Result<CheckResult, Problem> {
+    let (rows, account) = (permit.rows(), permit.account());
     let found = verdict(permit, who, requested)?;
-    let is_allowed = found.is_allowed();
-    page.audit("check.permission", format!("{requested} for {who}"), is_allowed);
-    let name = quoted(&Names::new(page)?.of(who)?.name);
-    let (sentence, roles) = match found {
-        Verdict::Root => (format!("Allowed. {name} is the root user, who has all permissions."), Vec::new()),
-        Verdict::Disabled => (format!("Denied. {name} is disabled."), Vec::new()),
-        Verdict::Roles(roles) if roles.is_empty() => {
-            (format!("Denied. {name} has no role that grants {requested}."), roles)
+    let is_allowed = match on {
+        Some(on) if found != Verdict::Disabled => {
+            authority::holds_on(rows, account, who, (requested.as_str(), on), page.now())?
         }
-        Verdict::Roles(roles) => (format!("Allowed. {name} has {requested} through"), roles),
+        Some(_) | None => found.is_allowed(),
     };
-    Ok(CheckResult {
-        state: if is_allowed { "" } else { "bad" },
-        sentence,
-        roles,
-        rows: Vec::new(),
-        note: "",
-    })
+    match on {
+        Some(on) => {
+            page.audit("check.resource", format!("{} {requested} for {who}", on.escaped()), is_allowed)
+        }
+        None => page.audit("check.permission", format!("{requested} for {who}"), is_allowed),
+    }
+    let (name, place) = (quoted(&Names::new(page)?.of(who)?.name), on_resource(on));
+    let sentence = match found {
+        Verdict::Root => format!("Allowed. {name} is the root user, who has all permissions."),
+        Verdict::Disabled => format!("Denied. {name} is disabled."),
+        Verdict::Roles(_) if is_allowed => format!("Allowed. {name} has {requested}{place}."),
+        Verdict::Roles(_) => format!("Denied. {name} has no role that grants {requested}{place}."),
+    };
+    let mut result =
+        CheckResult { state: if is_allowed { "" } else { "bad" }, sentence, ..CheckResult::default() };
+    if matches!(found, Verdict::Roles(_)) {
+        let mut grants = effective::grants_of(rows, account, who, MAX_EXPLAINED)?;
+        grants.retain(|grant| is_granting(page, &grant.binding, requested));
+        let (reasons, misses): (Vec<_>, Vec<_>) =
+            grants.into_iter().partition(|grant| applies(page, &grant.binding, requested, on));
+        if !reasons.is_empty() {
+            result.explanation = Some(("Granted by", Assignments::new(page, reasons, None)?));
+        } else if !is_allowed && !misses.is_empty() && page.holds(permission::READ_USERS)? {
+            let title = "These roles have the permission, but do not apply";
+            result.explanation = Some((title, Assignments::new(page, misses, None)?));
+        }
+        if on.is_some() && !is_allowed && permission::is_administrative(requested.as_str()) {
+            result.note = "A role on a resource never grants an administrative permission.";
+        }
+    }
+    Ok(result)
 }
 
-fn who_may(page: &Page<'_>, permit: &Permit<Check>, requested: &Permission) -> Result<CheckResult, Problem> {
+/// The first bindings on a resource or on its type that grant the permission.
+fn bound_on(page: &Page<'_>, requested: &Permission, resource: &Target) -> Result<Grantees, Problem> {
+    let mut found = Vec::new();
+    for on in std::iter::once(resource.clone()).chain(resource.whole_type().filter(|all| all != resource)) {
+        let filter = Filter { on: Some(on), ..Filter::default() };
+        found.extend(binding::list(page.view, page.account, &filter, None, MAX_EXPLAINED)?);
+    }
+    found.retain(|one| is_granting(page, one, requested) && applies(page, one, requested, Some(resource)));
+    Grantees::new(page, &found)
+}
+
+fn who_may(
+    page: &Page<'_>,
+    permit: &Permit<Check>,
+    requested: &Permission,
+    on: Option<&Target>,
+) -> Result<CheckResult, Problem> {
     let found = who_can(permit, requested, MOST)?;
     let is_yes = !found.holders.is_empty();
     page.audit("check.who-can", requested.to_string(), is_yes);
-    let mut holders: BTreeMap<Principal, Vec<RoleName>> = BTreeMap::new();
+    let mut holders: BTreeMap<Principal, Vec<Source>> = BTreeMap::new();
     for holder in found.holders {
-        holders.entry(holder.principal).or_default().push(holder.role);
+        holders.entry(holder.principal).or_default().push(Source::new(page, holder.role, &holder.through)?);
     }
     let names = Names::new(page)?;
     let mut rows = Vec::new();
@@ -203,23 +312,27 @@ fn who_may(page: &Page<'_>, permit: &Permit<Check>, requested: &Permission) -> R
         rows.push(Row { name: holder.name.clone(), holder: Some(holder), roles });
     }
     rows.sort_by_cached_key(|row| row.name.to_lowercase());
+    let place = if on.is_some() { " on all resources" } else { "" };
     let sentence = match rows.len() {
-        0 => format!("Nobody has a role that grants {requested}."),
-        1 => format!("1 user or service account has {requested}."),
+        0 => format!("Nobody has a role that grants {requested}{place}."),
+        1 => format!("1 user or service account has {requested}{place}."),
         count if found.is_cut => {
-            format!("More than {count} users and service accounts have {requested}. These are the first.")
+            format!(
+                "More than {count} users and service accounts have {requested}{place}. These are the first."
+            )
         }
-        count => format!("{count} users and service accounts have {requested}."),
+        count => format!("{count} users and service accounts have {requested}{place}."),
     };
-    let state = if is_yes { "" } else { "off" };
+    let bound = on.map(|on| bound_on(page, requested, on)).transpose()?.unwrap_or_default();
+    let state = if is_yes || !bound.list.is_empty() { "" } else { "off" };
     let note = "A root user has all permissions, and is not listed.";
-    Ok(CheckResult { state, sentence, roles: Vec::new(), rows, note })
+    Ok(CheckResult { state, sentence, explanation: None, rows, bound, note })
 }
 
 /// The permissions of a principal.
-fn what_may(page: &Page<'_>, who: &Principal) -> Result<CheckResult, Problem> {
+fn what_may(page: &Page<'_>, who: &Principal, on: Option<&Target>) -> Result<CheckResult, Problem> {
     let name = quoted(&Names::new(page)?.of(who)?.name);
-    let result = |state, sentence, rows| CheckResult { state, sentence, roles: Vec::new(), rows, note: "" };
+    let result = |state, sentence, rows| CheckResult { state, sentence, rows, ..CheckResult::default() };
     // To see all permissions of a principal requires more than to check a single one.
     if !page.holds(permission::READ_USERS)? {
         return Ok(result("off", "Enter a permission too.".to_owned(), Vec::new()));
@@ -235,19 +348,21 @@ fn what_may(page: &Page<'_>, who: &Principal) -> Result<CheckResult, Problem> {
         }
         Err(rejection) => return Err(rejection.into()),
     }
-    let mut held: BTreeMap<Permission, Vec<RoleName>> = BTreeMap::new();
-    for name in membership::roles_of(view, account, who)? {
-        let found = role::find(view, account, &name)?.map(|row| row.value.permissions);
-        for permission in found.unwrap_or_default() {
-            held.entry(permission).or_default().push(name.clone());
+    let mut held: BTreeMap<Permission, Vec<Source>> = BTreeMap::new();
+    for Grant { binding, through } in effective::grants_of(view, account, who, MAX_EXPLAINED)? {
+        let found = role::find(view, account, &binding.key.role)?.map(|row| row.value.permissions);
+        let source = Source::new(page, binding.key.role.clone(), &through)?;
+        for permission in found.into_iter().flatten().filter(|one| applies(page, &binding, one, on)) {
+            held.entry(permission).or_default().push(source.clone());
         }
     }
+    let place = on_resource(on);
     if held.is_empty() {
-        return Ok(result("off", format!("{name} has no permissions."), Vec::new()));
+        return Ok(result("off", format!("{name} has no permissions{place}."), Vec::new()));
     }
     let row =
         |(permission, roles): (Permission, _)| Row { name: permission.to_string(), holder: None, roles };
-    Ok(result("", format!("{name} has these permissions."), held.into_iter().map(row).collect()))
+    Ok(result("", format!("{name} has these permissions{place}."), held.into_iter().map(row).collect()))
 }
 
 #[cfg(test)]

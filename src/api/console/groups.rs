@@ -1,21 +1,20 @@
-//! `/console/{account}/groups`: groups of users and service accounts, and role assignments for all members at once.
+//! `/console/{account}/groups`: groups of users, service accounts and other groups, with the roles that they give their members.
 //!
-//! A group itself grants no permissions. A role that is assigned here goes to each current member; members who join later do not
-//! get it.
+//! No page offers `add-role` and `remove-role`, which change the direct roles of each current member. They stay for the forms of
+//! earlier releases, which a browser can still send during an upgrade.
 
 mod form;
-
-use std::collections::BTreeMap;
+mod related;
 
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
+use super::bindings::{Assignments, grants_of_group};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
 use super::page::{Page, page};
-use super::picker::{self, Picker, Texts};
 use super::roles::{COUNTED, counted};
 use super::time::Moment;
 use super::undo::Reversible;
@@ -24,9 +23,12 @@ use crate::api::{Answer, Route};
 use crate::app::permit::ReadGroups;
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
-use crate::domain::group::{self, Group, GroupCommand};
+use crate::domain::group::{self, Group, GroupCommand, nested};
+use crate::domain::openid::client::ClientId;
 use crate::domain::{Action, GroupId, MAX_TRANSACTION, Principal, RoleName, Stored, membership};
 use crate::http::problem::Problem;
+use related::Nesting;
+pub(super) use related::{GroupLink, links};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -34,6 +36,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/groups/{group}", or_manager(permission::READ_GROUPS) => group_page),
         page!(POST "/console/{account}/groups/{group}/add", or_manager(permission::WRITE_GROUPS) => change_member, true),
         page!(POST "/console/{account}/groups/{group}/remove", or_manager(permission::WRITE_GROUPS) => change_member, false),
+        page!(POST "/console/{account}/groups/{group}/add-group", permission::WRITE_GROUPS => related::change_child, true),
+        page!(POST "/console/{account}/groups/{group}/remove-group", permission::WRITE_GROUPS => related::change_child, false),
         page!(POST "/console/{account}/groups/{group}/add-role", permission::ASSIGN_ROLES => add_role),
         page!(POST "/console/{account}/groups/{group}/remove-role", permission::ASSIGN_ROLES => remove_role),
         page!(POST "/console/{account}/groups/{group}/restore-role", by_handler => restore_role),
@@ -62,6 +66,8 @@ struct GroupRow {
     name: String,
     description: String,
     members: String,
+    /// The number of groups directly inside it.
+    groups: usize,
 }
 
 #[derive(Template)]
@@ -71,23 +77,18 @@ struct GroupPage {
     group: Group,
     created: Moment,
     members: Members,
-    roles: Option<Roles>,
+    nesting: Nesting,
+    /// `None` if the user may not see them; the same for `applications`.
+    roles: Option<Assignments>,
+    applications: Option<Vec<(ClientId, String)>>,
+    may_assign: bool,
     may_write: bool,
-}
-
-/// The roles of the members of a group.
-struct Roles {
-    /// Each role, with the number of members who have it.
-    list: Vec<(RoleName, usize)>,
-    /// The number of members.
-    size: usize,
-    picker: Option<Picker>,
 }
 
 /// A typed value that was rejected.
 enum InvalidInput {
     Member(FieldInput),
-    Role(FieldInput),
+    Group(FieldInput),
 }
 
 #[derive(Deserialize)]
@@ -108,43 +109,8 @@ enum Holders {
     AsOf(u64),
 }
 
-const ROLE_FOR_ALL: Texts = Texts {
-    action: "Assign to all members",
-    hint: "All current members get the role. Members who join later do not.",
-    ..picker::ROLE
-};
 /// In larger groups, a role cannot be assigned to all members at once.
 const MAX_MEMBERS: usize = 1_000;
-
-impl Roles {
-    /// `None` if the user may not see roles, or if the group has too many members.
-    fn new(page: &Page<'_>, group: GroupId, input: Option<FieldInput>) -> Result<Option<Self>, Problem> {
-        let (view, account) = (page.view, page.account);
-        let members = group::members_of(view, account, group, None, MAX_MEMBERS + 1)?;
-        if members.len() > MAX_MEMBERS || !page.holds(permission::READ_ROLES)? {
-            return Ok(None);
-        }
-        let mut roles: BTreeMap<RoleName, usize> = BTreeMap::new();
-        for member in &members {
-            for role in membership::roles_of(view, account, member)? {
-                *roles.entry(role).or_default() += 1;
-            }
-        }
-        let picker = if page.holds(permission::ASSIGN_ROLES)? && !members.is_empty() {
-            let (to, input) = (format!("{}/add-role", page_of(page, group)), input.unwrap_or_default());
-            Some(Picker {
-                to,
-                texts: &ROLE_FOR_ALL,
-                input,
-                picks: picker::assignable_roles(page)?,
-                search: None,
-            })
-        } else {
-            None
-        };
-        Ok(Some(Self { list: roles.into_iter().collect(), size: members.len(), picker }))
-    }
-}
 
 fn page_of(page: &Page<'_>, group: GroupId) -> String {
     format!("/console/{}/groups/{group}", page.account)
@@ -182,6 +148,7 @@ async fn list(page: &Page<'_>) -> Answer {
             name: name.to_string(),
             description: description.map(String::from).unwrap_or_default(),
             members: counted(members.len()),
+            groups: nested::children_of(rows, account, id)?.len(),
         })
     });
     let template = Groups {
@@ -203,19 +170,24 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
     let after = page.call.query::<Cursor>()?.principal();
     let found = group::members_of(permit.rows(), permit.account(), group.id, after.as_ref(), BATCH + 1)?;
     let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
-    let (member, role) = match invalid {
+    let (member, child) = match invalid {
         Some(InvalidInput::Member(input)) => (Some(input), None),
-        Some(InvalidInput::Role(input)) => (None, Some(input)),
+        Some(InvalidInput::Group(input)) => (None, Some(input)),
         None => (None, None),
     };
     let may_write = page.holds(permission::WRITE_GROUPS)?;
     let member = page.holds_or_manages(permission::WRITE_GROUPS)?.then(|| member.unwrap_or_default());
     let members = Members::new(page, page_of(page, group.id), found, member).await?;
+    let grants = page.holds(permission::READ_ROLES)?.then(|| grants_of_group(page, group.id)).transpose()?;
+    let roles = grants.map(|grants| Assignments::new(page, grants, Some(&members.of))).transpose()?;
     let template = GroupPage {
         frame: Frame::new(page, Section::Groups, group.name.to_string())?,
         members,
         created: Moment::new(group.created_at, page.now()),
-        roles: Roles::new(page, group.id, role)?,
+        nesting: Nesting::new(page, group.id, child)?,
+        roles,
+        applications: related::applications(page, group.id)?,
+        may_assign: page.holds(permission::ASSIGN_ROLES)?,
         group,
         may_write,
     };
@@ -266,7 +238,9 @@ async fn set_role(page: &Page<'_>, holders: Holders) -> Answer {
     let OneRole { role, .. } = page.form()?;
     let role = match find_role(&rows, page.account, &role)? {
         Ok(role) => role.value.name,
-        Err(input) => return show_group(page, Some(InvalidInput::Role(input))).await,
+        Err(input) => {
+            return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid_value", input.sentence()));
+        }
     };
     let changes = changes(&permit, group, &role, holders)?;
     let path = page_of(page, group);

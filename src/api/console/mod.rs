@@ -8,6 +8,7 @@
 mod applications;
 mod assets;
 pub(super) mod audit;
+mod bindings;
 mod branding;
 mod bulk;
 mod calendar;
@@ -68,6 +69,7 @@ pub fn routes() -> Vec<Route> {
         user::routes(),
         groups::routes(),
         roles::routes(),
+        bindings::routes(),
         applications::routes(),
         services::routes(),
         check::routes(),

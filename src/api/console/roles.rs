@@ -7,6 +7,7 @@ mod manages;
 use askama::Template;
 use warp::http::StatusCode;
 
+use super::bindings::{self, Grantees};
 use super::forms::{Change, by_api};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
@@ -22,9 +23,10 @@ use crate::app::console::effect::{Difference, Effect, of_role};
 use crate::app::permit::ReadRoles;
 use crate::domain::authority::permission;
 use crate::domain::mail::invitation;
+use crate::domain::openid::options;
 use crate::domain::role::Role;
 use crate::domain::{
-    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, delegation, level, membership,
+    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, binding, delegation, level, membership,
     settings, sign_in,
 };
 use crate::http::problem::Problem;
@@ -72,6 +74,8 @@ struct RolePage {
     role: Role,
     manages: Option<ManagesPanel>,
     members: Members,
+    /// The groups that have the role, and those who have it on a type or a resource.
+    grantees: Grantees,
     may_write: bool,
     /// Whether a permission links to the list of users who have it.
     may_check: bool,
@@ -109,7 +113,11 @@ impl RoleRow {
             description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
             permissions: role.permissions.iter().take(SHOWN).cloned().collect(),
             more: role.permissions.len().saturating_sub(SHOWN),
-            members: counted(members.len()),
+            members: match binding::groups_with(permit.rows(), permit.account(), &role.name)?.len() {
+                0 => counted(members.len()),
+                1 => format!("{} + 1 group", counted(members.len())),
+                groups => format!("{} + {groups} groups", counted(members.len())),
+            },
         })
     }
 }
@@ -159,6 +167,20 @@ fn references(page: &Page<'_>, role: &RoleName) -> Result<Vec<String>, Problem> 
         0 => {}
         1 => references.push(format!("1 invitation assigns it. {effect}")),
         count => references.push(format!("{} invitations assign it. {effect}", separated(count))),
+    }
+    match bindings::of_role(page, role)?.len() {
+        0 => {}
+        1 => references.push("1 binding to a group or on a resource is deleted with it.".to_owned()),
+        count if count > bindings::MAX_GRANTEES => {
+            references.push("All its bindings to groups and on resources are deleted with it.".to_owned());
+        }
+        count => references.push(format!("{count} bindings to groups or on resources are deleted with it.")),
+    }
+    let names_it = "in an access rule or a claim. The role no longer gives access or claims there.";
+    match options::clients_naming_role(rows, account, role)?.len() {
+        0 => {}
+        1 => references.push(format!("1 application names it {names_it}")),
+        count => references.push(format!("{} applications name it {names_it}", separated(count))),
     }
     if sign_in::of(rows, account)?.demand.is_some_and(|demand| demand.roles.contains(role)) {
         let text = "MFA is required of its members, and will no longer be required of them for this role. The name stays in that \
@@ -245,6 +267,7 @@ async fn show_role(page: &Page<'_>, name: &str, invalid: Option<FieldInput>) -> 
     let template = RolePage {
         frame: Frame::new(page, Section::Roles, role.name.to_string())?,
         members,
+        grantees: Grantees::new(page, &bindings::of_role(page, &role.name)?)?,
         may_write: page.holds(permission::WRITE_ROLES)?,
         may_check: page.holds(permission::CHECK)?,
         manages: ManagesPanel::new(page, &role.name)?,

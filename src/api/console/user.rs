@@ -3,6 +3,7 @@
 
 mod activity;
 mod applications;
+mod attributes;
 mod changes;
 mod credentials;
 mod edit;
@@ -36,6 +37,7 @@ use crate::domain::{Action, Principal, Rejection, Stored, Timestamp, UserId, ope
 use crate::http::problem::Problem;
 use activity::Act;
 use applications::Applications;
+use attributes::AttributeList;
 use memberships::Groups;
 use parts::{Button, Devices, Factors, Profile, Sessions};
 use powers::Powers;
@@ -47,6 +49,9 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/users/{user}", permission::READ_USERS => user_page),
         page!(GET "/console/{account}/users/{user}/edit", permission::READ_USERS => edit::show_form),
         page!(POST "/console/{account}/users/{user}/edit", by_apply => edit::save),
+        page!(GET "/console/{account}/users/{user}/attributes", permission::ASSIGN_ROLES => attributes::show_form),
+        page!(POST "/console/{account}/users/{user}/attributes", permission::ASSIGN_ROLES => attributes::save),
+        page!(POST "/console/{account}/users/{user}/restore-attributes", permission::ASSIGN_ROLES => attributes::restore),
         page!(POST "/console/{account}/users/{user}/disable", by_apply => changes::disable),
         page!(POST "/console/{account}/users/{user}/enable", by_apply => changes::enable),
         page!(POST "/console/{account}/users/{user}/unlock", by_apply => changes::unlock),
@@ -101,6 +106,7 @@ struct UserPage {
     copying: FieldInput,
     groups: Option<Groups>,
     powers: Powers,
+    attributes: AttributeList,
     applications: Option<Applications>,
     sessions: Option<Sessions>,
     devices: Devices,
@@ -290,6 +296,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         copying: InvalidInput::at("colleague", &mut invalid),
         groups: Groups::new(&about, &mut invalid)?,
         powers: Powers::new(&about, permission)?,
+        attributes: AttributeList::new(&about)?,
         applications: Applications::new(&about)?,
         sessions,
         devices: Devices::new(&about)?,

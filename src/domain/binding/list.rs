@@ -77,7 +77,7 @@ fn memberships(
 }
 
 /// The bindings that are not memberships, from the index that suits the filter.
-pub(super) fn bound(
+pub fn bound(
     rows: &dyn Read,
     account: AccountId,
     filter: &Filter,

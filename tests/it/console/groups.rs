@@ -1,4 +1,4 @@
-//! Groups, and a role for all who are in one.
+//! Groups, and the form of earlier releases that assigns a role to each member.
 
 use serde_json::json;
 
@@ -24,13 +24,14 @@ async fn a_role_is_given_to_a_whole_group_and_taken_back_from_those_who_got_it()
     ada.post(&at("add"), &[("members", "ann")]).await.says("was added to");
     let added = ada.post(&at("add"), &[("who", "ben")]).await.says("was added to");
 
-    let page =
-        ada.post(&at("add-role"), &[("role", "clerk")]).await.says("assigned to 1 member").says("2 of 2");
+    let page = ada.post(&at("add-role"), &[("role", "clerk")]).await.says("assigned to 1 member");
+    ada.get("/check?who=ben&permission=orders:read").await.says("Allowed.");
     let before = [("role", page.field("role")), ("then", page.field("then"))];
     let before = before.each_ref().map(|(name, value)| (*name, value.as_str()));
-    ada.post(&at("restore-role"), &before).await.says("1 of 2");
+    ada.post(&at("restore-role"), &before).await.says("were restored");
+    ada.get("/check?who=ben&permission=orders:read").await.says("Denied.");
     ada.post(&at("remove-role"), &[("role", "clerk")]).await.says("removed from 1 member");
-    ada.post(&at("add-role"), &[("role", "clrek")]).await.answers(422, "<bdi>clerk</bdi>");
+    ada.post(&at("add-role"), &[("role", "clrek")]).await.answers(422, "Did you mean");
 
     let revision = ada.get(&at("edit")).await.says("curl -X PATCH").field("revision");
     let change = |name| [("revision", revision.as_str()), ("name", name)];

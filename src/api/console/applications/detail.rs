@@ -18,7 +18,7 @@ use crate::api::console::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientType};
-use crate::domain::{Principal, Stored, level, membership, self_service};
+use crate::domain::{Principal, Stored, effective, level, self_service};
 use crate::http::problem::Problem;
 
 #[derive(Template)]
@@ -124,7 +124,7 @@ fn service_of(
     if !page.holds(permission::READ_SERVICES)? {
         return Ok(None);
     }
-    let roles = membership::roles_of(rows, page.account, &Principal::Service(id))?;
+    let roles = effective::roles_of(rows, page.account, &Principal::Service(id))?;
     let path = format!("/console/{}/service-accounts/{id}", page.account);
     Ok(Some((path, roles.into_iter().map(String::from).collect())))
 }

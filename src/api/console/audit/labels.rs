@@ -23,7 +23,7 @@ pub(super) fn icon(action: &str) -> &'static str {
 }
 
 /// Groups of actions that the page offers as a filter.
-pub(super) const KINDS: [(&str, &str); 14] = [
+pub(super) const KINDS: [(&str, &str); 15] = [
     ("session.*", "Sign-ins and sessions"),
     ("user.*", "Users"),
     ("invitation.*", "Invitations"),
@@ -31,6 +31,7 @@ pub(super) const KINDS: [(&str, &str); 14] = [
     ("email.*", "Email addresses"),
     ("password-reset.*", "Password resets"),
     ("role.*", "Roles"),
+    ("binding.*", "Role bindings"),
     ("group.*", "Groups"),
     ("service-account.*", "Service accounts"),
     ("api-key.*", "API keys"),
@@ -65,6 +66,7 @@ const ICONS: &[(&str, &str)] = &[
     ("device.", "browser"),
     ("group.", "group"),
     ("role.", "role"),
+    ("binding.", "role"),
     ("service-account.", "bot"),
     ("api-key.", "key"),
     ("account-key.", "key"),
@@ -107,6 +109,8 @@ const LABELS: &[(&str, &str)] = &[
     ("audit.lose", "Events dropped by an overloaded node"),
     ("audit.read", "Audit log read"),
     ("backup.save", "Backup saved"),
+    ("binding.create", "Role binding created"),
+    ("binding.delete", "Role binding deleted"),
     ("certificate.issue", "Certificate issued"),
     ("certificate.revoke", "Certificate revoked"),
     ("check.membership", "Role checked"),
@@ -208,6 +212,7 @@ const LABELS: &[(&str, &str)] = &[
     ("role.delete", "Role deleted"),
     ("role.grant", "Permission added to a role"),
     ("role.set", "Roles replaced"),
+    ("role.set-manages", "Delegation of a role changed"),
     ("role.unassign", "Role removed"),
     ("role.update", "Role changed"),
     ("role.withdraw", "Permission removed from a role"),
@@ -247,6 +252,7 @@ const LABELS: &[(&str, &str)] = &[
     ("user.rehash-password", "Password hash upgraded"),
     ("user.restore-all", "All users restored from a backup"),
     ("user.schedule-delete", "User deleted, restorable for 7 days"),
+    ("user.set-attributes", "Attributes changed"),
     ("user.set-language", "Language changed"),
     ("user.set-password", "Password changed"),
     ("user.unlock", "User unlocked"),

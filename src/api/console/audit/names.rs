@@ -107,11 +107,11 @@ impl<'r> Names<'r> {
             targets = self.invited(record)?;
         }
         // The type of an application's resource may be one of ours, such as `client`.
-        for word in things(&record.target).skip(usize::from(record.action == "check.resource")) {
+        for word in things(own_objects(record)).skip(usize::from(record.action == "check.resource")) {
             targets.extend(self.of_word(&word)?);
         }
         if !targets.iter().any(Name::is_principal) {
-            targets.extend(self.owner_of_session(&record.target)?);
+            targets.extend(self.owner_of_session(own_objects(record))?);
         }
         let actor = match &record.by {
             Actor::SignedIn { principal, .. } => self.of_principal(principal)?,
@@ -123,7 +123,7 @@ impl<'r> Names<'r> {
             Actor::System => Name::new(Kind::System, "system"),
             Actor::KeyHolder(_) => Name::new(Kind::AccountKey, "key-holder"),
         };
-        Ok(Named { actor, targets, factor: self.factor(&record.target)? })
+        Ok(Named { actor, targets, factor: self.factor(own_objects(record))? })
     }
 
     /// What a word of a target refers to, such as `group/<id>`. `None` for other words.
@@ -348,6 +348,14 @@ impl Kind {
             Self::AccountKey => "account key",
             Self::Anonymous => "someone",
         }
+    }
+}
+
+/// The target without the resource of a binding. Applications name their resources, so one can look like any object here.
+fn own_objects(record: &AuditRecord) -> &str {
+    match record.target.split_once(" on ") {
+        Some((own, _)) if record.action.starts_with("binding.") => own,
+        Some(_) | None => &record.target,
     }
 }
 

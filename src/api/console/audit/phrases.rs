@@ -7,6 +7,7 @@
 //! | `{actor}` | who did it |
 //! | `{user}`, `{other}` | the users and service accounts in the target; `{other}` has no value if that is the actor |
 //! | `{client}`, `{group}`, `{role}`, `{webhook}`, `{node}`, `{recipient}` | these objects in the target |
+//! | `{parent}`, `{child}` | the first and the second group in the target |
 //! | `{the group}` and so on | the same after their noun: "the group On-call" |
 //! | others | texts from the record, see `Sentence` |
 
@@ -103,6 +104,8 @@ const DONE: &[(&str, &str)] = &[
     ("api-key.revoke", "{actor} revoked an API key of {the user}"),
     ("audit.read", "{actor} exported the data of {user} | {actor} read the audit log"),
     ("backup.save", "{actor} saved a backup"),
+    ("binding.create", "{actor} assigned {the role} on {resource} to {user} | {actor} assigned {the role} on {resource} to {the group} | {actor} assigned {the role} to {the group}"),
+    ("binding.delete", "{actor} removed {the role} on {resource} from {user} | {actor} removed {the role} on {resource} from {the group} | {actor} removed {the role} from {the group}"),
     ("certificate.issue", "{actor} issued a certificate for {node}"),
     ("certificate.revoke", "{actor} revoked the certificates of {node}"),
     ("check.membership", "{actor} checked that {user} has {the role}: yes"),
@@ -146,10 +149,10 @@ const DONE: &[(&str, &str)] = &[
     ("factor.rename", "{actor} renamed {factor} of {other} | {actor} renamed {factor}"),
     ("factor.reset", "{actor} reset the MFA of {other} | {actor} reset their MFA"),
     ("factor-code.request", "{user} requested a verification code by email"),
-    ("group.add-member", "{actor} added {user} to {the group}"),
+    ("group.add-member", "{actor} added {user} to {the group} | {actor} added {the child} to {the parent}"),
     ("group.create", "{actor} created {the group}"),
     ("group.delete", "{actor} deleted {the group}"),
-    ("group.remove-member", "{actor} removed {user} from {the group}"),
+    ("group.remove-member", "{actor} removed {user} from {the group} | {actor} removed {the child} from {the parent}"),
     ("group.set-members", "{actor} set the members of {the group} to {user} | {actor} removed all members from {the group}"),
     ("group.update", "{actor} changed {the group}"),
     ("invitation.accept", "{user} accepted an invitation"),
@@ -194,6 +197,7 @@ const DONE: &[(&str, &str)] = &[
     ("role.delete", "{actor} deleted {the role}"),
     ("role.grant", "{actor} added the permission {value} to {the role}"),
     ("role.set", "{actor} set the roles of {user} to {role} | {actor} removed all roles from {user}"),
+    ("role.set-manages", "{actor} changed which roles and groups {the role} manages"),
     ("role.unassign", "{actor} removed {the role} from {user}"),
     ("role.update", "{actor} changed {the role}"),
     ("role.withdraw", "{actor} removed the permission {value} from {the role}"),
@@ -231,6 +235,7 @@ const DONE: &[(&str, &str)] = &[
     ("user.rehash-password", "The password hash of {user} was upgraded"),
     ("user.restore-all", "All users were restored from a backup"),
     ("user.schedule-delete", "{actor} deleted {the other} | {actor} deleted their own user"),
+    ("user.set-attributes", "{actor} changed the attributes of {other} | {actor} changed their attributes"),
     ("user.set-language", "{actor} changed the language of {other} | {actor} changed their language"),
     ("user.set-password", "{actor} changed the password of {other} | {actor} changed their password"),
     ("user.unlock", "{actor} unlocked {user}"),

@@ -100,12 +100,15 @@ impl Values<'_> {
         let list = |is_meant: &dyn Fn(&Name) -> bool| {
             self.list(&targets.iter().filter(|name| is_meant(name)).collect::<Vec<_>>(), has_noun)
         };
+        let group = |index: usize| targets.iter().filter(|name| name.kind == Kind::Group).nth(index);
         match placeholder {
             "actor" => Some(self.name(actor, false)),
             "user" => list(&Name::is_principal),
             "other" => list(&|name| name.is_principal() && name.id != actor.id),
             "client" => list(&|name| name.kind == Kind::Client),
             "group" => list(&|name| name.kind == Kind::Group),
+            "parent" => Some(self.name(group(0)?, has_noun)),
+            "child" => Some(self.name(group(1)?, has_noun)),
             "role" => list(&|name| name.kind == Kind::Role),
             "webhook" => list(&|name| name.kind == Kind::Webhook),
             "node" => list(&|name| name.kind == Kind::Node),
@@ -134,6 +137,11 @@ impl Values<'_> {
                 let (resource, rest) = target.split_once(' ')?;
                 Some(format!("{} on {resource}", rest.split(' ').next()?))
             }
+            // `group/ID role/editor on record/42`
+            "resource" => match target.split_once(" on ")?.1.split_once('/')? {
+                (kind, "*") => Some(format!("every {kind}")),
+                (kind, id) => Some(format!("{kind} {id}")),
+            },
             "number" => target.split_once('/').map(|(_, number)| number.to_owned()),
             "template" => {
                 let (kind, language) = target.strip_prefix("mail-text/")?.split_once('/')?;
@@ -203,7 +211,8 @@ impl Values<'_> {
         let (action, noun) = (self.record.action.as_str(), name.kind.noun());
         let article = if name.kind == Kind::Client { "an" } else { "a" };
         // "Deleted a deleted group" would say it twice.
-        let says_deleted = has_noun && action.ends_with("delete");
+        let is_binding = action.starts_with("binding.");
+        let says_deleted = has_noun && action.ends_with("delete") && !is_binding;
         let Some(text) = &name.text else {
             return vec![plain(match name.kind {
                 Kind::Anonymous => noun.to_owned(),
@@ -211,7 +220,7 @@ impl Values<'_> {
                 _ if name.is_deleted && says_deleted => format!("{article} {noun}"),
                 // Anybody can send any client ID.
                 _ if name.is_deleted && action.starts_with("client.refuse") => format!("an unknown {noun}"),
-                _ if name.is_deleted && has_noun && action.ends_with(".create") => {
+                _ if name.is_deleted && has_noun && action.ends_with(".create") && !is_binding => {
                     format!("{article} {noun} (since deleted)")
                 }
                 _ if name.is_deleted => format!("a deleted {noun}"),

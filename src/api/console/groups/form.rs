@@ -4,7 +4,7 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::{existing, page_of};
+use super::{existing, page_of, related};
 use crate::api::Answer;
 use crate::api::console::forms::{Change, Errors, ask_first, by_api, undo_of};
 use crate::api::console::frame::{Frame, Section};
@@ -154,8 +154,11 @@ pub(super) async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let stored = existing(&page.permit()?, page.call)?;
     let question = format!("Delete the group {}?", quoted(stored.value.name.as_str()));
     let frame = Frame::new(page, Section::Groups, question)?;
-    let text = "Its members are not deleted, and keep their roles. Applications that look up the group will no longer find it.";
     let group = stored.value.id;
+    let losses = related::losses(page, group)?;
+    let text = format!(
+        "Its members are not deleted. {losses} Applications that look up the group will no longer find it."
+    );
     let same = by_api(&frame, "DELETE", &format!("groups/{group}"));
     ask_first(page, frame, text, "Delete group", page_of(page, group), same)
 }

@@ -6,7 +6,7 @@ use super::{About, permit_for};
 use crate::app::Permit;
 use crate::app::checks::{self, Verdict};
 use crate::app::permit::Check;
-use crate::domain::{Permission, RoleName, membership, role};
+use crate::domain::{Permission, RoleName, effective, role};
 use crate::http::problem::Problem;
 
 pub(super) struct Powers {
@@ -32,7 +32,7 @@ impl Powers {
     pub(super) fn new(about: &About<'_>, input: Option<String>) -> Result<Self, Problem> {
         let (rows, account) = (about.permit.rows(), about.permit.account());
         let mut all: BTreeMap<Permission, Vec<RoleName>> = BTreeMap::new();
-        for name in membership::roles_of(rows, account, &about.principal())? {
+        for name in effective::roles_of(rows, account, &about.principal())? {
             let found = role::find(rows, account, &name)?;
             for permission in found.into_iter().flat_map(|row| row.value.permissions) {
                 all.entry(permission).or_default().push(name.clone());

@@ -73,11 +73,12 @@ struct Fields {
 }
 
 /// The common kinds of events, with their labels.
-const KINDS: [(&str, &str); 10] = [
+const KINDS: [(&str, &str); 11] = [
     ("user.*", "Users"),
     ("session.*", "Sign-ins and sessions"),
     ("factor.*", "MFA"),
     ("role.*", "Roles"),
+    ("binding.*", "Role bindings"),
     ("group.*", "Groups"),
     ("invitation.*", "Invitations"),
     ("service-account.*", "Service accounts"),

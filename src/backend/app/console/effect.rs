@@ -8,14 +8,14 @@ use std::collections::BTreeSet;
 use crate::app::Permit;
 use crate::app::permit::ReadRoles;
 use crate::domain::{
-    self, Actor, Command, Permission, Principal, Read, Rejection, RoleName, Timestamp, authority, membership,
+    self, Actor, Command, Permission, Principal, Read, Rejection, RoleName, Timestamp, authority, effective,
     role,
 };
 
 /// How a change affects the members of a role.
 #[derive(Debug)]
 pub struct Effect {
-    /// The number of members.
+    /// The number of members, including those who have the role through a group.
     pub members: usize,
     /// How many of them are service accounts.
     pub services: usize,
@@ -68,7 +68,8 @@ pub fn of_role(
     let (before, after) = (held(rows)?, held(&then)?);
     let lost: Vec<&Permission> = before.difference(&after).collect();
     let gained: Vec<&Permission> = after.difference(&before).collect();
-    let mut members = membership::members_of(rows, account, role, None, MOST + 1)?;
+    let mut members: Vec<Principal> =
+        effective::holders_of(rows, account, role, MOST + 1)?.into_keys().collect();
     let is_cut = members.len() > MOST;
     members.truncate(MOST);
     let asked = members.len().min(MOST / (lost.len() + gained.len()).max(1));

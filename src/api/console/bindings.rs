@@ -1,0 +1,175 @@
+//! Role bindings on the pages of users, service accounts, groups and roles: which role applies where, until when, and why.
+
+mod form;
+
+use std::collections::BTreeSet;
+
+use super::groups::{GroupLink, links};
+use super::members::{Names, Somebody};
+use super::page::{Page, page};
+use super::time::Moment;
+use crate::api::Route;
+use crate::domain::authority::permission;
+use crate::domain::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
+use crate::domain::effective::Grant;
+use crate::domain::group::nested;
+use crate::domain::{GroupId, Permission, RoleName, membership, role};
+use crate::http::problem::Problem;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        page!(GET "/console/{account}/groups/{group}/bind", permission::ASSIGN_ROLES => form::show),
+        page!(POST "/console/{account}/groups/{group}/bind", permission::ASSIGN_ROLES => form::bind),
+        page!(POST "/console/{account}/groups/{group}/unbind", permission::ASSIGN_ROLES => form::unbind),
+        page!(GET "/console/{account}/users/{user}/bind", permission::ASSIGN_ROLES => form::show),
+        page!(POST "/console/{account}/users/{user}/bind", permission::ASSIGN_ROLES => form::bind),
+        page!(POST "/console/{account}/users/{user}/unbind", permission::ASSIGN_ROLES => form::unbind),
+        page!(GET "/console/{account}/service-accounts/{service}/bind", permission::ASSIGN_ROLES => form::show),
+        page!(POST "/console/{account}/service-accounts/{service}/bind", permission::ASSIGN_ROLES => form::bind),
+        page!(POST "/console/{account}/service-accounts/{service}/unbind", permission::ASSIGN_ROLES => form::unbind),
+    ]
+}
+
+/// The roles of a principal or a group, for `assignments.html`.
+pub(super) struct Assignments {
+    pub(super) list: Vec<Assignment>,
+    /// Whether there are more than the list shows.
+    pub(super) is_cut: bool,
+}
+
+/// A role, and where it comes from.
+pub(super) struct Assignment {
+    pub(super) role: RoleName,
+    /// The first permissions of the role.
+    pub(super) summary: String,
+    pub(super) scope: Scope,
+    /// The groups up to the one that has the role. Empty for a role that is assigned directly.
+    pub(super) through: Vec<GroupLink>,
+    /// The URL of the form that removes it; `None` if it is inherited, or if the signed-in user may not remove it.
+    pub(super) remove: Option<String>,
+}
+
+/// Where and how long a binding applies.
+pub(super) struct Scope {
+    pub(super) on: Target,
+    pub(super) expires: Option<Moment>,
+    pub(super) has_expired: bool,
+}
+
+/// Bindings by who has them, for `grantees.html`.
+#[derive(Default)]
+pub(super) struct Grantees {
+    pub(super) list: Vec<Bound>,
+    /// Whether there are more than the list shows.
+    pub(super) is_cut: bool,
+}
+
+pub(super) struct Bound {
+    pub(super) holder: Holder,
+    pub(super) role: RoleName,
+    pub(super) scope: Scope,
+}
+
+pub(super) enum Holder {
+    Principal(Somebody),
+    Group(GroupLink),
+}
+
+/// The most [`Grantees`] in a list. Read one more to know if there are others.
+pub(super) const MAX_GRANTEES: usize = 200;
+/// The same for [`Assignments`]. All direct roles of a principal fit.
+pub(super) const SHOWN: usize = membership::MAX_ROLES + 200;
+/// The number of permissions that are named for each role.
+const NAMED: usize = 3;
+
+impl Assignments {
+    /// `path` is the page of the principal or group. Without it, nothing can be removed.
+    pub(super) fn new(page: &Page<'_>, mut grants: Vec<Grant>, path: Option<&str>) -> Result<Self, Problem> {
+        let is_cut = grants.len() > SHOWN;
+        grants.truncate(SHOWN);
+        grants.sort_by(|one, other| one.binding.key.role.cmp(&other.binding.key.role));
+        let may_assign = page.holds(permission::ASSIGN_ROLES)?;
+        let mut list = Vec::new();
+        for Grant { binding, through } in grants {
+            let key = &binding.key;
+            let verb = if key.member().is_some() { "remove-role" } else { "unbind" };
+            let remove = match path {
+                Some(path) if may_assign && through.is_empty() => {
+                    page.may(page.view, &key.clone().delete())?.then(|| format!("{path}/{verb}"))
+                }
+                Some(_) | None => None,
+            };
+            list.push(Assignment {
+                role: key.role.clone(),
+                summary: summary(page, &key.role)?,
+                scope: Scope::new(page, &binding),
+                through: links(page, through)?,
+                remove,
+            });
+        }
+        Ok(Self { list, is_cut })
+    }
+}
+
+impl Scope {
+    fn new(page: &Page<'_>, binding: &Binding) -> Self {
+        let now = page.now();
+        Self {
+            on: binding.key.on.clone(),
+            expires: binding.validity.expires_at.map(|at| Moment::new(at, now)),
+            has_expired: binding.validity.has_expired(now),
+        }
+    }
+}
+
+impl Grantees {
+    pub(super) fn new(page: &Page<'_>, bindings: &[Binding]) -> Result<Self, Problem> {
+        let (names, mut list) = (Names::new(page)?, Vec::new());
+        for binding in bindings.iter().take(MAX_GRANTEES) {
+            let holder = match &binding.key.grantee {
+                Grantee::Principal(principal) => Holder::Principal(names.of(principal)?),
+                Grantee::Group(group) => Holder::Group(GroupLink::new(page, *group)?),
+            };
+            list.push(Bound { holder, role: binding.key.role.clone(), scope: Scope::new(page, binding) });
+        }
+        list.sort_by_cached_key(|bound| match &bound.holder {
+            Holder::Group(group) => (false, group.name.to_lowercase()),
+            Holder::Principal(one) => (true, one.name.to_lowercase()),
+        });
+        Ok(Self { list, is_cut: bindings.len() > MAX_GRANTEES })
+    }
+}
+
+/// The first bindings of a group, and then those of the groups that contain it.
+pub(super) fn grants_of_group(page: &Page<'_>, group: GroupId) -> Result<Vec<Grant>, Problem> {
+    let above = nested::above(page.view, page.account, group)?;
+    let mut grants = Vec::new();
+    for one in std::iter::once(group).chain(above.ids().filter(|one| *one != group)) {
+        let (filter, room) = (Filter::of_grantee(Grantee::Group(one)), SHOWN + 1 - grants.len());
+        let through: Vec<GroupId> = above.path(one).into_iter().skip(1).collect();
+        let found = binding::list(page.view, page.account, &filter, None, room)?;
+        grants.extend(found.into_iter().map(|binding| Grant { binding, through: through.clone() }));
+    }
+    Ok(grants)
+}
+
+/// The first bindings of a role to groups and on resources. Its direct members are not among them.
+pub(super) fn of_role(page: &Page<'_>, role: &RoleName) -> Result<Vec<Binding>, Problem> {
+    Ok(binding::bound(page.view, page.account, &Filter::of_role(role.clone()), None, MAX_GRANTEES + 1)?)
+}
+
+/// The names of the roles in these bindings, each once.
+pub(super) fn role_names<'k>(keys: impl Iterator<Item = &'k BindingKey>) -> Vec<String> {
+    keys.map(|key| key.role.to_string()).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+fn summary(page: &Page<'_>, name: &RoleName) -> Result<String, Problem> {
+    let found = role::find(page.view, page.account, name)?;
+    let permissions = found.map(|row| row.value.permissions).unwrap_or_default();
+    let named: Vec<&str> = permissions.iter().take(NAMED).map(Permission::as_str).collect();
+    Ok(match permissions.len() - named.len() {
+        0 if named.is_empty() => "No permissions".to_owned(),
+        0 => named.join(", "),
+        more => format!("{} and {more} more", named.join(", ")),
+    })
+}

@@ -1,0 +1,198 @@
+//! The forms that bind a role to the group, user or service account in the path, and remove such a binding.
+
+use askama::Template;
+use serde::Deserialize;
+
+use crate::api::call::bad_id;
+use crate::api::console::forms::{Errors, rule};
+use crate::api::console::frame::{Frame, Section, Undo};
+use crate::api::console::groups::GroupLink;
+use crate::api::console::members::{Names, find_role, quoted};
+use crate::api::console::page::Page;
+use crate::api::console::picker::{self, Pick};
+use crate::api::console::undo::offered;
+use crate::api::{Answer, reply};
+use crate::app::Done;
+use crate::clock::parse_rfc3339;
+use crate::domain::authority::permission;
+use crate::domain::binding::{self, Binding, BindingKey, Grantee, Target};
+use crate::domain::{Principal, Reply, RoleName, Timestamp, group};
+use crate::http::problem::Problem;
+
+#[derive(Template)]
+#[template(path = "binding_form.html", config = "src/api/console/pages/askama.toml")]
+struct BindingForm {
+    frame: Frame,
+    owner: Owner,
+    input: BindingInput,
+    errors: Errors,
+    /// Roles to choose from.
+    roles: Vec<Pick>,
+}
+
+/// The group, user or service account in the path.
+struct Owner {
+    grantee: Grantee,
+    name: String,
+    /// The URL of its page.
+    path: String,
+    /// Its name in the API: `groups/ID`.
+    reference: String,
+    section: Section,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct BindingInput {
+    role: String,
+    /// Empty for all resources.
+    on: String,
+    /// The last day, or for "Undo" the exact time.
+    expires_at: String,
+}
+
+const FIELDS: [&str; 3] = ["role", "on", "expires_at"];
+const BAD_DATE: &str = "Enter a date such as 2027-03-31.";
+const NEEDS_RESOURCE: &str =
+    "Only a role on a type or on a resource can expire. Enter one, or clear the date.";
+
+impl Owner {
+    fn new(page: &Page<'_>) -> Result<Self, Problem> {
+        let [group, user, service] = ["group", "user", "service"].map(|name| page.call.parameter(name));
+        let (grantee, list, section, needed) = if !group.is_empty() {
+            let id = group.parse().map_err(|_| bad_id())?;
+            (Grantee::Group(id), "groups", Section::Groups, permission::READ_GROUPS)
+        } else if !user.is_empty() {
+            let user = Principal::User(user.parse().map_err(|_| bad_id())?);
+            (Grantee::Principal(user), "users", Section::Users, permission::READ_USERS)
+        } else {
+            let service = Principal::Service(service.parse().map_err(|_| bad_id())?);
+            (Grantee::Principal(service), "service-accounts", Section::Services, permission::READ_SERVICES)
+        };
+        page.require(needed)?;
+        let (id, name) = match grantee {
+            Grantee::Group(id) if group::find(page.view, page.account, id)?.is_some() => {
+                (id.to_string(), GroupLink::new(page, id)?.name)
+            }
+            Grantee::Principal(who) if who.exists(page.view, page.account)? => {
+                (who.id(), Names::new(page)?.of(&who)?.name)
+            }
+            Grantee::Group(_) | Grantee::Principal(_) => {
+                return Err(Problem::not_found(
+                    "This user, service account or group does not exist, or was deleted.",
+                ));
+            }
+        };
+        let reference = format!("{list}/{id}");
+        Ok(Self { grantee, name, path: format!("/console/{}/{reference}", page.account), reference, section })
+    }
+
+    const fn is_group(&self) -> bool {
+        matches!(self.grantee, Grantee::Group(_))
+    }
+
+    /// The form that returns a binding to its state before a change; `before` is `None` if it did not exist.
+    fn undo(&self, page: &Page<'_>, done: &Done, key: &BindingKey, before: Option<&Binding>) -> Option<Undo> {
+        let mut fields =
+            vec![("role".to_owned(), key.role.to_string()), ("on".to_owned(), key.on.to_string())];
+        let (verb, opposite) = match before {
+            None => ("unbind", key.clone().delete()),
+            // The form would reject the date, or trim the resource to another one.
+            Some(before) if before.validity.has_expired(page.now()) => return None,
+            Some(_) if key.on.as_str().trim() != key.on.as_str() => return None,
+            Some(before) => {
+                let end = before.validity.expires_at;
+                fields.extend(end.map(|at| ("expires_at".to_owned(), reply::time(at))));
+                ("bind", key.clone().create(end).ok()?)
+            }
+        };
+        offered(page, &done.view, &opposite, Undo { action: format!("{}/{verb}", self.path), fields }, None)
+    }
+}
+
+impl BindingForm {
+    fn new(page: &Page<'_>, input: BindingInput) -> Result<Self, Problem> {
+        let owner = Owner::new(page)?;
+        let title = if owner.is_group() { "Assign role" } else { "Assign role on a resource" };
+        Ok(Self {
+            frame: Frame::new(page, owner.section, title)?,
+            owner,
+            input,
+            errors: Errors::default(),
+            roles: picker::assignable_roles(page)?,
+        })
+    }
+
+    /// The binding and its end, if all fields are valid.
+    fn validate(&mut self, page: &Page<'_>) -> Result<Option<(BindingKey, Option<Timestamp>)>, Problem> {
+        let role = find_role(page.view, page.account, &self.input.role)?;
+        let role =
+            self.errors.check("role", role.map(|row| row.value.name).map_err(|input| input.sentence()));
+        let on = match self.input.on.trim() {
+            "" if self.owner.is_group() => Ok(Target::all()),
+            text => Target::parse(text).map_err(rule),
+        };
+        let on = self.errors.check("on", on);
+        let end = match self.input.expires_at.trim() {
+            "" => Ok(None),
+            _ if on.as_ref().is_some_and(Target::is_all) => Err(NEEDS_RESOURCE),
+            text => end_of(text).map(Some).ok_or(BAD_DATE),
+        };
+        let end = self.errors.check("expires_at", end);
+        let grantee = self.owner.grantee;
+        Ok(role.zip(on).map(|(role, on)| BindingKey { grantee, on, role }).zip(end))
+    }
+}
+
+/// The last second of a day in UTC, or an exact time.
+fn end_of(text: &str) -> Option<Timestamp> {
+    parse_rfc3339(text).or_else(|| parse_rfc3339(&format!("{text}T23:59:59Z"))).map(|at| Timestamp(at.0))
+}
+
+/// `The role editor on “record/42”`
+fn described(key: &BindingKey) -> String {
+    if key.on.is_all() {
+        format!("The role {}", key.role)
+    } else {
+        format!("The role {} on {}", key.role, quoted(key.on.as_str()))
+    }
+}
+
+pub(super) async fn show(page: &Page<'_>) -> Answer {
+    page.show(&BindingForm::new(page, BindingInput::default())?)
+}
+
+pub(super) async fn bind(page: &Page<'_>) -> Answer {
+    let request = page.request()?;
+    let mut form = BindingForm::new(page, page.form()?)?;
+    let Some((key, end)) = form.validate(page)? else { return page.invalid(&form) };
+    let before = binding::find(&page.rows_for(&request), page.account, &key)?;
+    let done = match page.submit(&request, key.clone().create(end)?).await {
+        Ok(done) => done,
+        Err(failure) => {
+            let Some(errors) = Errors::of(&failure, &FIELDS) else { return Err(page.problem(failure)) };
+            return page.invalid(&BindingForm { errors, ..form });
+        }
+    };
+    let owner = form.owner;
+    if done.reply == Reply::Changed(false) {
+        return page.done(&owner.path, "No changes were needed.", None);
+    }
+    let message = match before {
+        None => format!("{} was assigned to {}.", described(&key), quoted(&owner.name)),
+        Some(_) => format!("{} has a new expiry.", described(&key)),
+    };
+    page.done(&owner.path, &message, owner.undo(page, &done, &key, before.as_ref()))
+}
+
+pub(super) async fn unbind(page: &Page<'_>) -> Answer {
+    let owner = Owner::new(page)?;
+    let BindingInput { role, on, .. } = page.form()?;
+    let key = BindingKey { grantee: owner.grantee, on: Target::parse(&on)?, role: RoleName::parse(&role)? };
+    let Some(before) = binding::find(&page.rows()?, page.account, &key)? else {
+        return page.done(&owner.path, "No changes were needed.", None);
+    };
+    let done = page.execute(key.clone().delete()).await?;
+    let message = format!("{} was removed from {}.", described(&key), quoted(&owner.name));
+    page.done(&owner.path, &message, owner.undo(page, &done, &key, Some(&before)))
+}
