@@ -14,7 +14,7 @@ use super::call::{Call, bad_id};
 use crate::app::caller::BadToken;
 use crate::app::permit::{Listing, Reading};
 use crate::app::{Caller, Failure, Permit, Request};
-use crate::domain::authority::{self, permission};
+use crate::domain::authority::permission;
 use crate::domain::session::TokenProfile;
 use crate::domain::{AccountId, Action, Command, Expectation, Principal, Rejection, Resource};
 use crate::http::problem::Problem;
@@ -128,7 +128,7 @@ impl Authorized for Signed {
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let token = call.bearer()?;
         let now = api.view_for_authorization(call).await?;
-        let caller = api.app.judge(&now, TokenProfile::Native, token)?.map_err(of_token)?;
+        let caller = api.authenticate(&now, call, token)?;
         call.comes_from(caller.account(), caller.actor());
         must_be_of_path(&caller, call)?;
         let rows = view_for_response(call, &now)?;
@@ -214,7 +214,7 @@ fn may(view: &View, call: &Call, caller: &Caller, need: Need, permission: &str) 
     {
         return Ok(true);
     }
-    match authority::holds(view, caller.account(), &caller.principal(), permission) {
+    match caller.holds(view, permission) {
         // A node that is behind may not know the caller yet.
         Err(Rejection::NotFound(_)) => Ok(false),
         other => Ok(other? || is_manager(view, call, caller, permission)?),
@@ -266,15 +266,30 @@ impl Api {
     /// # Errors
     /// 401 without a valid token, 503 when that cannot be known in time.
     pub async fn known(&self, call: &Call, token: &str) -> Result<Caller, Problem> {
-        let mut judged = self.app.judge(&self.app.cluster.view(), TokenProfile::Native, token)?;
-        if judged.is_err() {
-            // This node may be behind.
+        let judged = self.app.judge(&self.app.cluster.view(), TokenProfile::Native, token)?;
+        let caller = if let Ok(caller) = judged {
+            caller
+        } else {
+            // This node may be behind. And the token of an application can be revoked without its session, which the log
+            // would not notice.
             let view = self.app.view(Consistency::Linearizable, call.context.deadline).await?;
-            judged = self.app.judge(&view, TokenProfile::Native, token)?;
-        }
-        let caller = judged.map_err(of_token)?;
+            self.authenticate(&view, call, token)?
+        };
         call.comes_from(caller.account(), caller.actor());
         Ok(caller)
+    }
+
+    /// The caller behind a native token or, on the routes of an account, behind an application's token for the API.
+    fn authenticate(&self, view: &View, call: &Call, token: &str) -> Result<Caller, Problem> {
+        let judged = self.app.judge(view, TokenProfile::Native, token)?;
+        if matches!(judged, Err(BadToken::NotOurs))
+            && call.route.contains(" /v1/accounts/{account}")
+            && let Ok(account) = account_id(call.parameter("account"))
+            && let Some(caller) = self.app.application_caller(view, account, token)?
+        {
+            return Ok(caller);
+        }
+        judged.map_err(of_token)
     }
 }
 

@@ -317,10 +317,7 @@ impl<'a> Me<'a> {
 
     /// Rejects an application that acts for the user.
     pub(super) fn act_in_person(&self) -> Result<(), Rejection> {
-        if self.limit.is_none() {
-            return Ok(());
-        }
-        Err(Rejection::Forbidden("the user's own session, not the token of an application,".to_owned()))
+        if self.limit.is_none() { Ok(()) } else { Err(api_access::not_in_person()) }
     }
 
     /// Whether the roles and groups of the caller count, and not only some of its permissions.
@@ -401,6 +398,9 @@ impl<'a> Me<'a> {
     }
 
     fn end_session(&self, id: SessionId) -> Result<(), Rejection> {
+        if self.limit.as_ref().is_some_and(|limit| limit.is_of(id)) {
+            return Ok(());
+        }
         let found = session::find(self.rows, self.account, id)?;
         let owner = found.ok_or(Rejection::NotFound(Noun::Session))?.value.principal;
         self.end_sessions_of(&owner)
@@ -408,7 +408,7 @@ impl<'a> Me<'a> {
 
     fn end_sessions_of(&self, owner: &Principal) -> Result<(), Rejection> {
         if self.principal == owner {
-            return Ok(());
+            return if self.limit.is_none() { Ok(()) } else { self.need(permission::END_SESSIONS) };
         }
         self.need(permission::END_SESSIONS)?;
         self.spare_root(owner)

@@ -67,7 +67,7 @@ impl Rule for OperatorCommand {
         match self {
             Self::Set { .. } | Self::Remove { .. } => {
                 if rights(me.rows(), me.account(), me.principal())? == Some(Rights::Operate) {
-                    Ok(())
+                    me.act_in_person()
                 } else {
                     Err(Rejection::Forbidden("an operator".to_owned()))
                 }
@@ -132,7 +132,7 @@ pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Optio
     if context.account != AccountId::DEFAULT {
         return Ok(None);
     }
-    let Actor::SignedIn { principal, .. } = context.caller.actor() else { return Ok(None) };
+    let Actor::SignedIn { principal, session } = context.caller.actor() else { return Ok(None) };
     let user = if let Action::SetPassword { user, .. }
     | Action::SetUserStatus { user, status: UserStatus::Active }
     | Action::Factor(FactorCommand::Remove { user, .. } | FactorCommand::Reset { user })
@@ -150,7 +150,14 @@ pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Optio
     } else {
         return Ok(None);
     };
-    Ok(yields_to(context.rows, context.account, user, &principal)?.then_some(user))
+    let (rows, account) = (&*context.rows, context.account);
+    // An application never has the rights of the operator for whom it acts.
+    let yields = if crate::openid::api_access::limit_of(rows, account, session)?.is_some() {
+        rights(rows, account, &Principal::User(user))?.is_some()
+    } else {
+        yields_to(rows, account, user, &principal)?
+    };
+    Ok(yields.then_some(user))
 }
 
 /// Removes the rights of an operator whom the caller has taken over, and records that in the audit log.

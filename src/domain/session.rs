@@ -417,6 +417,9 @@ pub(super) fn prune(
             }
             remove(rows, tables::SESSION.key(account, id));
             remove(rows, tables::CLIENT_SESSION.key(account, id));
+            if tables::API_SESSION.has(rows, account, id) {
+                remove(rows, tables::API_SESSION.key(account, id));
+            }
             remove(rows, tables::SESSION_PROOF.key(account, id));
             remove(rows, tables::ADDED_FACTOR.key(account, id));
             remove(rows, tables::SESSION_EXPIRY.key(account, &key));

@@ -1,6 +1,7 @@
 //! Applications sign people in by OpenID Connect, each request at another node, as behind a balancer.
 
 mod account;
+mod api_access;
 mod expired;
 mod factors;
 mod lists;

@@ -1,5 +1,6 @@
 //! `/console/{account}/applications`: the OAuth and OIDC clients of the account.
 
+mod api_access;
 mod create;
 mod detail;
 mod edit;

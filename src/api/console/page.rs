@@ -137,7 +137,7 @@ impl<'r> Page<'r> {
 impl Page<'_> {
     /// Whether the user has a permission of [`authority::permission`]. The navigation and the buttons depend on it.
     pub(super) fn holds(&self, permission: &str) -> Result<bool, Problem> {
-        Ok(authority::holds(self.view, self.account, &self.caller.principal(), permission)?)
+        Ok(self.caller.holds(self.view, permission)?)
     }
 
     /// Rejects a user without this permission.

@@ -245,6 +245,7 @@ async fn reset(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> A
 
 /// Refuses a caller that names another user: only users themselves may see the secrets of their factors.
 pub(super) fn myself(caller: &Caller, text: &str) -> Result<UserId, Problem> {
+    caller.must_act_in_person()?;
     match caller.principal() {
         Principal::User(id) if is_for_good(text, &caller.principal()) => Ok(id),
         Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => Err(Problem::forbidden(

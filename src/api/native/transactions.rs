@@ -15,7 +15,7 @@ use crate::api::call::bad_id;
 use crate::api::reply;
 use crate::api::signed::{Varied, Writer};
 use crate::app::{Caller, Request};
-use crate::domain::authority::{self, permission};
+use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::group::GroupCommand;
 use crate::domain::user::UserStatus;
@@ -233,7 +233,7 @@ fn must_be_allowed(rows: &View, caller: &Caller, body: &Transaction) -> Result<(
 fn must_hold(rows: &View, caller: &Caller, any_of: AnyOf) -> Result<(), Problem> {
     let Some(usual) = any_of.first() else { return Ok(()) };
     for permission in any_of {
-        match authority::holds(rows, caller.account(), &caller.principal(), permission) {
+        match caller.holds(rows, permission) {
             Ok(true) => return Ok(()),
             Ok(false) => {}
             // The node that authenticated the caller did not know yet that it was deleted.

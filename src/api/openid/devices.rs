@@ -1,4 +1,7 @@
 //! Pages of the device flow (RFC 8628): users allow a device that has no keyboard.
+//!
+//! A device that would get tokens for the API is worth a phishing attempt. So its user must type the code, and must have signed in
+//! a moment ago.
 
 use serde::Deserialize;
 use warp::http::StatusCode;
@@ -17,7 +20,7 @@ use crate::api::{Answer, Api};
 use crate::app::Failure;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::device::shown_code;
-use crate::domain::openid::device::{DeviceAnswer, DeviceRequest};
+use crate::domain::openid::device::{DeviceAnswer, DeviceRequest, is_recent_sign_in};
 use crate::domain::{Rejection, SecretHash};
 use crate::http::problem::Problem;
 
@@ -73,10 +76,14 @@ async fn ask(visit: &Visit<'_>, browser: &Browser, typed: &str) -> Answer {
     let none = || code_page(visit, StatusCode::UNPROCESSABLE_ENTITY, typed, Some(visit.texts.no_device));
     let Some((device, hash)) = found else { return none() };
     match device.answer {
-        DeviceAnswer::Awaited => match check_access(visit, browser, typed, &device)? {
-            Some(denied) => Ok(denied),
-            None => question_page(visit, browser, typed, (&device, &hash), None),
-        },
+        DeviceAnswer::Awaited if device.is_for_api(&visit.view, visit.account)? => {
+            if has_just_signed_in(visit, browser) {
+                code_page(visit, StatusCode::OK, "", None)
+            } else {
+                sign_in_again(visit)
+            }
+        }
+        DeviceAnswer::Awaited => ask_if_admitted(visit, browser, typed, (&device, &hash)),
         DeviceAnswer::Allowed { browser: id } if id == browser.session.id => decided_page(visit, true),
         DeviceAnswer::Allowed { .. } | DeviceAnswer::Refused => none(),
     }
@@ -97,6 +104,21 @@ fn check_access(
         has_signed_in: true,
     };
     admission.check(visit, browser, || Ok(PendingRequest::device_step_up(typed).through(visit, "sign-in")))
+}
+
+fn ask_if_admitted(visit: &Visit<'_>, browser: &Browser, typed: &str, device: (&DeviceRequest, &SecretHash)) -> Answer {
+    match check_access(visit, browser, typed, device.0)? {
+        Some(denied) => Ok(denied),
+        None => question_page(visit, browser, typed, device, None),
+    }
+}
+
+fn has_just_signed_in(visit: &Visit<'_>, browser: &Browser) -> bool {
+    is_recent_sign_in(browser.authenticated_at, visit.api.app.now(&visit.view))
+}
+
+fn sign_in_again(visit: &Visit<'_>) -> Answer {
+    visit.go_to("sign-in", &[("page", "device"), ("ui_locales", visit.texts.tag)])
 }
 
 /// Asks whether to allow a device, and shows the reason if an answer was refused.
@@ -143,10 +165,19 @@ pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
     let typed = user_code.unwrap_or_default();
     // The page asks again, and shows the error.
     let again = || visit.go_to("device", &[("user_code", typed.as_str()), ("ui_locales", visit.texts.tag)]);
-    let (Some(browser), Some(answer)) = (&visit.browser, answer) else { return again() };
+    let Some(browser) = &visit.browser else { return again() };
     let request = call.request_once();
     let found = api.app.device_with_code(&visit.view, visit.account, &typed, &request).await;
     let Ok(Some((device, hash))) = found else { return again() };
+    let Some(answer) = answer else {
+        return if device.answer != DeviceAnswer::Awaited || !device.is_for_api(&visit.view, visit.account)? {
+            again()
+        } else if has_just_signed_in(&visit, browser) {
+            ask_if_admitted(&visit, browser, &typed, (&device, &hash))
+        } else {
+            sign_in_again(&visit)
+        };
+    };
     // Another user may have signed in since the page asked.
     let question = question.unwrap_or_default();
     if !api.app.was_asked(visit.account, &browser.session, &hash, &question)? {
@@ -169,6 +200,7 @@ pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
     match in_time(&visit, deciding).await {
         Ok(()) => decided_page(&visit, is_allowed),
         Err(Failure::Rejected(Rejection::NotFound(_))) => again(),
+        Err(Failure::Rejected(Rejection::ProofTooOld)) => sign_in_again(&visit),
         Err(failure) => {
             let refusal = refusal(&visit, &failure).ok_or(failure)?;
             refusal.shown_on(question_page(&visit, browser, &typed, (&device, &hash), Some(&refusal)))

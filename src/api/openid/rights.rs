@@ -1,6 +1,7 @@
 //! What an application may do with a user's account, in words for that user.
 
 use super::texts::{Texts, fill};
+use crate::domain::openid::api_access;
 use crate::domain::openid::client::{self, ClientId, GroupsClaim};
 use crate::domain::openid::session::OFFLINE_ACCESS;
 use crate::domain::{AccountId, Label, Read};
@@ -26,6 +27,16 @@ pub(in crate::api) fn of(
     let right = |icon, text: &str| Right { icon, text: text.to_owned() };
     let mut rights = Vec::new();
     for scope in scopes {
+        if scope.as_str() == api_access::SCOPE
+            && let Some(permissions) =
+                api_access::of(rows, account, client).ok().flatten().and_then(|api| api.user)
+        {
+            rights.push(right("cube", &fill(t.act_at, &[("resource", "Conclave")])));
+            for permission in &permissions {
+                rights.push(right("key", &fill(t.have_permission, &[("scope", permission.as_str())])));
+            }
+            continue;
+        }
         let next = match scope.as_str() {
             "openid" => right("user", t.know_you),
             "profile" => right("card", t.see_name),

@@ -284,10 +284,13 @@ pub(super) async fn device_authorization(api: &Api, call: &Call, account: &str) 
                 // The address that users type: the short one of the root account, if this is that account.
                 let page = format!("{}/device", urls.issuer);
                 let with_code = with_query(&page, &[("user_code", &codes.user)]);
-                let value = json!({
+                let mut value = json!({
                     "device_code": codes.device, "user_code": codes.user, "verification_uri": page,
-                    "verification_uri_complete": with_code, "expires_in": codes.expires_in, "interval": 5,
+                    "expires_in": codes.expires_in, "interval": 5,
                 });
+                if let Some(members) = value.as_object_mut().filter(|_| !codes.is_for_api) {
+                    members.insert("verification_uri_complete".to_owned(), with_code.into());
+                }
                 unkept(StatusCode::OK, &value)
             })
         }),

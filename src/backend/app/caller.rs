@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use conclave_cluster::state::View;
 
+use super::openid::token::Audience;
 use super::terms::KEYSTONE;
 use super::tokens::{SERVICE, subject};
 use super::{AUDIENCE, App, Failure, Request};
@@ -11,7 +12,7 @@ use crate::auth::claims::Claims;
 use crate::auth::verifier::{Expected, Presented, TokenError};
 use crate::domain::authority::{self, permission};
 use crate::domain::delegation::{self, Managed};
-use crate::domain::openid::api_access;
+use crate::domain::openid::api_access::{self, ApiSession};
 use crate::domain::principal::Standing;
 use crate::domain::session::{Live, TokenProfile};
 use crate::domain::{
@@ -28,6 +29,8 @@ pub struct Caller {
     is_root: bool,
     name: String,
     claims: Arc<Claims>,
+    /// The mark of the session, if an application acts for the user. Other callers have no limit to look up.
+    mark: Option<Arc<ApiSession>>,
 }
 
 /// Why a token is refused.
@@ -137,7 +140,42 @@ impl App {
         if subject(profile, &principal, &name) != claims.sub || live.session.grant.profile != profile {
             return Ok(Err(BadToken::NotOurs));
         }
-        Ok(Ok(Caller { account, principal, session, is_root: live.standing.is_root, name, claims }))
+        Ok(Ok(Caller {
+            account,
+            principal,
+            session,
+            is_root: live.standing.is_root,
+            name,
+            claims,
+            mark: None,
+        }))
+    }
+
+    /// The caller behind an application's token for the API of this account; `None` for all other tokens. Its claims are empty.
+    ///
+    /// # Errors
+    /// Only if this node cannot check the token.
+    pub fn application_caller(
+        &self,
+        view: &View,
+        account: AccountId,
+        token: &str,
+    ) -> Result<Option<Caller>, Failure> {
+        let Some(good) = self.openid_access(view, account, token)? else { return Ok(None) };
+        let is_for_api = matches!(&good.claims.aud, Audience::One(one) if one == api_access::AUDIENCE);
+        if !is_for_api || good.claims.cnf.is_some() {
+            return Ok(None);
+        }
+        let Live { session, standing } = good.live;
+        Ok(api_access::mark_of(view, account, session.id)?.map(|mark| Caller {
+            account,
+            principal: session.principal,
+            session: session.id,
+            is_root: false,
+            name: standing.name,
+            claims: Arc::default(),
+            mark: mark.is_of_user().then(|| Arc::new(mark)),
+        }))
     }
 
     /// The user who is signed in at a browser, for actions on the hosted pages. There is no token, so the claims are empty.
@@ -152,7 +190,15 @@ impl App {
     ) -> Result<Caller, Failure> {
         let Live { session: browser, standing } = session::live(view, account, session, self.now(view))?;
         let Standing { name, is_root, .. } = standing;
-        Ok(Caller { account, principal: browser.principal, session, is_root, name, claims: Arc::default() })
+        Ok(Caller {
+            account,
+            principal: browser.principal,
+            session,
+            is_root,
+            name,
+            claims: Arc::default(),
+            mark: None,
+        })
     }
 
     /// The issuer of an account's tokens (RFC 9068). Each account has its own issuer, so that a token of one account is invalid
@@ -184,6 +230,7 @@ impl Caller {
         self.session
     }
 
+    /// Whether this is the root user in person, and not an application that acts for it.
     pub const fn is_root(&self) -> bool {
         self.is_root
     }
@@ -203,8 +250,13 @@ impl Caller {
     }
 
     fn allows(&self, rows: &View, permission: &str) -> Result<bool, Rejection> {
-        Ok(api_access::limit_of(rows, self.account, self.session)?
-            .is_none_or(|limit| limit.covers(permission)))
+        let Some(mark) = &self.mark else { return Ok(true) };
+        Ok(mark.limit(rows, self.account, self.session)?.is_none_or(|limit| limit.covers(permission)))
+    }
+
+    /// Rejects an application that acts for the user. The log does that too, but only after a password or code was compared.
+    pub fn must_act_in_person(&self) -> Result<(), Rejection> {
+        if self.mark.is_none() { Ok(()) } else { Err(api_access::not_in_person()) }
     }
 
     /// The caller, as audit records and commands name it.

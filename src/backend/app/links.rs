@@ -326,6 +326,7 @@ impl App {
         let Principal::User(user) = caller.principal() else {
             return Err(Rejection::Forbidden("a user".to_owned()).into());
         };
+        caller.must_act_in_person()?;
         let view = self.rows_for(request).await?;
         let now = self.now(&view);
         let newest = link::newest(&view, account, user, Purpose::Address, now)?;

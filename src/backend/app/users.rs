@@ -168,6 +168,7 @@ impl App {
             let action = self.setting(&view, caller, user, new, &none, None).await?;
             return self.execute(&caller.command(request, Vec::new(), action), request).await;
         }
+        caller.must_act_in_person()?;
         let current = current.ok_or(Rejection::BadCredentials)?;
         let tried = Tried { account: Some(caller.account()), login: caller.name() };
         self.admit(Gate::SignIn, Some(tried), request).await?;

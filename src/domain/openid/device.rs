@@ -4,7 +4,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::client::{self, ClientId};
-use super::signed_in;
+use super::session::authenticated_at;
+use super::{api_access, signed_in};
 use crate::rows::tables;
 use crate::session::TokenProfile;
 use crate::{
@@ -52,8 +53,25 @@ pub struct NewDeviceRequest {
 /// The lifetime of a request.
 pub const DEVICE_LIFETIME: Lifetime = Lifetime::from_secs(15 * 60);
 
+/// How long after a sign-in its user may approve a device for the API. The target of a phishing message has usually signed in
+/// long before.
+const RECENT_SIGN_IN: Lifetime = Lifetime::from_secs(5 * 60);
+
 /// The number of other requests that each new request checks, to delete those that have expired.
 const PRUNED: usize = 8;
+
+impl DeviceRequest {
+    /// Whether the device would get tokens for the API.
+    pub fn is_for_api(&self, rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+        Ok(api_access::has_scope(&self.scopes)
+            && api_access::of(rows, account, &self.client)?.is_some_and(|access| access.allows(true)))
+    }
+}
+
+/// Whether a user who authenticated at that time may approve a device for the API.
+pub fn is_recent_sign_in(authenticated_at: Timestamp, now: Timestamp) -> bool {
+    now <= authenticated_at.plus(RECENT_SIGN_IN)
+}
 
 /// The request with this code, if it has not expired.
 pub fn find(
@@ -105,6 +123,12 @@ pub(super) fn decide(
     let mut request = found.ok_or(Rejection::NotFound(Noun::DeviceRequest))?;
     if request.answer != DeviceAnswer::Awaited {
         return Ok(Reply::Changed(false));
+    }
+    if is_allowed
+        && request.is_for_api(context.rows, context.account)?
+        && !is_recent_sign_in(authenticated_at(context.rows, context.account, &session)?, context.at)
+    {
+        return Err(Rejection::ProofTooOld);
     }
     request.answer = if is_allowed { DeviceAnswer::Allowed { browser } } else { DeviceAnswer::Refused };
     tables::DEVICE.put(context.rows, context.account, code.as_bytes(), &request)?;

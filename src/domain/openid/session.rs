@@ -14,7 +14,7 @@ use super::client::{self, Client, ClientId};
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
-use super::{access, consent, cutoff};
+use super::{access, api_access, consent, cutoff};
 use crate::rows::tables;
 use crate::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
 use crate::{
@@ -210,7 +210,9 @@ fn may_go_on(
     if client.as_ref().is_some_and(|client| session.opened_at < client.created_at) {
         return Err(Rejection::BadCredentials);
     }
-    if cutoff::applies(rows, account, &own.client, session.opened_at)? {
+    if cutoff::applies(rows, account, &own.client, session.opened_at)?
+        || api_access::is_withdrawn(rows, account, session.id, own)?
+    {
         return Err(Rejection::BadCredentials);
     }
     check_access(rows, account, &session.principal, own, session.id)?;
@@ -306,6 +308,7 @@ pub(super) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         grant: grant(code.access),
     };
     put(context, code.session, &own)?;
+    api_access::mark(context, code.session, &own)?;
     hand_down_proof(context, code.browser, code.session)?;
     if client.is_some_and(|client| client.notice_uri.is_some()) {
         if context.level < level::CLIENT_SESSIONS {
@@ -352,6 +355,7 @@ pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Resu
         program.subject.unwrap_or(program.session),
     )?;
     put(context, program.session, &own)?;
+    api_access::mark(context, program.session, &own)?;
     if let Some(subject) = program.subject {
         hand_down_proof(context, subject, program.session)?;
     }

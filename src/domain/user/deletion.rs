@@ -57,7 +57,7 @@ impl Rule for DeletionCommand {
         match self {
             Self::Schedule { user } => {
                 if me.is(*user) && sign_in::of(me.rows(), me.account())?.users_leave {
-                    return Ok(());
+                    return me.act_in_person();
                 }
                 me.delete_user(*user)
             }

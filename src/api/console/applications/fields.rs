@@ -2,6 +2,7 @@
 
 use conclave_cluster::state::View;
 
+use super::api_access;
 use super::kind::Kind;
 use crate::api::console::controls::Input::{
     Checks, Choice, Code, Duration, Json, Lines, Roles, Switch, Text,
@@ -73,10 +74,11 @@ impl Tab {
             ALL.iter().filter(is_here).map(|(_, field)| *field).collect()
         };
         if client.client_type == ClientType::Public {
-            let confidential = [PKCE.name, SERVICE_ACCOUNT.name, EXCHANGE_TO.name];
+            let confidential = [PKCE.name, SERVICE_ACCOUNT.name, api_access::SERVICE.name, EXCHANGE_TO.name];
             fields.retain(|field| self != Self::Keys && !confidential.contains(&field.name));
         }
         fields.retain(|field| field.name != GROUPS_CLAIM.name || level >= level::CLIENT_SESSIONS);
+        fields.retain(|field| !api_access::is_field(field) || level >= level::CLIENT_OPTIONS);
         fields
     }
 }
@@ -91,7 +93,9 @@ pub(super) fn named(names: &str) -> Vec<Field> {
 
 /// All settings of a client. Its service account is shown by name to users who may read it.
 pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result<Values, Problem> {
-    let mut values = Values::of_json(&ALL.map(|(_, field)| field), &client_json(rows, page.account, client)?);
+    let json = client_json(rows, page.account, client)?;
+    let mut values = Values::of_json(&ALL.map(|(_, field)| field), &json);
+    api_access::show(&mut values, &json);
     if let Some(id) = client.acts_as
         && page.holds(permission::READ_SERVICES)?
         && let Some(service) = service::find(rows, page.account, id)?
@@ -101,7 +105,7 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     Ok(values)
 }
 
-const ALL: [(Tab, Field); 26] = [
+const ALL: [(Tab, Field); 29] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -124,6 +128,9 @@ const ALL: [(Tab, Field); 26] = [
     (Tab::Scopes, EXCHANGE_TO),
     (Tab::Scopes, RESOURCES),
     (Tab::Scopes, OPEN_SCOPES),
+    (Tab::Scopes, api_access::SERVICE),
+    (Tab::Scopes, api_access::USERS),
+    (Tab::Scopes, api_access::PERMISSIONS),
     (Tab::Keys, JWKS_URI),
     (Tab::Keys, JWKS),
     (Tab::Keys, ASSERTION_AUDIENCE),

@@ -3,10 +3,10 @@
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 
-use super::by_browser;
 use super::clients::{ClientProof, KnownClient};
 use super::grants::Wanted;
 use super::request::OAuthError;
+use super::{api_scope, by_browser};
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::sealed_value::{self, Purpose};
@@ -25,6 +25,8 @@ pub struct DeviceCodes {
     /// For its user: `BCDF-GHJK`.
     pub user: String,
     pub expires_in: u64,
+    /// Whether the user must type the code, because a link with it would be ignored.
+    pub is_for_api: bool,
 }
 
 /// The content of the device code, which the device sends when it polls.
@@ -80,6 +82,7 @@ impl App {
             Ok(granted) => granted,
             Err(error) => return Ok(Err(error)),
         };
+        let is_for_api = api_scope::is_granted(view, account, &client, &granted.scopes)?;
         for attempt in 0..ATTEMPTS {
             let code = draw_code()?;
             let new = NewDeviceRequest {
@@ -101,7 +104,12 @@ impl App {
             let shown = shown_code(&code);
             let value = DeviceCode { session, client: client.row.id.clone(), user_code: code };
             let device = sealed_value::seal(self.sealing_key()?, Purpose::Device, account.as_str(), &value)?;
-            return Ok(Ok(DeviceCodes { device, user: shown, expires_in: DEVICE_LIFETIME.seconds() }));
+            return Ok(Ok(DeviceCodes {
+                device,
+                user: shown,
+                expires_in: DEVICE_LIFETIME.seconds(),
+                is_for_api,
+            }));
         }
         Err(Failure::Internal("cannot generate an unused user code"))
     }

@@ -4,6 +4,7 @@
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use conclave_cluster::state::View;
 
+use super::api_scope::{self, NO_DPOP};
 use super::authorize::Code;
 use super::clients::{ClientProof, KnownClient};
 use super::device::{Allowed, Polled};
@@ -234,12 +235,13 @@ impl App {
         let refresh = may_refresh(client).then(|| Mint::random().refresh_token()).transpose()?;
         let redirect_uri = RedirectUri::try_from(code.redirect_uri).ok();
         let answered = Answered { redirect_uri, refresh, nonce: code.nonce, narrower, key: sought.key };
-        self.open_allowed(account, client, allowed, answered, request).await
+        self.open_allowed(view, account, client, allowed, answered, request).await
     }
 
     /// Opens the session that a user has allowed a client, and issues its first tokens.
     async fn open_allowed(
         &self,
+        view: &View,
         account: AccountId,
         client: &KnownClient,
         allowed: Allowed,
@@ -247,6 +249,9 @@ impl App {
         request: &Request,
     ) -> Outcome {
         let Answered { redirect_uri, refresh: token, nonce, narrower, key } = answered;
+        if key.is_some() && api_scope::is_granted(view, account, client, &allowed.scopes)? {
+            return Ok(Err(NO_DPOP));
+        }
         let access = client.row.access.unwrap_or(ACCESS_LIFETIME);
         let redemption = Redemption {
             session: allowed.session,
@@ -300,6 +305,9 @@ impl App {
         let Some((own, session)) = session_of_refresh(view, account, token)?.filter(is_own) else {
             return Ok(Err(BAD_REFRESH));
         };
+        if sought.key.is_some() && api_scope::is_of_token(view, account, session.id, &own.scopes)? {
+            return Ok(Err(NO_DPOP));
+        }
         // A confidential client is authenticated by its credentials, and may have a new key (RFC 9449, section 5).
         if own.key.is_some() && own.key != sought.key && client.row.client_type == ClientType::Public {
             self.report_if_used(view, account, &session, token, request).await?;
@@ -382,7 +390,7 @@ impl App {
         let mut mint = self.repeatable(account, code)?;
         let refresh = may_refresh(client).then(|| mint.refresh_token()).transpose()?;
         let answered = Answered { redirect_uri: None, refresh, nonce: None, narrower: None, key: sought.key };
-        self.open_allowed(account, client, allowed, answered, request).await
+        self.open_allowed(view, account, client, allowed, answered, request).await
     }
 }
 

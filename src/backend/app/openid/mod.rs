@@ -5,6 +5,7 @@
 
 pub mod access;
 pub mod admission;
+mod api_scope;
 mod assertion;
 pub mod assurance;
 pub mod authorize;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use conclave_cluster::state::View;
 
+use super::api_scope::{NO_DPOP, ScopeRequest};
 use super::clients::KnownClient;
 use super::grants::{Outcome, Sought, narrower};
 use super::request::{OAuthError, SCOPES, TOO_LONG, are_known, fit_into_token};
@@ -15,7 +16,7 @@ use crate::auth::mint::Mint;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::resource::{self, resource_key};
 use crate::domain::openid::session::{OFFLINE_ACCESS, Program};
-use crate::domain::openid::settings;
+use crate::domain::openid::{api_access, settings};
 use crate::domain::{
     AccountId, Action, Label, Lifetime, Permission, Principal, Rejection, SessionId, authority,
 };
@@ -39,8 +40,11 @@ impl App {
             return Ok(Err(OAuthError("unauthorized_client", description)));
         };
         let principal = Principal::Service(service);
-        let resources = match self.known_resources(view, account, client, sought.resources)? {
-            Ok(resources) => resources,
+        let wanted =
+            ScopeRequest { client, scope: sought.scope, resources: sought.resources, is_of_user: false };
+        let (resources, is_for_api) = match self.audience_of(view, account, &wanted)? {
+            Ok((_, true)) if sought.key.is_some() => return Ok(Err(NO_DPOP)),
+            Ok(audience) => audience,
             Err(error) => return Ok(Err(error)),
         };
         // Default scopes that are only for users do not apply to the client itself.
@@ -60,6 +64,7 @@ impl App {
             for scope in asked {
                 // The scopes of Conclave itself are only for its own tokens.
                 let is_owned = matches!(scope, "roles" | "groups")
+                    || (is_for_api && scope == api_access::SCOPE)
                     || open.iter().any(|open| open.as_str() == scope)
                     || (!scope.starts_with("iam:") && authority::holds(view, account, &principal, scope)?);
                 scopes.extend(Label::parse(scope).ok().filter(|_| is_owned));

@@ -6,6 +6,7 @@
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 
+use super::api_scope::{self, ScopeRequest};
 use super::assurance::Assurance;
 use super::clients::KnownClient;
 use super::pushed;
@@ -13,7 +14,7 @@ use crate::app::{App, Failure};
 use crate::domain::openid::client::ClientType;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::OFFLINE_ACCESS;
-use crate::domain::openid::{resource, settings};
+use crate::domain::openid::{api_access, resource, settings};
 use crate::domain::{AccountId, Label, Permission, SessionId, Timestamp, level};
 
 /// The parameters of a request, as they were received.
@@ -204,6 +205,10 @@ impl App {
             Ok(granted) => granted,
             Err(error) => return refuse(error),
         };
+        if authorization.dpop_jkt.is_some() && api_scope::is_granted(view, account, &client, &granted.scopes)?
+        {
+            return refuse(api_scope::NO_DPOP);
+        }
         let (subject, is_unknown) = match &authorization.id_token_hint {
             Some(token) => match self.openid_hint(view, account, token)? {
                 Some(hint) => (Some(hint.sub), false),
@@ -231,8 +236,9 @@ impl App {
         scope: Option<&str>,
         resources: &[String],
     ) -> Result<Result<Granted, OAuthError>, Failure> {
-        let resources = match self.known_resources(view, account, client, resources)? {
-            Ok(resources) => resources,
+        let request = ScopeRequest { client, scope, resources, is_of_user: true };
+        let (resources, is_for_api) = match self.audience_of(view, account, &request)? {
+            Ok(audience) => audience,
             Err(error) => return Ok(Err(error)),
         };
         let is_foreign = are_foreign(view, account, &resources)?;
@@ -243,6 +249,7 @@ impl App {
         }
         let is_given = |scope: &&str| {
             SCOPES.contains(scope)
+                || (is_for_api && *scope == api_access::SCOPE)
                 || client.row.scopes.iter().chain(&open).any(|allowed| allowed.as_str() == *scope)
                 // Scopes of foreign APIs mean nothing here, and `aud` limits the token to those APIs.
                 || is_foreign
@@ -273,8 +280,24 @@ impl App {
         Ok(Ok(Granted { scopes, resources }))
     }
 
+    /// The resources of a request, and whether it is for Conclave's own API instead. Then `default_resource` does not apply.
+    pub(super) fn audience_of(
+        &self,
+        view: &View,
+        account: AccountId,
+        request: &ScopeRequest<'_>,
+    ) -> Result<Result<(Vec<Label>, bool), OAuthError>, Failure> {
+        Ok(match request.is_for_api(view, account)? {
+            Ok(true) => Ok((Vec::new(), true)),
+            Ok(false) => self
+                .known_resources(view, account, request.client, request.resources)?
+                .map(|resources| (resources, false)),
+            Err(error) => Err(error),
+        })
+    }
+
     /// The registered APIs for which a client gets tokens if it requests these.
-    pub(super) fn known_resources(
+    fn known_resources(
         &self,
         view: &View,
         account: AccountId,

@@ -10,18 +10,18 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::assurance::{Assurance, methods};
-use super::claims;
 use super::clients::KnownClient;
 use super::grants::Narrower;
 use super::lists::{Lists, MAX_ROLES_IN_TOKEN};
 use super::request::{SCOPES, are_foreign, are_known};
+use super::{api_scope, claims};
 use crate::app::{App, Failure};
 use crate::auth::claims::{dated_id, made_at};
 use crate::auth::mint::Mint;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
 use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::session::{self as client_session, ClientSession};
-use crate::domain::openid::{client, resource, settings};
+use crate::domain::openid::{api_access, client, resource, settings};
 use crate::domain::session::Session;
 use crate::domain::{AccountId, Label, Lifetime, Principal, Rejection, SessionId, Timestamp, authority};
 use crate::secret::Secret;
@@ -155,6 +155,7 @@ impl App {
         let own = client_session::find(view, account, session.id)?.ok_or(Rejection::Unauthenticated)?;
         let issuer = self.openid_issuer(view, account)?.ok_or(Failure::NotReady)?;
         let (scopes, resources) = narrower.unwrap_or_else(|| (own.scopes.clone(), own.resources.clone()));
+        let is_for_api = api_scope::is_of_token(view, account, session.id, &scopes)?;
         let (scopes, resources) = still_granted(view, account, client, session, &scopes, resources)?;
         let has = |wanted: &str| scopes.iter().any(|scope| scope == wanted);
         let is_user = matches!(session.principal, Principal::User(_));
@@ -167,7 +168,7 @@ impl App {
         let mut access = AccessClaims {
             iss: issuer.clone(),
             sub: subject_of(view, account, client, session, &own)?,
-            aud: audience(&issuer, &resources),
+            aud: audience(if is_for_api { api_access::AUDIENCE } else { &issuer }, &resources),
             client_id: client.name.clone(),
             azp: Some(client.name.clone()),
             exp: ahead.date(expires_at).seconds(),
@@ -255,11 +256,15 @@ pub(super) fn still_granted(
     let open = resource::open_scopes(view, account, &resources)?;
     let is_free =
         |scope: &str| is_foreign || SCOPES.contains(&scope) || open.iter().any(|open| open.as_str() == scope);
+    let is_for_api = api_scope::is_of_token(view, account, session.id, scopes)?;
     let mut granted = Vec::with_capacity(scopes.len());
     for scope in scopes {
         let scope = scope.as_str();
         let is_of_client = is_program || client.row.scopes.iter().any(|allowed| allowed.as_str() == scope);
-        if is_free(scope) || (is_of_client && authority::holds(view, account, &session.principal, scope)?) {
+        if is_free(scope)
+            || (is_for_api && scope == api_access::SCOPE)
+            || (is_of_client && authority::holds(view, account, &session.principal, scope)?)
+        {
             granted.push(scope.to_owned());
         }
     }
@@ -309,9 +314,9 @@ fn longest_for(view: &View, account: AccountId, resources: &[Label]) -> Result<O
     Ok(longest)
 }
 
-fn audience(issuer: &str, resources: &[Label]) -> Audience {
+fn audience(default: &str, resources: &[Label]) -> Audience {
     match resources {
-        [] => Audience::One(issuer.to_owned()),
+        [] => Audience::One(default.to_owned()),
         [one] => Audience::One(one.to_string()),
         several => Audience::Several(several.iter().map(ToString::to_string).collect()),
     }
