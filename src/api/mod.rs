@@ -9,6 +9,7 @@ pub mod call;
 pub mod console;
 pub mod docs;
 mod event_types;
+mod forward_auth;
 pub mod health;
 pub mod iam;
 pub mod keystone;
@@ -92,6 +93,7 @@ impl Api {
                     .render(openid::render)
                     .shared(openid::is_shared),
             )
+            .with(Surface::new(forward_auth::PREFIX, forward_auth::filter(self.clone())).forwarded())
             .with(Surface::new("/device", well_known).render(openid::render).shared(openid::is_shared))
             .with(Surface::new("/console", console.clone()).render(console::render).shared(|_| false))
             .with(Surface::new("/me", console.clone()).render(console::render_me).shared(|_| false))

@@ -38,8 +38,8 @@ use detail::{Facts, facts_after, method};
 
 use crate::factor::FactorCommand;
 use crate::lockout::RefusedSignIn;
-use crate::openid::OpenIdCommand;
 use crate::openid::redirect::RedirectUri;
+use crate::openid::{OpenIdCommand, proxy};
 use crate::reseal::SealedSecret;
 use crate::rows::tables;
 use crate::settings::Retention;
@@ -176,8 +176,9 @@ pub(super) fn append_change(
         Reply::SignInLocked { .. } => ("session.refuse", "locked".to_owned()),
         Reply::FactorNeeded { .. } => ("session.challenge", challenge_detail(action)),
         Reply::SignInRefused { locked_until: Some(_) } => (name, locked_detail(action)),
-        Reply::SignInRefused { locked_until: None } | Reply::SessionOpened { .. } => {
-            (name, detail_of(action))
+        Reply::SignInRefused { locked_until: None } => (name, detail_of(action)),
+        Reply::SessionOpened { .. } => {
+            (name, proxy_detail(context, action)?.unwrap_or_else(|| detail_of(action)))
         }
         Reply::Done | Reply::Changed(_) | Reply::ReuseEndedSession { .. } => (name, String::new()),
     };
@@ -444,6 +445,14 @@ fn detail_of(action: &Action) -> String {
         ""
     };
     text.to_owned()
+}
+
+/// The protocol and the origin of a sign-in at an application behind a reverse proxy.
+fn proxy_detail(context: &Context<'_>, action: &Action) -> Result<Option<String>, Rejection> {
+    let Action::OpenId(OpenIdCommand::RedeemCode(code)) = action else { return Ok(None) };
+    let uri = code.redirect_uri.as_ref().map_or("", RedirectUri::as_str);
+    let is_callback = proxy::is_callback(context.rows, context.account, &code.client, uri)?;
+    Ok(is_callback.then(|| format!("forward auth at {}", uri.trim_end_matches(proxy::CALLBACK))))
 }
 
 /// Some programs cannot present a second factor. This text shows why their sign-in did not succeed.

@@ -1,11 +1,15 @@
 //! Limits on what users change about themselves. Many applications identify a user by `preferred_username` or `email`, so a user
 //! who chooses these can sign in there as somebody else.
 //!
+//! Applications behind a reverse proxy always identify users that way. So while an account has one, users do not change their
+//! username, whatever the settings say.
+//!
 //! The limits do not apply to administrators: callers with `iam:users:write`.
 
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{self, Caller, Me, permission};
+use crate::openid::proxy;
 use crate::rows::tables;
 use crate::user::{self, Login, NewUser, User, UserChanges};
 use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, address, level, mail};
@@ -35,7 +39,8 @@ pub fn of(rows: &dyn Read, account: AccountId) -> Result<SelfService, Rejection>
 /// # Errors
 /// [`Rejection::NotFound`] if the principal is disabled or deleted; [`Rejection::Damaged`].
 pub fn of_principal(rows: &dyn Read, account: AccountId, who: &Principal) -> Result<SelfService, Rejection> {
-    let settings = of(rows, account)?;
+    let mut settings = of(rows, account)?;
+    settings.changes_names &= !proxy::is_used(rows, account);
     let is_free =
         settings == SelfService::default() || authority::holds(rows, account, who, permission::WRITE_USERS)?;
     Ok(if is_free { SelfService::default() } else { settings })
@@ -54,11 +59,11 @@ pub(crate) fn set(context: &mut Context<'_>, settings: SelfService) -> Result<bo
 pub(crate) fn may_update(me: &Me<'_>, id: UserId, changes: &UserChanges) -> Result<(), Rejection> {
     let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
     if changes.name.is_some() && changes.name != user.name {
-        allow(settings.changes_names, NAMES_ARE_FIXED)?;
+        allow(settings.changes_names, why_names_are_fixed(me)?)?;
     }
     if changes.email.is_some() && changes.email != user.email {
         allow(settings.changes_email, EMAIL_IS_FIXED)?;
-        allow(settings.changes_names, LINK_IS_NEEDED)?;
+        allow(of(me.rows(), me.account())?.changes_names, LINK_IS_NEEDED)?;
     }
     Ok(())
 }
@@ -66,7 +71,7 @@ pub(crate) fn may_update(me: &Me<'_>, id: UserId, changes: &UserChanges) -> Resu
 pub(crate) fn may_remove(me: &Me<'_>, id: UserId, login: Login) -> Result<(), Rejection> {
     let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
     match login {
-        Login::Name => allow(settings.changes_names || user.name.is_none(), NAMES_ARE_FIXED),
+        Login::Name => allow(settings.changes_names || user.name.is_none(), why_names_are_fixed(me)?),
         Login::Email => allow(settings.changes_email || user.email.is_none(), EMAIL_IS_FIXED),
     }
 }
@@ -85,6 +90,11 @@ pub(crate) fn check_new(context: &Context<'_>, new: &NewUser) -> Result<(), Reje
         let rule =
             "only an administrator sets a username in this account (`users_change_names`): leave it out";
         return Err(Rejection::invalid("name", rule));
+    }
+    // An application would take such a name for the email address of somebody else.
+    let is_like_address = new.name.as_ref().is_some_and(|name| name.as_str().contains('@'));
+    if is_chosen && is_like_address && proxy::is_used(context.rows, context.account) {
+        return Err(Rejection::invalid("name", "a username must not contain `@` in this account"));
     }
     Ok(())
 }
@@ -106,6 +116,10 @@ fn limited(me: &Me<'_>, id: UserId) -> Result<Option<(SelfService, User)>, Rejec
     Ok(Some((settings, user::existing(me.rows(), me.account(), id)?)))
 }
 
+fn why_names_are_fixed(me: &Me<'_>) -> Result<&'static str, Rejection> {
+    Ok(if of(me.rows(), me.account())?.changes_names { PROXY_TRUSTS_NAMES } else { NAMES_ARE_FIXED })
+}
+
 fn allow(is_allowed: bool, needed: &str) -> Result<(), Rejection> {
     if is_allowed { Ok(()) } else { Err(Rejection::Forbidden(needed.to_owned())) }
 }
@@ -113,6 +127,7 @@ fn allow(is_allowed: bool, needed: &str) -> Result<(), Rejection> {
 // Each continues "This needs".
 const NAMES_ARE_FIXED: &str =
     "an administrator: users do not change their username in this account (`users_change_names`)";
+const PROXY_TRUSTS_NAMES: &str = "an administrator: users do not change their username while the account has an application with forward auth";
 const EMAIL_IS_FIXED: &str =
     "an administrator: users do not change their email address in this account (`users_change_email`)";
 const LINK_IS_NEEDED: &str = "the link or code from an email to the new address (`users_change_names`): \

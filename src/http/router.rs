@@ -42,6 +42,7 @@ pub struct Surface {
     is_shared: Option<IsShared>,
     is_page: bool,
     is_probe: bool,
+    is_forwarded: bool,
 }
 
 impl Surface {
@@ -58,6 +59,7 @@ impl Surface {
             is_shared: None,
             is_page: false,
             is_probe: false,
+            is_forwarded: false,
         }
     }
 
@@ -116,6 +118,18 @@ impl Surface {
         self
     }
 
+    /// Answers reverse proxies, which pass on the method, host, path and headers of a visitor's request to another site. None of
+    /// them is checked here, and no preflight is granted: a proxy would take its 204 as permission.
+    #[must_use]
+    pub fn forwarded(mut self) -> Self {
+        self.is_forwarded = true;
+        self.shared(|_| false)
+    }
+
+    pub(super) const fn is_forwarded(&self) -> bool {
+        self.is_forwarded
+    }
+
     pub(super) const fn is_probe(&self) -> bool {
         self.is_probe
     }
@@ -149,7 +163,8 @@ impl Surface {
 
     /// Refuses a slash at the end of a path, except for pages.
     pub(super) fn check_end(&self, path: &str) -> Result<(), Problem> {
-        if let Some(without) = path.strip_suffix('/').filter(|without| !self.is_page && !without.is_empty()) {
+        let is_strict = !self.is_page && !self.is_forwarded;
+        if let Some(without) = path.strip_suffix('/').filter(|without| is_strict && !without.is_empty()) {
             let detail = format!("There is nothing at this path. Omit the trailing slash: {without}");
             return Err(Problem::new(StatusCode::NOT_FOUND, "route_not_found", detail));
         }

@@ -129,8 +129,8 @@ impl Settings {
 /// Time at a stop for the grace period and the requests in progress together: as long as a request may take by default.
 const DRAIN: Duration = Duration::from_secs(5);
 
-/// The longest head of a request, in bytes; a longer one gets 431.
-const MAX_HEAD_BYTES: usize = 16 * 1024;
+/// The longest head of a request that is read, in bytes; a longer one gets 431. Only forwarded requests may be that long.
+const MAX_HEAD_BYTES: usize = 64 * 1024;
 
 /// Concurrent requests on one HTTP/2 connection.
 const MAX_STREAMS: u32 = 128;

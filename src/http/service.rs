@@ -152,7 +152,16 @@ impl Edge {
             let detail = "Too many connections are open. Nothing was changed.";
             return Err(Problem::unavailable("busy", detail, 1));
         }
-        if !is_probe {
+        let is_forwarded = surface.is_some_and(Surface::is_forwarded);
+        if !is_forwarded && head_bytes(&parts) > MAX_OWN_HEAD_BYTES {
+            let detail = format!("The URL and the headers are longer than {MAX_OWN_HEAD_BYTES} bytes.");
+            return Err(Problem::new(
+                StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
+                "headers_too_large",
+                detail,
+            ));
+        }
+        if !is_probe && !is_forwarded {
             self.hosts.check(&parts.uri, &parts.headers, ends.local)?;
         }
         let preflight = match surface.and_then(|surface| surface.is_shared(parts.uri.path())) {
@@ -164,7 +173,7 @@ impl Edge {
         if let (None, Some(surface)) = (&preflight, surface) {
             surface.admit(&parts.headers, parts.uri.path())?;
         }
-        if !is_canonical(parts.uri.path()) {
+        if !is_forwarded && !is_canonical(parts.uri.path()) {
             return Err(no_route());
         }
         if let Some(granted) = preflight {
@@ -210,7 +219,11 @@ impl Edge {
         id: &Arc<str>,
         response: &mut Response,
     ) {
-        const UNREAD: [StatusCode; 2] = [StatusCode::PAYLOAD_TOO_LARGE, StatusCode::REQUEST_TIMEOUT];
+        const UNREAD: [StatusCode; 3] = [
+            StatusCode::PAYLOAD_TOO_LARGE,
+            StatusCode::REQUEST_TIMEOUT,
+            StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
+        ];
         if version < Version::HTTP_2 && (ends.is_spare || UNREAD.contains(&response.status())) {
             response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
         }
@@ -235,6 +248,14 @@ impl Edge {
             headers.insert(REQUEST_ID, id);
         }
     }
+}
+
+/// The longest head of a request, unless it is forwarded with the cookies of another site.
+const MAX_OWN_HEAD_BYTES: usize = 16 * 1024;
+
+fn head_bytes(parts: &Parts) -> usize {
+    let target = parts.uri.path_and_query().map_or(0, |target| target.as_str().len());
+    target + parts.headers.iter().map(|(name, value)| name.as_str().len() + value.len()).sum::<usize>()
 }
 
 /// The path where load balancers check whether this node can answer.

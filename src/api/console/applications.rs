@@ -7,6 +7,7 @@ mod edit;
 mod fields;
 mod kind;
 mod list;
+mod proxy;
 mod recipes;
 mod secrets;
 mod users;

@@ -18,7 +18,8 @@ impl Limits {
     pub(super) fn own(page: &Page<'_>) -> Result<Self, Rejection> {
         let may = self_service::of_principal(page.view, page.account, &page.caller.principal())?;
         let sends_link = mail::is_configured(page.view)?;
-        let changes_email = may.changes_email && (may.changes_names || sends_link);
+        let needs_link = !may.changes_names && !self_service::of(page.view, page.account)?.changes_names;
+        let changes_email = may.changes_email && (!needs_link || sends_link);
         Ok(Self { is_name_locked: !may.changes_names, is_email_locked: !changes_email, sends_link })
     }
 

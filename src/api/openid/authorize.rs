@@ -359,7 +359,8 @@ pub(super) fn open(
         return Ok(Err(InvalidRequest::Faulty(Fault::TooOld(Box::new(client)))));
     }
     // An administrator may have removed the redirect URI since. Not every node knows the redirect URIs of client documents.
-    match client.unregistered(&authorization.to.uri).filter(|_| !client.is_self_made()) {
+    match authorization.unregistered(&visit.view, visit.account, &client)?.filter(|_| !client.is_self_made())
+    {
         Some(fault) => Ok(Err(InvalidRequest::Faulty(fault))),
         None => Ok(Ok((authorization, client))),
     }

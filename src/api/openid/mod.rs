@@ -22,6 +22,7 @@ pub(in crate::api) mod pages;
 mod passkeys;
 mod pending;
 mod protocol;
+mod proxy;
 mod registration;
 mod remembered;
 mod reset;
@@ -74,6 +75,8 @@ pub fn routes() -> Vec<Route> {
         route!(POST "/oidc/{account}/register", open => protocol::register, account),
         route!(GET "/oidc/{account}/authorize", open => authorize::authorize, account),
         route!(POST "/oidc/{account}/authorize", open => authorize::authorize_by_form, account),
+        route!(GET "/oidc/{account}/forward-auth", open => proxy::start, account),
+        route!(GET "/oidc/{account}/no-cookies", open => proxy::no_cookies, account),
         route!(GET "/oidc/{account}/sign-in", open => sign_in::show_sign_in, account),
         route!(POST "/oidc/{account}/sign-in", open => sign_in::sign_in, account),
         route!(GET "/oidc/{account}/factor", open => factor::show_factor, account),
@@ -265,6 +268,8 @@ mod tests {
                 "authorize",
                 "sign-in",
                 "email-code",
+                "forward-auth",
+                "no-cookies",
                 "factor",
                 "passkey",
                 "link",

@@ -43,6 +43,8 @@ pub enum Purpose {
     SignInLink,
     /// The time when a user last used the console in a browser.
     LastUse,
+    /// The session of a browser at an application behind a reverse proxy.
+    ProxyCookie,
 }
 
 /// Changed, truncated, or from another account, purpose or cluster.
@@ -102,6 +104,7 @@ fn cipher(key: &MintKey, purpose: Purpose, account: &str, salt: &[u8; SALT_BYTES
         Purpose::MailCode => b"mail code",
         Purpose::SignInLink => b"sign-in link",
         Purpose::LastUse => b"last use",
+        Purpose::ProxyCookie => b"proxy cookie",
     };
     let secret = Salt::new(HKDF_SHA256, salt).extract(key.expose());
     let info = [b"conclave openid 1 ", purpose, b"\0", account.as_bytes()];

@@ -10,7 +10,7 @@ use super::logout::{self, Scope};
 use super::options::{self, ClientOption, Options};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
-use super::{cutoff, resource, settings};
+use super::{cutoff, proxy, resource, settings};
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
@@ -289,8 +289,10 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewClient) -> Result<Reply
     for setting in &new.settings {
         client.set(setting);
     }
+    let options = Options::default().with(&new.settings);
+    proxy::remove_grants(&mut client, options.proxy.as_ref(), &new.settings)?;
     save(context, &client)?;
-    options::save(context, &new.id, &Options::default().with(&new.settings))?;
+    options::save(context, &new.id, &options)?;
     if let Some(first) = &new.secret {
         secret::put(context, &new.id, first, &SecretTerms::default())?;
     }
@@ -309,6 +311,7 @@ pub(super) fn update(
     }
     let options_before = options::of(context.rows, context.account, id)?;
     let options = options_before.with(settings);
+    proxy::remove_grants(&mut client, options.proxy.as_ref(), settings)?;
     if client == before && options == options_before {
         return Ok(Reply::Changed(false));
     }

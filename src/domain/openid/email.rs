@@ -22,7 +22,7 @@ pub fn is_verified(rows: &dyn Read, account: AccountId, user: &User) -> Result<b
 }
 
 /// Whether the address may belong to another person: the user entered it, and nobody has confirmed it or vouched for it.
-pub(crate) fn is_claimed(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+pub fn is_claimed(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     Ok(is_own(rows, account, user)? && !is_proven(rows, account, user)?)
 }
 

@@ -2,9 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::client::ClientId;
+use super::Base;
+use super::client::{Client, ClientId, ClientSetting};
 use crate::rows::tables;
 use crate::{AccountId, Label, Lifetime, Read, Rejection};
+
+/// The path at each origin that completes a sign-in.
+pub const CALLBACK: &str = "/.conclave/callback";
+/// The path at each origin that signs the user out.
+pub const SIGN_OUT: &str = "/.conclave/sign-out";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Proxy {
@@ -30,6 +36,16 @@ impl Default for Proxy {
 }
 
 impl Proxy {
+    pub fn has_origin(&self, origin: &str) -> bool {
+        self.origins.iter().any(|own| own.as_str() == origin)
+    }
+
+    /// Whether the path is a public one or below it, by whole segments. The caller must rule out dot segments.
+    pub fn is_public(&self, path: &str) -> bool {
+        let mut rests = self.public_paths.iter().filter_map(|public| path.strip_prefix(public.as_str()));
+        rests.any(|rest| rest.is_empty() || rest.starts_with('/'))
+    }
+
     /// Whether it has an origin or a public path that `before` has not.
     pub(super) fn is_wider_than(&self, before: &Self) -> bool {
         self.origins.iter().any(|one| !before.origins.contains(one))
@@ -55,4 +71,88 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
 /// Whether the account has a client with forward auth.
 pub fn is_used(rows: &dyn Read, account: AccountId) -> bool {
     tables::CLIENT_PROXY.count(rows, account, &[], 1) > 0
+}
+
+/// Whether the URI is the callback at one of the client's origins.
+pub fn is_callback(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    uri: &str,
+) -> Result<bool, Rejection> {
+    let Some(origin) = uri.strip_suffix(CALLBACK) else { return Ok(false) };
+    Ok(of(rows, account, client)?.is_some_and(|proxy| proxy.has_origin(origin)))
+}
+
+/// An origin as browsers write it: in lower case, without a default port.
+pub fn normalize_origin(text: &str) -> String {
+    let text = text.to_ascii_lowercase();
+    let default_port = if text.starts_with("https://") { ":443" } else { ":80" };
+    text.strip_suffix(default_port).unwrap_or(&text).to_owned()
+}
+
+/// Parses `https://host[:port]`, or the same with `http` for a loopback host. Origins are pasted into configuration files, so a
+/// host has only the characters of a DNS name or an IP address.
+pub fn parse_origin(text: &str) -> Option<Label> {
+    let origin = normalize_origin(text.trim().trim_end_matches('/'));
+    let (_, authority) = origin.split_once("://")?;
+    let (host, port) =
+        authority.rsplit_once(':').filter(|_| !authority.ends_with(']')).unwrap_or((authority, "1"));
+    let is_name = |part: &str| {
+        !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+    };
+    let is_host = match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+        Some(address) => address.parse::<std::net::Ipv6Addr>().is_ok(),
+        None => host.split('.').all(is_name),
+    };
+    let is_port = !port.starts_with(['0', '+']) && port.parse::<u16>().is_ok();
+    Base::parse_url(&origin).filter(|_| is_host && is_port)
+}
+
+/// Removes the OAuth grants of a client that has forward auth and no redirect URIs. Settings that ask for one are rejected.
+pub(super) fn remove_grants(
+    client: &mut Client,
+    proxy: Option<&Proxy>,
+    settings: &[ClientSetting],
+) -> Result<(), Rejection> {
+    if proxy.is_none() || !client.redirect_uris.is_empty() {
+        return Ok(());
+    }
+    if settings.iter().any(|setting| matches!(setting, ClientSetting::Grants(grants) if !grants.is_empty())) {
+        let rule = "a client with `proxy` has OAuth grants only if it also has `redirect_uris`";
+        return Err(Rejection::invalid("grant_types", rule));
+    }
+    client.grants.clear();
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_origin_is_stored_as_browsers_send_it() {
+        for (text, origin) in [
+            (" HTTPS://Wiki.Example.com:443/ ", "https://wiki.example.com"),
+            ("https://wiki.example.com:80", "https://wiki.example.com:80"),
+            ("http://localhost:80", "http://localhost"),
+            ("http://[::1]:8080", "http://[::1]:8080"),
+            ("https://[2001:db8::1]", "https://[2001:db8::1]"),
+        ] {
+            assert_eq!(parse_origin(text).unwrap().as_str(), origin);
+        }
+        for text in [
+            "wiki.example.com",
+            "http://wiki.example.com",
+            "https://*.example.com",
+            "https://wiki.example.com/docs",
+            "https://wiki.example.com:0443",
+            "https://wiki.example.com:65536",
+            "https://wiki.example.com:",
+            "https://ann@wiki.example.com",
+            "https://wiki.example.com;",
+        ] {
+            assert_eq!(parse_origin(text), None, "{text}");
+        }
+    }
 }

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::fields::{ID, NAME, ROLES, SERVICE_ACCOUNT};
 use super::kind::Kind;
-use super::{recipes, secrets};
+use super::{page_of, proxy, recipes, secrets};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::controls::{Controls, Field, Rejected, Values, field_error, words};
@@ -64,6 +64,9 @@ fn show(page: &Page<'_>, kind: Kind, rejected: Option<&Rejected>) -> Answer {
         Kind::Machine => json!({"service_account": "orders", "grant_types": kind.grant_types()}),
         Kind::Api => json!({"resources": ["https://api.example.com"], "grant_types": kind.grant_types()}),
         Kind::Device => json!({"type": "public", "grant_types": kind.grant_types()}),
+        Kind::Proxy => {
+            json!({"proxy": {"origins": ["https://orders.example.com"]}, "access": {"everyone": true}})
+        }
     };
     let template = NewApplication {
         frame: Frame::new(page, Section::Applications, "New application")?,
@@ -114,6 +117,10 @@ async fn create_as(page: &Page<'_>, kind: Kind) -> Answer {
         None => page.app.create_openid_client(page.caller, new, &request).await,
     };
     match created {
+        Ok(_) if kind == Kind::Proxy => {
+            let tab = format!("{}?tab=proxy", page_of(page.account, &id));
+            page.done(&tab, "The application was created. Now configure your proxy.", None)
+        }
         Ok((secret, done)) => {
             let client = client::find(&done.view, page.account, &id)?.ok_or_else(bad_id)?.value;
             secrets::show_credentials(page, &client, secret.as_ref(), true)
@@ -144,6 +151,9 @@ fn settings(
         patch.insert("grant_types".to_owned(), kind.grant_types());
         if level::of(rows)? >= level::CLIENT_SESSIONS {
             patch.insert("groups_claim".to_owned(), json!("groups"));
+        }
+        if kind == Kind::Proxy {
+            patch = proxy::of_new(patch, page.caller.principal());
         }
         let settings = client_settings(&Value::Object(patch), rows, page.caller)?;
         pattern::check_settings(&settings, None)?;

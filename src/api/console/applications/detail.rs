@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::fields::{Tab, values_of};
 use super::kind::{Endpoint, Kind};
+use super::proxy::ProxySetup;
 use super::recipes::{self, Setup};
 use super::secrets::SecretRow;
 use super::users::Users;
@@ -18,6 +19,7 @@ use crate::api::console::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientType};
+use crate::domain::openid::proxy;
 use crate::domain::{Principal, Stored, effective, level, self_service};
 use crate::http::problem::Problem;
 
@@ -41,6 +43,7 @@ struct ApplicationPage {
     /// The page of its service account, and the roles of that.
     service: Option<(String, Vec<String>)>,
     users: Option<Users>,
+    proxy_setup: Option<ProxySetup>,
     setup: Option<Setup>,
     may: May,
     /// Whether users choose the username that the application gets.
@@ -76,7 +79,9 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         |tab: &Tab| if *tab == Tab::Consents { has_users } else { !tab.fields(&client, level).is_empty() };
     let recipe = recipes::of(page, rows, &client)?;
     let has_setup = |tab: &Tab| *tab == Tab::Setup && recipe.is_some();
-    let tabs: Vec<Tab> = Tab::ALL.into_iter().filter(|tab| is_shown(tab) || has_setup(tab)).collect();
+    let mut tabs: Vec<Tab> = Tab::ALL.into_iter().filter(|tab| is_shown(tab) || has_setup(tab)).collect();
+    let proxy_setup = ProxySetup::of(page, rows, &client.id)?;
+    tabs.retain(|tab| *tab != Tab::Proxy || proxy_setup.is_some() || kind == Kind::Proxy);
     let tab = if tabs.contains(&tab) { tab } else { Tab::Settings };
     let fields = tab.fields(&client, level);
     let edit = page.may(rows, &enabling(&client.id, true))?;
@@ -107,9 +112,11 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         service: service_of(page, rows, &client)?,
         users,
         setup: recipe.filter(|_| tab == Tab::Setup).map(|recipe| Setup::new(page, recipe, &client, None)),
+        proxy_setup: proxy_setup.filter(|_| tab == Tab::Proxy),
         may,
         users_change_names: !client.redirect_uris.is_empty()
-            && self_service::of(rows, account)?.changes_names,
+            && self_service::of(rows, account)?.changes_names
+            && !proxy::is_used(rows, account),
         client,
     };
     page.render(Rejected::status(rejected), &template)

@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 
 use super::detail::show;
 use super::fields::{self, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, Tab, values_of};
-use super::{api_access, existing, page_of};
+use super::{api_access, existing, page_of, proxy};
 use crate::api::Answer;
 use crate::api::console::controls::{Field, Rejected, Values};
 use crate::api::console::forms::{Change, undo_of};
@@ -111,6 +111,7 @@ fn validate(
     }
     typed.parse_changes(fields, stored, |mut patch| {
         api_access::nest(&mut patch, typed)?;
+        let patch = proxy::nested(patch);
         let settings = client_settings(&Value::Object(patch), rows, page.caller).map_err(|problem| {
             let unknown =
                 Rejection::invalid(SERVICE_ACCOUNT.name, "there is no service account with this name");

@@ -4,6 +4,7 @@ use conclave_cluster::state::View;
 
 use super::api_access;
 use super::kind::Kind;
+use super::proxy;
 use crate::api::console::controls::Input::{
     Checks, Choice, Code, Duration, Json, Lines, Roles, Switch, Text,
 };
@@ -21,6 +22,7 @@ pub(super) enum Tab {
     Settings,
     /// The instructions of its recipe.
     Setup,
+    Proxy,
     Flows,
     Tokens,
     Scopes,
@@ -29,8 +31,16 @@ pub(super) enum Tab {
 }
 
 impl Tab {
-    pub(super) const ALL: [Self; 7] =
-        [Self::Settings, Self::Setup, Self::Flows, Self::Tokens, Self::Scopes, Self::Keys, Self::Consents];
+    pub(super) const ALL: [Self; 8] = [
+        Self::Settings,
+        Self::Setup,
+        Self::Proxy,
+        Self::Flows,
+        Self::Tokens,
+        Self::Scopes,
+        Self::Keys,
+        Self::Consents,
+    ];
 
     /// The first tab if the name is unknown.
     pub(super) fn named(name: &str) -> Self {
@@ -42,6 +52,7 @@ impl Tab {
         match self {
             Self::Settings => ("settings", "Settings", "Main settings"),
             Self::Setup => ("setup", "Setup", ""),
+            Self::Proxy => ("proxy", "Forward auth", "Forward auth"),
             Self::Flows => ("flows", "Flows", "How it gets tokens"),
             Self::Tokens => ("tokens", "Tokens", "Lifetimes and claims"),
             Self::Scopes => ("scopes", "Scopes and APIs", "What its tokens allow"),
@@ -70,6 +81,8 @@ impl Tab {
             |(tab, field): &&(Self, Field)| *tab == self && !main.iter().any(|one| one.name == field.name);
         let mut fields: Vec<Field> = if self == Self::Settings {
             main.to_vec()
+        } else if self == Self::Proxy {
+            proxy::FIELDS.to_vec()
         } else {
             ALL.iter().filter(is_here).map(|(_, field)| *field).collect()
         };
@@ -87,6 +100,7 @@ impl Tab {
 pub(super) fn named(names: &str) -> Vec<Field> {
     ALL.iter()
         .map(|(_, field)| *field)
+        .chain(proxy::FIELDS)
         .filter(|field| names.split(' ').any(|name| name == field.name))
         .collect()
 }
@@ -96,6 +110,7 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     let json = client_json(rows, page.account, client)?;
     let mut values = Values::of_json(&ALL.map(|(_, field)| field), &json);
     api_access::show(&mut values, &json);
+    proxy::add_values(&mut values, &json);
     if let Some(id) = client.acts_as
         && page.holds(permission::READ_SERVICES)?
         && let Some(service) = service::find(rows, page.account, id)?

@@ -6,6 +6,7 @@ use super::fields::{
     BACKCHANNEL_LOGOUT_URI, CONSENT, DEFAULT_RESOURCE, HOME_PAGE, ID, LOGOUT_URIS, NAME, NEW_SERVICE_ACCOUNT,
     OPEN_SCOPES, PKCE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
 };
+use super::proxy::{EVERYONE, ORIGINS, PUBLIC_PATHS, SESSION_SECONDS};
 use crate::api::console::controls::Field;
 use crate::app::openid::IssuerUrls;
 use crate::domain::openid::client::{Client, ClientType, GrantType};
@@ -18,6 +19,8 @@ pub(super) enum Kind {
     Machine,
     Api,
     Device,
+    /// Forward auth.
+    Proxy,
 }
 
 /// How pages present a type.
@@ -34,7 +37,8 @@ pub(super) struct About {
 pub(super) type Endpoint = (&'static str, &'static str, String);
 
 impl Kind {
-    pub(super) const ALL: [Self; 5] = [Self::Web, Self::Browser, Self::Machine, Self::Api, Self::Device];
+    pub(super) const ALL: [Self; 6] =
+        [Self::Web, Self::Browser, Self::Proxy, Self::Machine, Self::Api, Self::Device];
 
     pub(super) fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.about().name == name)
@@ -48,6 +52,8 @@ impl Kind {
             Self::Api
         } else if !redirects && client.grants.contains(&GrantType::DeviceCode) {
             Self::Device
+        } else if !redirects && client.grants.is_empty() {
+            Self::Proxy
         } else if client.client_type == ClientType::Public {
             Self::Browser
         } else {
@@ -88,6 +94,13 @@ impl Kind {
                 "Device flow",
                 "Shows a code that the user enters on another device.",
             ),
+            Self::Proxy => (
+                "proxy",
+                "Behind a reverse proxy",
+                "shield",
+                "Forward auth",
+                "Gets SSO from nginx, Caddy, Traefik or HAProxy, without a code change.",
+            ),
         };
         About { name, label, icon, text, protocol }
     }
@@ -95,7 +108,7 @@ impl Kind {
     pub(super) const fn client_type(self) -> ClientType {
         match self {
             Self::Web | Self::Machine | Self::Api => ClientType::Confidential,
-            Self::Browser | Self::Device => ClientType::Public,
+            Self::Browser | Self::Device | Self::Proxy => ClientType::Public,
         }
     }
 
@@ -103,7 +116,7 @@ impl Kind {
     pub(super) fn grant_types(self) -> Value {
         match self {
             Self::Web | Self::Browser => json!(["authorization_code", "refresh_token"]),
-            Self::Machine | Self::Api => json!([]),
+            Self::Machine | Self::Api | Self::Proxy => json!([]),
             Self::Device => json!(["device_code", "refresh_token"]),
         }
     }
@@ -115,6 +128,7 @@ impl Kind {
             Self::Machine => vec![NAME, ROLES, DEFAULT_RESOURCE, NEW_SERVICE_ACCOUNT, ID],
             Self::Api => vec![NAME, RESOURCES.required(), ID],
             Self::Device => vec![NAME, ID],
+            Self::Proxy => vec![NAME, ORIGINS.required(), PUBLIC_PATHS, SESSION_SECONDS, ID, EVERYONE],
         }
     }
 
@@ -127,6 +141,7 @@ impl Kind {
             Self::Machine => &[NAME, SERVICE_ACCOUNT, DEFAULT_RESOURCE],
             Self::Api => &[NAME, RESOURCES, OPEN_SCOPES],
             Self::Device => &[NAME, HOME_PAGE, SCOPES, CONSENT],
+            Self::Proxy => &[NAME, HOME_PAGE, CONSENT],
         }
     }
 
@@ -141,6 +156,7 @@ impl Kind {
             Self::Machine => vec![token],
             Self::Api => vec![keys, ("introspect", "Introspection URL")],
             Self::Device => vec![("device-authorization", "Device authorization URL"), token, userinfo],
+            Self::Proxy => return Vec::new(),
         };
         let discovery = format!("{}/.well-known/openid-configuration", urls.issuer);
         let mut all =

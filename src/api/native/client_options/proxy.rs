@@ -4,9 +4,9 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{each, invalid, label, texts};
-use crate::domain::openid::Base;
-use crate::domain::openid::proxy::{Proxy, ProxyChanges};
+use crate::domain::openid::proxy::{Proxy, ProxyChanges, parse_origin};
 use crate::domain::{Label, Lifetime};
+use crate::http::path::is_canonical;
 use crate::http::problem::Problem;
 
 /// Forward auth for an application behind a reverse proxy. A response has all members.
@@ -49,14 +49,21 @@ impl ProxyBody {
 }
 
 fn origin(text: &str) -> Result<Label, Problem> {
-    Base::parse_url(&text.trim().to_ascii_lowercase()).ok_or_else(|| {
-        invalid("proxy.origins", "an origin is `https://host` without a path, or `http` on a loopback host")
+    parse_origin(text).ok_or_else(|| {
+        invalid(
+            "proxy.origins",
+            "an origin is `https://host` without a path or wildcard, or `http` on a loopback host",
+        )
     })
 }
 
 fn path(text: &str) -> Result<Label, Problem> {
-    if !text.starts_with('/') {
-        return Err(invalid("proxy.public_paths", "a path begins with `/`"));
+    let path = text.strip_suffix('/').unwrap_or(text);
+    let is_plain = path.bytes().all(|byte| byte.is_ascii_graphic() && !b"?#*".contains(&byte));
+    if path.is_empty() || !is_plain || !is_canonical(text) {
+        let rule = "a path has the form `/docs/public`: at least one segment, percent-encoded, without a query, wildcard or \
+                    dot segment";
+        return Err(invalid("proxy.public_paths", rule));
     }
-    label(text, "proxy.public_paths")
+    label(path, "proxy.public_paths")
 }

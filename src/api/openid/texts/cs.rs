@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Pro vývojáře: požadavek je delší než 5 KB. Nejprve zkraťte `state`.",
     page_expired: "Platnost této stránky vypršela",
     open_again: "Chcete-li se přihlásit, otevřete aplikaci znovu.",
+    cookies_blocked: "Váš prohlížeč neuložil soubor cookie aplikace. Povolte pro aplikaci soubory cookie a otevřete ji znovu.",
     not_your_page: "Tuto stránku tady nelze použít",
     not_your_page_hint: "Je určená pro jiný prohlížeč nebo jiného uživatele. Otevřete aplikaci znovu.",
     other_site: "Akce nebyla provedena",

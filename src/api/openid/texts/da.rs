@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Til udviklere: Anmodningen er længere end 5 KB. Forkort først `state`.",
     page_expired: "Siden er udløbet",
     open_again: "Åbn appen igen for at logge ind.",
+    cookies_blocked: "Din browser gemte ikke appens cookie. Tillad cookies for appen, og åbn den igen.",
     not_your_page: "Siden kan ikke bruges her",
     not_your_page_hint: "Den hører til en anden browser eller en anden bruger. Åbn appen igen.",
     other_site: "Handlingen blev ikke udført",

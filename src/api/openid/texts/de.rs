@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Für Entwickler: Die Anfrage ist länger als 5 KB. Kürzen Sie zuerst `state`.",
     page_expired: "Diese Seite ist abgelaufen",
     open_again: "Öffnen Sie die App erneut, um sich anzumelden.",
+    cookies_blocked: "Ihr Browser hat das Cookie der App nicht gespeichert. Erlauben Sie Cookies für die App, und öffnen Sie sie erneut.",
     not_your_page: "Diese Seite kann hier nicht verwendet werden",
     not_your_page_hint: "Sie gehört zu einem anderen Browser oder einem anderen Benutzer. Öffnen Sie die App erneut.",
     other_site: "Die Aktion wurde nicht ausgeführt",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "For the developer of the application: the request is longer than 5 KB. Shorten `state` first.",
     page_expired: "This page has expired",
     open_again: "Open the application again to sign in.",
+    cookies_blocked: "Your browser did not keep the application’s cookie. Allow cookies for the application, and open it again.",
     not_your_page: "This page cannot be used here",
     not_your_page_hint: "It belongs to another browser or another user. Open the application again.",
     other_site: "Nothing was done",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Para desarrolladores: la solicitud supera los 5 KB. Acorta primero `state`.",
     page_expired: "Esta página ha caducado",
     open_again: "Vuelve a abrir la aplicación para iniciar sesión.",
+    cookies_blocked: "Tu navegador no ha guardado la cookie de la aplicación. Permite las cookies de la aplicación y vuelve a abrirla.",
     not_your_page: "Esta página no se puede usar aquí",
     not_your_page_hint: "Pertenece a otro navegador o a otro usuario. Vuelve a abrir la aplicación.",
     other_site: "No se ha realizado la acción",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Kehittäjälle: pyyntö on pidempi kuin 5 kt. Lyhennä ensin `state`-arvoa.",
     page_expired: "Sivu on vanhentunut",
     open_again: "Kirjaudu sisään avaamalla sovellus uudelleen.",
+    cookies_blocked: "Selain ei tallentanut sovelluksen evästettä. Salli sovelluksen evästeet ja avaa se uudelleen.",
     not_your_page: "Et voi käyttää tätä sivua",
     not_your_page_hint: "Se kuuluu toiselle selaimelle tai toiselle käyttäjälle. Avaa sovellus uudelleen.",
     other_site: "Toimintoa ei suoritettu",

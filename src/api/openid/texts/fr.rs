@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Pour les développeurs : la requête dépasse 5 Ko. Raccourcissez d’abord `state`.",
     page_expired: "Cette page a expiré",
     open_again: "Ouvrez à nouveau l’application pour vous connecter.",
+    cookies_blocked: "Votre navigateur n’a pas conservé le cookie de l’application. Autorisez les cookies pour l’application, puis rouvrez-la.",
     not_your_page: "Cette page ne peut pas être utilisée ici",
     not_your_page_hint: "Elle appartient à un autre navigateur ou à un autre utilisateur. Ouvrez à nouveau l’application.",
     other_site: "L’action n’a pas été effectuée",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Untuk developer: permintaan lebih panjang dari 5 KB. Persingkat `state` terlebih dahulu.",
     page_expired: "Halaman ini sudah kedaluwarsa",
     open_again: "Buka kembali aplikasi untuk masuk.",
+    cookies_blocked: "Browser Anda tidak menyimpan cookie aplikasi. Izinkan cookie untuk aplikasi tersebut, lalu buka lagi.",
     not_your_page: "Halaman ini tidak dapat digunakan di sini",
     not_your_page_hint: "Halaman ini milik browser atau pengguna lain. Buka kembali aplikasi.",
     other_site: "Tindakan tidak dilakukan",

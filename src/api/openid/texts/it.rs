@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Per chi sviluppa l’app: la richiesta supera i 5 KB. Abbrevia prima `state`.",
     page_expired: "Questa pagina è scaduta",
     open_again: "Apri di nuovo l’app per accedere.",
+    cookies_blocked: "Il browser non ha salvato il cookie dell’app. Consenti i cookie per l’app e aprila di nuovo.",
     not_your_page: "Questa pagina non può essere usata qui",
     not_your_page_hint: "Appartiene a un altro browser o a un altro utente. Apri di nuovo l’app.",
     other_site: "L’operazione non è stata eseguita",

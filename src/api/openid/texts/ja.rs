@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "開発者の方へ: リクエストが 5 KB を超えています。まず `state` を短くしてください。",
     page_expired: "このページの有効期限が切れました",
     open_again: "ログインするには、アプリをもう一度開いてください。",
+    cookies_blocked: "ブラウザにアプリの Cookie が保存されませんでした。アプリの Cookie を許可してから、もう一度開いてください。",
     not_your_page: "このページはここでは使用できません",
     not_your_page_hint: "別のブラウザまたは別のユーザーのページです。アプリをもう一度開いてください。",
     other_site: "操作は実行されませんでした",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "개발자 안내: 요청이 5KB를 초과합니다. 먼저 `state` 값을 줄이세요.",
     page_expired: "페이지가 만료되었습니다",
     open_again: "로그인하려면 앱을 다시 여세요.",
+    cookies_blocked: "브라우저가 앱의 쿠키를 저장하지 않았습니다. 앱의 쿠키를 허용한 후 다시 여세요.",
     not_your_page: "여기에서는 이 페이지를 사용할 수 없습니다",
     not_your_page_hint: "다른 브라우저 또는 다른 사용자의 페이지입니다. 앱을 다시 여세요.",
     other_site: "작업이 실행되지 않았습니다",

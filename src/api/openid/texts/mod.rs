@@ -235,6 +235,7 @@ pub(in crate::api) struct Texts {
     pub(in crate::api) long_request: &'static str,
     pub(in crate::api) page_expired: &'static str,
     pub(in crate::api) open_again: &'static str,
+    pub(in crate::api) cookies_blocked: &'static str,
     pub(in crate::api) not_your_page: &'static str,
     pub(in crate::api) not_your_page_hint: &'static str,
     pub(in crate::api) other_site: &'static str,

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "For utviklere: Forespørselen er lengre enn 5 KB. Forkort først `state`.",
     page_expired: "Siden er utløpt",
     open_again: "Åpne appen igjen for å logge på.",
+    cookies_blocked: "Nettleseren lagret ikke appens informasjonskapsel. Tillat informasjonskapsler for appen, og åpne den på nytt.",
     not_your_page: "Siden kan ikke brukes her",
     not_your_page_hint: "Den hører til en annen nettleser eller en annen bruker. Åpne appen igjen.",
     other_site: "Handlingen ble ikke utført",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Voor ontwikkelaars: het verzoek is langer dan 5 KB. Maak eerst `state` korter.",
     page_expired: "Deze pagina is verlopen",
     open_again: "Open de app opnieuw om in te loggen.",
+    cookies_blocked: "Je browser heeft de cookie van de app niet bewaard. Sta cookies toe voor de app en open deze opnieuw.",
     not_your_page: "Deze pagina kan hier niet worden gebruikt",
     not_your_page_hint: "De pagina hoort bij een andere browser of een andere gebruiker. Open de app opnieuw.",
     other_site: "De actie is niet uitgevoerd",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Dla programistów: żądanie jest dłuższe niż 5 KB. Najpierw skróć `state`.",
     page_expired: "Ta strona wygasła",
     open_again: "Aby się zalogować, otwórz aplikację ponownie.",
+    cookies_blocked: "Przeglądarka nie zapisała pliku cookie aplikacji. Zezwól na pliki cookie dla aplikacji i otwórz ją ponownie.",
     not_your_page: "Nie można tu użyć tej strony",
     not_your_page_hint: "Jest przeznaczona dla innej przeglądarki lub innego użytkownika. Otwórz aplikację ponownie.",
     other_site: "Czynność nie została wykonana",

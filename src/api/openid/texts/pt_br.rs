@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Para desenvolvedores: a solicitação passa de 5 KB. Encurte primeiro `state`.",
     page_expired: "Esta página expirou",
     open_again: "Abra o aplicativo novamente para entrar.",
+    cookies_blocked: "Seu navegador não guardou o cookie do aplicativo. Permita cookies para o aplicativo e abra-o novamente.",
     not_your_page: "Esta página não pode ser usada aqui",
     not_your_page_hint: "Ela pertence a outro navegador ou a outro usuário. Abra o aplicativo novamente.",
     other_site: "A ação não foi realizada",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Pentru dezvoltatori: solicitarea depășește 5 KB. Scurtați mai întâi `state`.",
     page_expired: "Această pagină a expirat",
     open_again: "Deschideți din nou aplicația pentru a vă conecta.",
+    cookies_blocked: "Browserul nu a păstrat cookie-ul aplicației. Permiteți cookie-urile pentru aplicație și deschideți-o din nou.",
     not_your_page: "Această pagină nu poate fi folosită aici",
     not_your_page_hint: "Aparține altui browser sau altui utilizator. Deschideți din nou aplicația.",
     other_site: "Acțiunea nu a fost efectuată",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "För utvecklare: Begäran är längre än 5 KB. Korta först `state`.",
     page_expired: "Sidan är inte längre giltig",
     open_again: "Öppna appen igen för att logga in.",
+    cookies_blocked: "Webbläsaren sparade inte appens cookie. Tillåt cookies för appen och öppna den igen.",
     not_your_page: "Sidan kan inte användas här",
     not_your_page_hint: "Den hör till en annan webbläsare eller en annan användare. Öppna appen igen.",
     other_site: "Åtgärden utfördes inte",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Geliştiriciler için: istek 5 KB’den uzun. Önce `state` değerini kısaltın.",
     page_expired: "Bu sayfanın süresi doldu",
     open_again: "Oturum açmak için uygulamayı yeniden açın.",
+    cookies_blocked: "Tarayıcınız uygulamanın çerezini saklamadı. Uygulama için çerezlere izin verin ve uygulamayı yeniden açın.",
     not_your_page: "Bu sayfa burada kullanılamaz",
     not_your_page_hint: "Sayfa başka bir tarayıcıya veya kullanıcıya ait. Uygulamayı yeniden açın.",
     other_site: "İşlem yapılmadı",

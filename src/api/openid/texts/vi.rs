@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "Dành cho nhà phát triển: yêu cầu dài hơn 5 KB. Trước tiên hãy rút ngắn `state`.",
     page_expired: "Trang này đã hết hạn",
     open_again: "Hãy mở lại ứng dụng để đăng nhập.",
+    cookies_blocked: "Trình duyệt của bạn không lưu cookie của ứng dụng. Hãy cho phép cookie cho ứng dụng rồi mở lại.",
     not_your_page: "Không thể sử dụng trang này ở đây",
     not_your_page_hint: "Trang này thuộc về một trình duyệt hoặc người dùng khác. Hãy mở lại ứng dụng.",
     other_site: "Thao tác chưa được thực hiện",

@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "开发者须知：请求超过 5 KB。请先缩短 `state`。",
     page_expired: "此页面已过期",
     open_again: "请重新打开应用进行登录。",
+    cookies_blocked: "浏览器未保存该应用的 Cookie。请允许该应用使用 Cookie，然后重新打开。",
     not_your_page: "无法在此处使用此页面",
     not_your_page_hint: "此页面属于其他浏览器或其他用户。请重新打开应用。",
     other_site: "未执行任何操作",

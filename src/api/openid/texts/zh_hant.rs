@@ -192,6 +192,7 @@ pub(super) const TEXTS: Texts = Texts {
     long_request: "給開發人員：要求超過 5 KB。請先縮短 `state`。",
     page_expired: "這個頁面已過期",
     open_again: "請重新開啟應用程式以登入。",
+    cookies_blocked: "瀏覽器未儲存該應用程式的 Cookie。請允許該應用程式使用 Cookie，然後重新開啟。",
     not_your_page: "無法在這裡使用這個頁面",
     not_your_page_hint: "這個頁面屬於其他瀏覽器或其他使用者。請重新開啟應用程式。",
     other_site: "未執行任何操作",

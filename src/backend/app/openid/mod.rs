@@ -20,6 +20,7 @@ pub mod lists;
 mod notices;
 mod programs;
 pub mod proof;
+pub mod proxy;
 pub mod published;
 pub mod pushed;
 mod refresh_token;

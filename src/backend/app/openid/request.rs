@@ -176,7 +176,7 @@ impl App {
                 && client.row.client_type != ClientType::Public;
             authorization.client_type = client.row.client_type;
             authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);
-            return Ok(match client.unregistered(&authorization.to.uri) {
+            return Ok(match authorization.unregistered(view, account, &client)? {
                 Some(fault) => Err(Refused::Page(fault)),
                 None if is_unsigned => Err(Refused::Application(authorization.to, UNSIGNED)),
                 None => Ok((authorization, client)),

@@ -1,0 +1,149 @@
+//! The visitor's request, as each kind of proxy describes it.
+
+use warp::http::header::COOKIE;
+use warp::http::{HeaderMap, Method};
+
+use super::PREFIX;
+use crate::domain::AccountId;
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::proxy::normalize_origin;
+use crate::http::problem::Problem;
+
+/// A request that a proxy asks about.
+#[derive(Debug)]
+pub(super) struct Forwarded {
+    pub(super) account: AccountId,
+    pub(super) client: ClientId,
+    /// `auth_request` of nginx treats a redirect as an error.
+    pub(super) is_nginx: bool,
+    pub(super) origin: String,
+    /// The path and the query, in ASCII.
+    pub(super) target: String,
+    /// Whether a browser loads a page, and so can follow a redirect to the sign-in.
+    pub(super) is_navigation: bool,
+}
+
+impl Forwarded {
+    /// Reads one spelling of each header. A proxy overwrites only the spelling that it sends, so any other is the visitor's.
+    pub(super) fn parse(
+        method: &Method,
+        path: &str,
+        query: Option<&str>,
+        headers: &HeaderMap,
+    ) -> Result<Self, Problem> {
+        let mut parts = path.strip_prefix(PREFIX).unwrap_or_default().splitn(5, '/').skip(1);
+        let account = AccountId::parse(parts.next().unwrap_or_default()).map_err(|_| bad_url())?;
+        let client = ClientId::parse(parts.next().unwrap_or_default()).map_err(|_| bad_url())?;
+        let (kind, rest) = (parts.next(), parts.next());
+        let (is_get, host, target) = match (kind, rest) {
+            (None | Some("nginx"), None) => (
+                required(headers, "X-Forwarded-Method")? == "GET",
+                required(headers, "X-Forwarded-Host")?,
+                required(headers, "X-Forwarded-Uri")?,
+            ),
+            (Some("envoy"), Some(rest)) => {
+                let query = query.map(|query| format!("?{query}")).unwrap_or_default();
+                (
+                    method == Method::GET,
+                    required(headers, "Host")?,
+                    escaped(format!("/{rest}{query}").as_bytes()),
+                )
+            }
+            _ => return Err(bad_url()),
+        };
+        if !target.starts_with('/') {
+            return Err(Problem::forbidden("invalid_header", "`X-Forwarded-Uri` must begin with `/`."));
+        }
+        let scheme = required(headers, "X-Forwarded-Proto")?;
+        // Traefik names the schemes of WebSockets.
+        let scheme = match scheme.as_str() {
+            "ws" => "http",
+            "wss" => "https",
+            other => other,
+        };
+        Ok(Self {
+            account,
+            client,
+            is_nginx: kind == Some("nginx"),
+            origin: normalize_origin(&format!("{scheme}://{host}")),
+            target,
+            is_navigation: is_get && loads_page(headers),
+        })
+    }
+
+    pub(super) fn path(&self) -> &str {
+        self.target.split('?').next().unwrap_or_default()
+    }
+
+    pub(super) fn query(&self) -> &str {
+        self.target.split_once('?').map_or("", |(_, query)| query)
+    }
+
+    pub(super) fn is_secure(&self) -> bool {
+        self.origin.starts_with("https://")
+    }
+}
+
+fn bad_url() -> Problem {
+    let detail = "The proxy must call /forward-auth/ACCOUNT_ID/CLIENT_ID, followed by /nginx for nginx or /envoy for Envoy.";
+    Problem::forbidden("unknown_client", detail)
+}
+
+/// A header that the proxy must send exactly once.
+fn required(headers: &HeaderMap, name: &str) -> Result<String, Problem> {
+    let mut values = headers.get_all(name).iter();
+    match (values.next(), values.next()) {
+        (Some(value), None) if !value.is_empty() => Ok(escaped(value.as_bytes())),
+        _ => Err(Problem::forbidden(
+            "missing_header",
+            format!("The proxy must send the header `{name}` once."),
+        )),
+    }
+}
+
+/// Percent-encodes the bytes that a URL cannot have.
+fn escaped(bytes: &[u8]) -> String {
+    let mut text = String::with_capacity(bytes.len());
+    for byte in bytes {
+        if byte.is_ascii_graphic() {
+            text.push(char::from(*byte));
+        } else {
+            let digits =
+                [byte >> 4, byte & 0xf].into_iter().filter_map(|half| char::from_digit(half.into(), 16));
+            text.push('%');
+            text.extend(digits.map(|digit| digit.to_ascii_uppercase()));
+        }
+    }
+    text
+}
+
+fn loads_page(headers: &HeaderMap) -> bool {
+    let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+    match text("sec-fetch-mode") {
+        Some(mode) => mode == "navigate",
+        None => text("accept").is_some_and(|accept| accept.contains("text/html")),
+    }
+}
+
+/// A cookie with a value. The application's own cookies are in the same header, and need not be ASCII.
+pub(super) fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
+    let mut pairs =
+        headers.get_all(COOKIE).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b';'));
+    let value = pairs.find_map(|pair| pair.trim_ascii().strip_prefix(name.as_bytes())?.strip_prefix(b"="))?;
+    std::str::from_utf8(value).ok().filter(|value| !value.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use warp::http::HeaderValue;
+
+    use super::*;
+
+    #[test]
+    fn bytes_outside_ascii_break_neither_urls_nor_cookies() {
+        assert_eq!(escaped("/ü b?%20".as_bytes()), "/%C3%BC%20b?%20");
+        let header = HeaderValue::from_bytes(b"theme=gr\xfcn; ab=1; a=2; empty=").unwrap();
+        let headers = HeaderMap::from_iter([(COOKIE, header)]);
+        assert_eq!(["a", "empty", "b"].map(|name| cookie(&headers, name)), [Some("2"), None, None]);
+    }
+}

@@ -1,0 +1,210 @@
+//! `/forward-auth/{account}/{client}`: a reverse proxy asks whether it may pass a request on to an application.
+//!
+//! The proxy's configuration names the client, so a forged `Host` cannot select a weaker one. Only status 200 lets a request
+//! pass. A check reads linearizably, writes nothing, and counts against no rate limit. It reveals only the identity behind the
+//! cookie or token that it shows, so it requires no trusted proxy.
+
+pub(in crate::api) mod configuration;
+mod forwarded;
+mod response;
+
+use bytes::Bytes;
+use conclave_cluster::state::View;
+use warp::Filter;
+use warp::filters::BoxedFilter;
+use warp::http::{HeaderMap, Method};
+use warp::path::FullPath;
+use warp::reply::{Reply, Response};
+
+use super::call::Call;
+use super::openid::visit::cookie_name;
+use super::openid::with_query;
+use super::{Answer, Api};
+use crate::app::admit::Left;
+use crate::app::openid::IssuerUrls;
+use crate::app::openid::proxy::{Identity, NoSite, Site, Start, new_nonce};
+use crate::domain::Principal;
+use crate::domain::openid::proxy::{CALLBACK, SIGN_OUT};
+use crate::domain::session::Session;
+use crate::http::context::{Context, context};
+use crate::http::metrics::Endpoint;
+use crate::http::path::is_canonical;
+use crate::http::problem::Problem;
+use crate::http::query::all_pairs;
+use crate::replica::Consistency;
+use forwarded::{Forwarded, cookie};
+
+pub(super) const PREFIX: &str = "/forward-auth";
+const ROUTE: &str = "GET /forward-auth/{account}/{client}";
+const PATTERN: &str = "/forward-auth/{account}/{client}";
+
+/// All clients of an origin share the nonce cookie.
+const NONCE: &str = "proxy-nonce";
+/// A longer URL would not fit into the redirects of a sign-in, which then returns to `/`.
+const MAX_TARGET_BYTES: usize = 4 * 1_024;
+
+/// Answers any method and any query: both may be the visitor's.
+pub(super) fn filter(api: Api) -> BoxedFilter<(Response,)> {
+    let raw_query = warp::query::raw().map(Some).or(warp::any().map(|| None)).unify();
+    context()
+        .and(warp::method())
+        .and(warp::path::full())
+        .and(warp::header::headers_cloned())
+        .and(raw_query)
+        .then(
+            move |context: Context,
+                  method: Method,
+                  path: FullPath,
+                  headers: HeaderMap,
+                  query: Option<String>| {
+                let api = api.clone();
+                async move {
+                    let call =
+                        Call::new(context, ROUTE, Left::default(), Vec::new(), headers, None, Bytes::new());
+                    let answer =
+                        match Forwarded::parse(&method, path.as_str(), query.as_deref(), call.headers()) {
+                            Ok(request) => answer(&api, &call, &request).await,
+                            Err(problem) => Err(problem),
+                        };
+                    let mut response = answer.unwrap_or_else(Reply::into_response);
+                    response.extensions_mut().insert(Endpoint(PATTERN));
+                    response
+                }
+            },
+        )
+        .boxed()
+}
+
+async fn answer(api: &Api, call: &Call, request: &Forwarded) -> Answer {
+    let view = api.app.view(Consistency::Linearizable, call.context.deadline).await?;
+    let Some(urls) = api.app.openid_place(&view, request.account)? else {
+        let detail = "There is no such account, or an operator has not set the cluster's URL yet.";
+        return Err(Problem::forbidden("unknown_client", detail));
+    };
+    let site = match Site::find(&view, request.account, &request.client, &request.origin)? {
+        Ok(site) => site,
+        Err(NoSite::Client) => {
+            let detail =
+                format!("The client `{}` does not exist, is disabled, or has no `proxy`.", request.client);
+            return Err(Problem::forbidden("unknown_client", detail));
+        }
+        Err(NoSite::Origin) => {
+            let detail =
+                format!("`{}` is not in `proxy.origins` of the client `{}`.", request.origin, request.client);
+            return Err(Problem::forbidden("unknown_origin", detail));
+        }
+    };
+    response::reject_forged_headers(call.headers())?;
+    let check = Check { api, call, request, view, urls };
+    // Boxed, so that the future of every check does not grow.
+    match request.path() {
+        CALLBACK => Box::pin(check.callback(&site)).await,
+        SIGN_OUT => Box::pin(check.sign_out(&site)).await,
+        _ => check.decide(&site),
+    }
+}
+
+/// One question of a proxy.
+struct Check<'c> {
+    api: &'c Api,
+    call: &'c Call,
+    request: &'c Forwarded,
+    view: View,
+    urls: IssuerUrls,
+}
+
+impl Check<'_> {
+    fn decide(&self, site: &Site) -> Answer {
+        if let Some(principal) = self.caller(site)? {
+            return response::allow(&site.identity(&self.view, &principal)?);
+        }
+        let path = self.request.path();
+        if site.settings.is_public(path) && is_canonical(path) {
+            return response::allow(&Identity::default());
+        }
+        if self.request.is_navigation {
+            return self.start(site, &self.request.target, false);
+        }
+        Err(Problem::unauthenticated("sign_in_required", "Open this application in a browser to sign in."))
+    }
+
+    /// An `Authorization` header that is not ours belongs to the application, and is ignored.
+    fn caller(&self, site: &Site) -> Result<Option<Principal>, Problem> {
+        if let Some(session) = self.session(site)? {
+            return Ok(Some(session.principal));
+        }
+        let Ok(Some(token)) = self.call.bearer_if_any() else { return Ok(None) };
+        Ok(self.api.app.proxy_bearer(&self.view, site, token)?)
+    }
+
+    fn session(&self, site: &Site) -> Result<Option<Session>, Problem> {
+        let Some(value) = cookie(self.call.headers(), &self.session_cookie(site)) else { return Ok(None) };
+        Ok(self.api.app.proxy_session(&self.view, site, value)?)
+    }
+
+    /// Redirects to the hosted pages. An existing nonce stays, so that sign-ins in other tabs remain valid.
+    fn start(&self, site: &Site, target: &str, is_retry: bool) -> Answer {
+        let name = self.nonce_cookie();
+        let known = cookie(self.call.headers(), &name);
+        let nonce = known.map_or_else(new_nonce, |nonce| Ok(nonce.to_owned()))?;
+        let target = if target.len() <= MAX_TARGET_BYTES { target } else { "/" };
+        let sealed =
+            self.api.app.start_proxy_sign_in(&self.view, site, Start { nonce: &nonce, target, is_retry })?;
+        let cookie = known.is_none().then_some((name.as_str(), nonce.as_str()));
+        response::redirect(self.request, &self.hosted("forward-auth", &[("r", &sealed)]), cookie)
+    }
+
+    async fn callback(&self, at: &Site) -> Answer {
+        let parameters = all_pairs(self.request.query());
+        let parameter =
+            |name: &str| parameters.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str());
+        if parameter("error").is_some() {
+            return Err(Problem::forbidden("access_denied", "The sign-in to this application was denied."));
+        }
+        // Anybody can write `state`. After the origin, a text that begins with `/` cannot name another host.
+        let is_target =
+            |text: &&str| text.starts_with('/') && text.bytes().all(|byte| byte.is_ascii_graphic());
+        let target = parameter("state").filter(is_target).unwrap_or("/");
+        let back = format!("{}{target}", at.origin);
+        let callback = self.api.app.proxy_callback(&self.view, at, parameter("code").unwrap_or_default())?;
+        let site = callback.as_ref().map_or(at, |callback| &callback.site);
+        // Another tab has signed in, or the back button repeats the callback. Redeeming a code again would end its session.
+        if self.session(site)?.is_some() {
+            return response::redirect(self.request, &back, None);
+        }
+        let Some(callback) = &callback else { return self.start(site, target, true) };
+        let nonce = cookie(self.call.headers(), &self.nonce_cookie()).unwrap_or_default();
+        let request = self.call.request_once();
+        match self.api.app.redeem_proxy_code(callback, nonce, &request).await? {
+            Some(value) => {
+                response::redirect(self.request, &back, Some((&self.session_cookie(site), &value)))
+            }
+            None if callback.is_retry() => {
+                response::redirect(self.request, &self.hosted("no-cookies", &[]), None)
+            }
+            None => self.start(site, target, true),
+        }
+    }
+
+    /// Any site can link here, so the browser's session ends only after the hosted page has asked.
+    async fn sign_out(&self, site: &Site) -> Answer {
+        if let Some(session) = self.session(site)? {
+            let request = self.call.request_once();
+            self.api.app.end_proxy_session(site, session.id, &request).await?;
+        }
+        let page = self.hosted("logout", &[("client_id", site.client.id.as_str())]);
+        response::redirect(self.request, &page, Some((&self.session_cookie(site), "")))
+    }
+
+    fn hosted(&self, page: &str, parameters: &[(&str, &str)]) -> String {
+        with_query(&format!("{}/{page}", self.urls.endpoints), parameters)
+    }
+
+    fn session_cookie(&self, site: &Site) -> String {
+        cookie_name(self.request.is_secure(), &format!("app-{}", site.client.id))
+    }
+
+    fn nonce_cookie(&self) -> String {
+        cookie_name(self.request.is_secure(), NONCE)
+    }
+}

@@ -1,0 +1,307 @@
+//! Forward auth: the sign-in to an application behind a reverse proxy, and the identity that the proxy passes on.
+//!
+//! # Why the sign-in is an authorization request
+//! Access rules, required MFA, consent, registration and the way back from an email then work as for any client. The request's
+//! challenge binds its code to a nonce cookie at the application's origin. No PKCE verifier gives such a challenge, so the token
+//! endpoint never accepts the code.
+
+use aws_lc_rs::constant_time::verify_slices_are_equal;
+use conclave_cluster::state::View;
+use serde::{Deserialize, Serialize};
+
+use super::authorize::Code;
+use super::clients::KnownClient;
+use super::request::{AuthorizationRequest, Fault, ResponseMode, Return};
+use super::token::s256;
+use crate::app::tokens::opened;
+use crate::app::{App, Failure, Request};
+use crate::auth::mint::Mint;
+use crate::auth::sealed_value::{self, Purpose};
+use crate::domain::group::{self, nested};
+use crate::domain::openid::client::{self, Client, ClientId};
+use crate::domain::openid::options::{self, SharedGroups};
+use crate::domain::openid::proxy::{self, CALLBACK, Proxy};
+use crate::domain::openid::redirect::RedirectUri;
+use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
+use crate::domain::openid::{OpenIdCommand, access, email};
+use crate::domain::session::{self, NewRefresh, Session};
+use crate::domain::{AccountId, Action, Label, Principal, Rejection, SessionId, user};
+
+/// An enabled client with forward auth, at one of its origins.
+#[derive(Clone, Debug)]
+pub struct Site {
+    pub account: AccountId,
+    pub client: Client,
+    pub settings: Proxy,
+    pub origin: String,
+}
+
+/// Why a proxy may not ask about an origin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoSite {
+    /// The client does not exist, is disabled, or has no forward auth.
+    Client,
+    Origin,
+}
+
+/// What an application is told about its caller. Unknown values are empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Identity {
+    pub login: String,
+    pub id: String,
+    pub email: String,
+    pub name: String,
+    pub groups: Vec<Label>,
+}
+
+/// A sign-in that is about to begin.
+#[derive(Clone, Copy, Debug)]
+pub struct Start<'s> {
+    /// The value of the browser's nonce cookie.
+    pub nonce: &'s str,
+    /// The path and query to return to.
+    pub target: &'s str,
+    /// Whether a callback has just failed.
+    pub is_retry: bool,
+}
+
+/// A code that a browser has brought to the callback.
+#[derive(Clone, Debug)]
+pub struct Callback {
+    /// The application that the code is for. Several clients may share an origin, and only one of them gets its callbacks.
+    pub site: Site,
+    code: Code,
+}
+
+/// The content of an application's cookie.
+#[derive(Serialize, Deserialize)]
+struct Cookie {
+    client: ClientId,
+    origin: String,
+    session: SessionId,
+}
+
+/// What the headers reveal, as the scopes of a consent.
+const SCOPES: [&str; 4] = ["openid", "profile", "email", "groups"];
+const CHALLENGE_PREFIX: &str = "forward-auth:";
+/// The `nonce` of a request that repeats a failed one.
+const RETRY: &str = "retry";
+
+impl Site {
+    /// The client at this origin.
+    pub fn find(
+        view: &View,
+        account: AccountId,
+        id: &ClientId,
+        origin: &str,
+    ) -> Result<Result<Self, NoSite>, Failure> {
+        let client = client::find(view, account, id)?.map(|row| row.value).filter(|client| client.is_enabled);
+        let (Some(client), Some(settings)) = (client, proxy::of(view, account, id)?) else {
+            return Ok(Err(NoSite::Client));
+        };
+        if !settings.has_origin(origin) {
+            return Ok(Err(NoSite::Origin));
+        }
+        Ok(Ok(Self { account, client, settings, origin: origin.to_owned() }))
+    }
+
+    /// The identity of a caller. The login of a service account is its ID, because its name may also be a user's.
+    pub fn identity(&self, view: &View, principal: &Principal) -> Result<Identity, Failure> {
+        let (id, groups) = (principal.id(), self.groups(view, principal)?);
+        let Principal::User(user) = principal else {
+            return Ok(Identity { login: id.clone(), id, groups, ..Identity::default() });
+        };
+        let user = user::find(view, self.account, *user)?.ok_or(Rejection::Unauthenticated)?.value;
+        // Applications trust the address, so one that a user has merely typed is not passed on.
+        let is_claimed = email::is_claimed(view, self.account, &user)?;
+        let email = user.email.as_ref().filter(|_| !is_claimed).map(ToString::to_string);
+        let login = user.name.as_ref().map(ToString::to_string).or_else(|| email.clone());
+        let names: Vec<&str> = user.first_name.iter().chain(&user.last_name).map(Label::as_str).collect();
+        Ok(Identity {
+            login: login.unwrap_or_else(|| id.clone()),
+            id,
+            email: email.unwrap_or_default(),
+            name: names.join(" "),
+            groups,
+        })
+    }
+
+    /// The names of the principal's groups that the application is told about, sorted.
+    fn groups(&self, view: &View, principal: &Principal) -> Result<Vec<Label>, Failure> {
+        let shared = options::shared_groups(view, self.account, &self.client.id)?;
+        let mut names: Vec<Label> = Vec::new();
+        for id in nested::all_groups_of(view, self.account, principal)?.ids() {
+            let is_shared = match &shared {
+                SharedGroups::All => true,
+                SharedGroups::Only(groups) => groups.contains(&id),
+            };
+            if is_shared {
+                names.extend(group::find(view, self.account, id)?.map(|row| row.value.name));
+            }
+        }
+        names.sort();
+        Ok(names)
+    }
+
+    fn callback_uri(&self) -> String {
+        format!("{}{CALLBACK}", self.origin)
+    }
+}
+
+impl Callback {
+    /// Whether the sign-in already repeats a failed one.
+    pub fn is_retry(&self) -> bool {
+        self.code.nonce.as_deref() == Some(RETRY)
+    }
+}
+
+impl AuthorizationRequest {
+    /// Whether a reverse proxy has started this request.
+    pub fn is_of_proxy(&self) -> bool {
+        self.challenge.as_ref().is_some_and(|challenge| challenge.starts_with(CHALLENGE_PREFIX))
+    }
+
+    /// What is wrong with its redirect URI, if the client no longer has that URI or origin.
+    pub fn unregistered(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+    ) -> Result<Option<Fault>, Failure> {
+        let is_callback =
+            self.is_of_proxy() && proxy::is_callback(view, account, &client.row.id, &self.to.uri)?;
+        Ok(client.unregistered(&self.to.uri).filter(|_| !is_callback))
+    }
+}
+
+/// The value of a new nonce cookie.
+pub fn new_nonce() -> Result<String, Failure> {
+    Ok(Mint::random().uuid()?.simple().to_string())
+}
+
+fn challenge(nonce: &str) -> String {
+    format!("{CHALLENGE_PREFIX}{}", s256(nonce))
+}
+
+impl App {
+    /// The sealed authorization request with which a browser goes to the hosted pages. Writes nothing.
+    pub fn start_proxy_sign_in(&self, view: &View, site: &Site, start: Start<'_>) -> Result<String, Failure> {
+        let authorization = AuthorizationRequest {
+            client: site.client.id.to_string(),
+            client_type: site.client.client_type,
+            to: Return {
+                uri: site.callback_uri(),
+                is_trusted: true,
+                mode: ResponseMode::Query,
+                state: Some(start.target.to_owned()),
+            },
+            nonce: start.is_retry.then(|| RETRY.to_owned()),
+            scopes: SCOPES.into_iter().map(Label::parse).collect::<Result<_, _>>()?,
+            resources: Vec::new(),
+            challenge: Some(challenge(start.nonce)),
+            key: None,
+            login_hint: None,
+            subject: None,
+            locales: None,
+            wants_sign_in: false,
+            wants_consent: false,
+            is_silent: false,
+            max_age: None,
+            acr: None,
+            browser: None,
+            asked_at: self.now(view),
+        };
+        self.seal_authorization(site.account, &authorization)
+    }
+
+    /// Opens a code that has arrived at the origin of `at`; `None` unless it was issued for that origin.
+    pub fn proxy_callback(&self, view: &View, at: &Site, code: &str) -> Result<Option<Callback>, Failure> {
+        let code = self.open_code(view, at.account, code)?;
+        let Some(code) = code.filter(|code| code.redirect_uri == at.callback_uri()) else { return Ok(None) };
+        let site = Site::find(view, at.account, &code.client, &at.origin)?;
+        Ok(site.ok().map(|site| Callback { site, code }))
+    }
+
+    /// Opens the session of a code, and returns the value of its cookie. `None` if the code is used or expired, or belongs to
+    /// another nonce.
+    pub async fn redeem_proxy_code(
+        &self,
+        callback: &Callback,
+        nonce: &str,
+        request: &Request,
+    ) -> Result<Option<String>, Failure> {
+        let Callback { site, code } = callback;
+        let expected = code.challenge.as_deref().unwrap_or_default();
+        if verify_slices_are_equal(expected.as_bytes(), challenge(nonce).as_bytes()).is_err() {
+            return Ok(None);
+        }
+        let action = Action::OpenId(OpenIdCommand::RedeemCode(Redemption {
+            session: code.session,
+            client: code.client.clone(),
+            browser: code.browser,
+            redirect_uri: RedirectUri::try_from(code.redirect_uri.clone()).ok(),
+            scopes: code.scopes.clone(),
+            resources: Vec::new(),
+            expires_at: code.issued_at.plus(CODE_LIFETIME),
+            key: None,
+            refresh: NewRefresh::None,
+            lifetime: site.settings.session,
+            access: site.settings.session,
+        }));
+        let done = self.execute_as_system_for(site.account, action, request).await;
+        let session = match done.and_then(|done| opened(&done, site.account)) {
+            Ok(session) => session.id,
+            Err(Failure::Rejected(Rejection::BadCredentials | Rejection::BadRefreshToken)) => {
+                return Ok(None);
+            }
+            Err(failure) => return Err(failure),
+        };
+        let cookie = Cookie { client: code.client.clone(), origin: site.origin.clone(), session };
+        Ok(Some(sealed_value::seal(
+            self.sealing_key()?,
+            Purpose::ProxyCookie,
+            site.account.as_str(),
+            &cookie,
+        )?))
+    }
+
+    /// The session of an application's cookie, if it is live. That includes the client's access rule.
+    pub fn proxy_session(&self, view: &View, site: &Site, cookie: &str) -> Result<Option<Session>, Failure> {
+        let key = self.sealing_key()?;
+        let cookie = sealed_value::open::<Cookie>(key, Purpose::ProxyCookie, site.account.as_str(), cookie);
+        let is_for_site = |cookie: &Cookie| cookie.client == site.client.id && cookie.origin == site.origin;
+        let Some(cookie) = cookie.ok().filter(is_for_site) else { return Ok(None) };
+        let now = self.now(view);
+        match session::live(view, site.account, cookie.session, now) {
+            // An administrator may have shortened the lifetime since.
+            Ok(live) => Ok(Some(live.session).filter(|own| now < own.opened_at.plus(site.settings.session))),
+            Err(Rejection::Unauthenticated) => Ok(None),
+            Err(rejection) => Err(rejection.into()),
+        }
+    }
+
+    /// The owner of an access token for one of the client's resources, if the client admits it.
+    pub fn proxy_bearer(&self, view: &View, site: &Site, token: &str) -> Result<Option<Principal>, Failure> {
+        if site.client.resources.is_empty() {
+            return Ok(None);
+        }
+        let Some(good) = self.openid_access(view, site.account, token)? else { return Ok(None) };
+        if good.claims.cnf.is_some() || !good.claims.aud.is_for(&site.client.resources) {
+            return Ok(None);
+        }
+        // A live session is not enough: a service account needs no admission at its own client.
+        let principal = good.live.session.principal;
+        let rule = access::of(view, site.account, &site.client.id)?.unwrap_or_default();
+        Ok(rule.admits(view, site.account, &principal)?.map(|_| principal))
+    }
+
+    /// Ends the session of an application's cookie. The browser's session stays.
+    pub async fn end_proxy_session(
+        &self,
+        site: &Site,
+        session: SessionId,
+        request: &Request,
+    ) -> Result<(), Failure> {
+        self.execute_as_system_for(site.account, Action::EndSession { session }, request).await.map(drop)
+    }
+}
