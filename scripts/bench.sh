@@ -28,6 +28,9 @@
 # burst makes CHANGES (470000), restarts the node two days later, and watches its memory for at most REST_S (600). For
 # that clock, BIN must be linked dynamically, as `cargo build --release` does.
 #
+# groups also compares checks of a user without groups with those of an earlier release, if OLD=FILE is its binary.
+# bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
+#
 # credentials measures the memory of LIVE (100000) tokens, then rates. With BESIDE=FILE, it does so for that binary too.
 #
 # Users bring their hashes with them, so that some 10,000 are made in a second.

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import beside
+import bindings
 import burst
 import checks
 import console
@@ -47,6 +48,8 @@ def plot(bench):
 RUNS = {
     "mixed": (mixed.mixed, "1 sign-in to 5 refreshes, 10 introspections and 20 checks, with default settings"),
     "check": (checks.check, "permission checks against a bare route with the same bytes"),
+    "groups": (bindings.groups, "checks through 5 nested groups against direct ones; those against OLD=FILE"),
+    "bindings": (bindings.bindings, "p99 of checks on a resource among BINDINGS (1000000) against 1000"),
     "introspect": (tokens.introspect, "introspection: a known token to a bare route, new ones to EdDSA alone"),
     "writes": (writes.writes, "replicated writes against etcd"),
     "passwords": (passwords.passwords, "sign-ins against the bare hash pool; a hash against Debian's argon2"),

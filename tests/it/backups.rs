@@ -215,6 +215,14 @@ async fn one_account_is_put_back_while_others_go_on_and_bad_backups_change_nothi
     let bob = account.user(&client, "bob", &[]).await;
     let (robot, good) =
         (account.service(&client, "robot", &[]).await, account.service(&client, "good", &[]).await);
+    let outer = account.send(&client, 0, "POST", "/groups", json!({"name": "Outer"})).await.text("id");
+    account.send(&client, 0, "POST", "/groups", json!({"name": "Inner"})).await.is(201);
+    let nested = json!({"actions": [
+        {"action": "add_group_member", "group": "Outer", "member": "groups/Inner"},
+        {"action": "add_group_member", "group": "Inner", "member": "users/bob"},
+        {"action": "create_binding", "principal": "groups/Outer", "role": "kept", "on": "doc/1"},
+    ]});
+    account.send(&client, 0, "POST", "/transactions", nested).await.is(200);
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| text(&folder.path().join(name));
     let settings = text(cluster.settings(1));
@@ -227,6 +235,9 @@ async fn one_account_is_put_back_while_others_go_on_and_bad_backups_change_nothi
     // Damage by hand, and what is closed for good.
     client.delete(0, account.at("/roles/kept")).by(&account.token).await.is(204);
     account.role(&client, "newer", &["doc:write"]).await;
+    client.delete(0, account.at(&format!("/groups/{outer}"))).by(&account.token).await.is(204);
+    let binding = json!({"principal": "users/bob", "role": "newer", "on": "doc/1"});
+    account.send(&client, 0, "POST", "/bindings", binding).await.is(201);
     client.delete(0, account.at(&format!("/users/{}", ann.id))).by(&account.token).await.is(204);
     client.delete(0, account.at(&format!("/sessions/{}", bob.session))).by(&account.token).await.is(204);
     let key = &robot.key.as_ref().unwrap().0;
@@ -320,6 +331,9 @@ async fn one_account_is_put_back_while_others_go_on_and_bad_backups_change_nothi
     client.get(0, account.at("/roles/kept")).by(root).await.is(200);
     client.get(0, account.at("/roles/newer")).by(root).await.is(404);
     account.sign_in(&client, 1, "ann", PASSWORD).await.is(200);
+    let check = json!({"user": "bob", "permission": "doc:read", "resource": {"type": "doc", "id": "1"}});
+    assert_eq!(account.send(&client, 2, "POST", "/check", check).await.json["allowed"], true);
+    assert_eq!(client.get(1, account.at("/bindings?on=doc/1")).by(root).await.items().len(), 1);
     // Ended or revoked since: dead. Alive in both: alive.
     assert_eq!(knows(&client, &account, &ann.token).await, 401);
     assert_eq!(knows(&client, &account, &bob.token).await, 401);

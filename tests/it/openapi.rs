@@ -177,7 +177,10 @@ fn check_body(document: &Value, place: &str, operation: &Value) {
 
 fn check_replies(document: &Value, place: &str, operation: &Value) {
     let replies = operation["responses"].as_object().unwrap();
-    assert_eq!(replies.keys().filter(|status| status.starts_with('2')).count(), 1, "{place}");
+    // Generated clients have one type for the result of an operation.
+    let mut successes = replies.iter().filter(|(status, _)| status.starts_with('2'));
+    let (_, first) = successes.next().expect(place);
+    assert!(successes.all(|(_, other)| other.get("content") == first.get("content")), "{place}");
     for (status, reply) in replies {
         let status: u16 = status.parse().unwrap();
         assert!((200..600).contains(&status), "{place}");

@@ -1,7 +1,7 @@
 //! What others compare with their clocks, in a cluster whose time is ahead of them.
 
 use conclave::app::Request;
-use conclave::clock::{Clock, SystemClock};
+use conclave::clock::{Clock, LogTime, SystemClock, rfc3339};
 use conclave::domain::openid::Base;
 use conclave::domain::{Label, Origin};
 use serde_json::json;
@@ -54,5 +54,12 @@ async fn programs_and_a_cluster_whose_time_is_ahead_take_each_others_dates() {
     must_be_made_now(&token, 900);
     assert_eq!(ask(&first, &proven()).await.is(401).json["error"], "invalid_client");
     assert_eq!(ask(&signed(), &proof).await.is(400).json["error"], "invalid_dpop_proof");
+
+    // A date that the log has passed already.
+    account.role(&client, "reader", &[]).await;
+    let end = rfc3339(LogTime(SystemClock.now().0 + 3_600_000));
+    let binding = json!({"principal": "users/me", "role": "reader", "on": "report/1", "expires_at": end});
+    let bound = account.send(&client, 0, "POST", "/bindings", binding).await.is(201);
+    assert_eq!((bound.text("expires_at"), &bound.json["expired"]), (end, &json!(false)));
     watches.stop_all().await;
 }

@@ -1,6 +1,7 @@
 //! `/v1`, one noun a file: everything the cluster can do and KatamariIAM does.
 
 mod audit;
+mod bindings;
 mod checks;
 mod groups;
 mod listing;

@@ -472,7 +472,7 @@ pub(super) fn refresh_token(label: &str) -> RefreshHash {
 }
 
 /// The time this many seconds after the start of the script.
-fn moment(seconds: &str) -> Timestamp {
+pub(super) fn moment(seconds: &str) -> Timestamp {
     Timestamp(1_000_000_000).plus(Lifetime::from_secs(seconds.parse().expect("seconds")))
 }
 
