@@ -74,8 +74,12 @@ impl<'r> Judge<'r> {
     /// Why the user is skipped, if so.
     pub(super) fn why_not(&self, change: &Change, user: &User) -> Result<Option<Why>, Rejection> {
         let (rows, account, principal) = (self.rows, self.account, Principal::User(user.id));
-        // A group grants no permissions, so nobody can be locked out by it.
-        let is_harmless = matches!(change, Change::Join(_) | Change::Leave(_));
+        // Nobody is locked out by joining a group, or by leaving one that grants nothing.
+        let is_harmless = if let Change::Leave(from) = change {
+            !group::gives_rights(rows, account, from.id)?
+        } else {
+            matches!(change, Change::Join(_))
+        };
         if principal == self.me && !is_harmless {
             return Ok(Some(Why::Yourself));
         }
