@@ -1,6 +1,7 @@
 //! `/console/{account}/applications`: the OAuth and OIDC clients of the account.
 
 mod api_access;
+mod access;
 mod create;
 mod detail;
 mod edit;
@@ -37,6 +38,9 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => detail::open),
         page!(POST "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => edit::save_released),
         page!(POST "/console/{account}/applications/{client}/settings", permission::WRITE_CLIENTS => edit::save),
+        page!(POST "/console/{account}/applications/{client}/access", permission::WRITE_CLIENTS => access::form::save),
+        page!(POST "/console/{account}/applications/{client}/icon", permission::WRITE_CLIENTS => access::form::upload_icon),
+        page!(POST "/console/{account}/applications/{client}/remove-icon", permission::WRITE_CLIENTS => access::form::remove_icon),
         page!(POST "/console/{account}/applications/{client}/restore", by_apply => edit::restore),
         page!(POST "/console/{account}/applications/{client}/disable", permission::READ_CLIENTS => set_enabled, false),
         page!(POST "/console/{account}/applications/{client}/enable", permission::READ_CLIENTS => set_enabled, true),

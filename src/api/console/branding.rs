@@ -127,7 +127,7 @@ async fn set_logo(page: &Page<'_>, logo: Option<Logo>, message: &str) -> Answer 
 }
 
 /// The logo in a file, or why it cannot be one.
-fn logo_of(bytes: Vec<u8>) -> Result<Logo, String> {
+pub(super) fn logo_of(bytes: Vec<u8>) -> Result<Logo, String> {
     let start = String::from_utf8_lossy(bytes.get(..1_024).unwrap_or(&bytes)).into_owned();
     let why = if bytes.is_empty() {
         "Choose a file first.".to_owned()

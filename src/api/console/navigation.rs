@@ -9,7 +9,7 @@ use super::signed_in::all_here;
 use crate::api::openid::visit::{host_of, is_secure};
 use crate::app::Caller;
 use crate::domain::authority::{self, permission};
-use crate::domain::openid::settings;
+use crate::domain::openid::{launcher, settings};
 use crate::domain::{AccountId, Principal, Rejection, operator, user};
 use crate::http::problem::Problem;
 
@@ -165,16 +165,21 @@ pub(super) fn elsewhere(page: &Page<'_>) -> Result<Vec<(String, String)>, Proble
     Ok(elsewhere)
 }
 
-/// The start page of a user: the console, or the user's own pages if the user may not see anything else.
+/// The start page of a user: the console. A user who may not see it gets My apps, or the profile if there is no tile.
 pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
     let account = caller.account();
     if !groups(view, caller)?.is_empty() {
         return Ok(format!("/console/{account}"));
     }
-    match operator::rights(view, account, &caller.principal())? {
-        Some(_) => Ok(CLUSTER.to_owned()),
-        None => Ok(format!("/me/{account}")),
+    if operator::rights(view, account, &caller.principal())?.is_some() {
+        return Ok(CLUSTER.to_owned());
     }
+    if let Principal::User(user) = caller.principal()
+        && !launcher::tiles(view, account, user)?.is_empty()
+    {
+        return Ok(format!("/me/{account}/applications"));
+    }
+    Ok(format!("/me/{account}"))
 }
 
 /// The links that a user may follow, by heading.

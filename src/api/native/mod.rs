@@ -9,6 +9,7 @@ pub(super) mod audit;
 mod backups;
 mod bindings;
 mod checks;
+pub(super) mod client_access;
 mod client_body;
 mod client_options;
 mod client_view;
@@ -112,7 +113,7 @@ pub(super) fn operations() -> Vec<Section> {
         section(
             "Clients",
             "Applications that sign their users in with OpenID Connect (OIDC).",
-            [clients::operations(), consents::operations(), openid::operations()].concat(),
+            [clients::operations(), client_access::operations(), consents::operations(), openid::operations()].concat(),
         ),
         section("Checks", "Permission checks.", checks::operations()),
         section("Workflows", "Checks of several permissions that form a workflow.", workflows::operations()),

@@ -5,6 +5,7 @@
 //! an earlier version does not send has its default.
 
 mod accounts;
+mod application_options;
 mod applications;
 mod audit;
 mod bindings;
@@ -34,6 +35,7 @@ mod users;
 mod webhooks;
 
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
+pub use application_options::{AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, Launcher, SharedGroups, UserApplication};
 pub use applications::{
     Application, ApplicationChanges, ApplicationClaims, ApplicationKind, ApplicationSecret,
     ApplicationSettings, Applications, Brand, ConnectedApplication, CreatedApplication, GroupsClaim,

@@ -6,11 +6,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::assurance::Assurance;
-use super::client::ClientId;
+use super::client::{self, Client, ClientId};
 use super::resource::{self, ResourceOwner};
 use crate::group::nested;
 use crate::rows::tables;
-use crate::{AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, UserId, effective};
+use crate::{AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, UserId, effective};
 
 /// One match admits. Empty lists admit nobody; a client without a rule admits everyone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,6 +111,19 @@ fn distinct<T: Clone + PartialEq>(list: &[T]) -> Vec<T> {
 /// The rule of a client, if it has one.
 pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Option<Access>, Rejection> {
     Ok(tables::CLIENT_ACCESS.get(rows, account, client.as_str().as_bytes())?.map(|row| row.value))
+}
+
+/// The enabled clients that admit a user, ordered by name.
+pub fn clients_admitting(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Stored<Client>>, Rejection> {
+    let mut admitting = Vec::new();
+    for row in client::list(rows, account, None, usize::MAX)?.into_iter().filter(|row| row.value.is_enabled) {
+        let rule = of(rows, account, &row.value.id)?.unwrap_or_else(Access::open);
+        if rule.admits(rows, account, &Principal::User(user))?.is_some() {
+            admitting.push(row);
+        }
+    }
+    admitting.sort_by_cached_key(|row| row.value.name.as_str().to_lowercase());
+    Ok(admitting)
 }
 
 /// The highest assurance that `client` and the owners of `resources` require.

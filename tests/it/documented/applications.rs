@@ -25,6 +25,8 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
         ("GET ../clients/{client}/secrets", 200),
         ("DELETE ../clients/{client}/secrets/{key}", 200),
         ("GET ../users/{user}/consents", 200),
+        ("GET ../users/{user}/applications", 200),
+        ("GET ../clients/{client}/access", 200),
         ("DELETE ../users/{user}/consents/{client}", 200),
         ("DELETE ../clients/{client}", 204),
         ("GET ../clients/{client}", 404),

@@ -13,9 +13,9 @@ use crate::api::console::forms::{Change, undo_of};
 use crate::api::console::page::{Page, Saved};
 use crate::api::console::undo::offered;
 use crate::api::native::{client_json, client_settings};
-use crate::app::Failure;
 use crate::app::permit::ReadClients;
-use crate::domain::openid::client::{self, Client, ClientSetting};
+use crate::app::{Done, Failure};
+use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
 use crate::domain::openid::{OpenIdCommand, pattern};
 use crate::domain::{Action, Noun, Rejection, Reply, Resource};
 use crate::http::problem::Problem;
@@ -83,15 +83,20 @@ async fn save_fields(page: &Page<'_>, hidden: &Hidden, fields: &[Field], typed: 
             return show(page, &rows, tab, Some(&rejected)).await;
         }
     };
-    let here = page_of(page.account, &before.id);
+    done(page, &before.id, tab, &saved, &rows)
+}
+
+/// Redirects to the tab after a change, and offers to undo it. `earlier` has the rows before the change.
+pub(super) fn done(page: &Page<'_>, client: &ClientId, tab: Tab, saved: &Done, earlier: &View) -> Answer {
+    let here = page_of(page.account, client);
     let back = format!("{here}?tab={}", tab.name());
     if saved.reply == Reply::Changed(false) {
         return page.done(&back, "There were no changes to save.", None);
     }
-    let mut undo = undo_of(&saved, format!("{here}/restore"));
+    let mut undo = undo_of(saved, format!("{here}/restore"));
     undo.fields.push(("tab".to_owned(), tab.name().to_owned()));
     // The change is saved, even if it cannot be undone.
-    let opposite = opposite(page, &saved.view, &rows).ok();
+    let opposite = opposite(page, &saved.view, earlier).ok();
     page.done(
         &back,
         "The application was saved.",

@@ -3,6 +3,7 @@
 use askama::Template;
 use serde::Deserialize;
 
+use super::access::summary;
 use super::kind::Kind;
 use super::secrets::SecretRow;
 use crate::api::Answer;
@@ -12,6 +13,7 @@ use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
+use crate::domain::openid::access;
 use crate::domain::openid::client::{self, Client, ClientId, ClientKeys};
 use crate::http::query::encode;
 
@@ -36,6 +38,8 @@ struct ApplicationRow {
     /// The CSS class and the text.
     status: (&'static str, &'static str),
     host: String,
+    /// Who may use it.
+    access: String,
     created: Moment,
 }
 
@@ -102,6 +106,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
             kind: Kind::of(&client),
             status: status(&client, &SecretRow::list(rows, account, &client.id, now)?),
             host: host(&client),
+            access: summary(access::of(rows, account, &client.id)?),
             created: Moment::new(client.created_at, now),
             id: client.id,
         })

@@ -11,11 +11,11 @@ use warp::http::header::{CONTENT_TYPE, HeaderValue};
 
 use crate::http::query::encode;
 
-const ROUTE: &str = "POST /console/{account}/branding/logo";
+const ROUTES: [&str; 2] = ["POST /console/{account}/branding/logo", "POST /console/{account}/applications/{client}/icon"];
 
-/// The body of a request to this route. Other requests, and malformed uploads, stay as they are.
+/// The body of a request to one of these routes. Other requests, and malformed uploads, stay as they are.
 pub(in crate::api) fn as_form(route: &str, headers: &mut HeaderMap, body: Bytes) -> Bytes {
-    if route != ROUTE {
+    if !ROUTES.contains(&route) {
         return body;
     }
     let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());

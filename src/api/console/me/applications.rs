@@ -1,20 +1,29 @@
-//! The tab Connected applications: what each application may do, and disconnecting it.
+//! The tab My apps: the launcher, and the connected applications with what each may do.
 
 use askama::Template;
 use serde::Deserialize;
+use warp::http::StatusCode;
+use warp::http::header::{CACHE_CONTROL, HeaderValue};
 
 use super::frame::Frame;
 use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::openid::rights::{self, Right};
+use crate::domain::openid::access::{self, Access};
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::consent::{self, Consent};
+use crate::domain::openid::launcher::{self, Tile};
 
 #[derive(Template)]
 #[template(path = "my_applications.html", config = "src/api/console/me/pages/askama.toml")]
 struct ApplicationsPage {
     frame: Frame,
+    /// Whether the user has any tile, whatever the search finds.
+    has_tiles: bool,
+    /// The text of the search.
+    q: String,
+    tiles: Vec<Tile>,
     applications: Vec<Connected>,
 }
 
@@ -23,6 +32,12 @@ struct Connected {
     name: String,
     since: When,
     rights: Vec<Right>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Search {
+    q: String,
 }
 
 #[derive(Deserialize)]
@@ -41,7 +56,27 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
     let mut applications: Vec<_> =
         consent::connected(rows, account, me.user.id, me.now)?.into_iter().map(connected).collect();
     applications.sort_by_cached_key(|application| application.name.to_lowercase());
-    me.page.show(&ApplicationsPage { frame: Frame::new(me, Tab::Applications)?, applications })
+    let Search { q } = me.page.call.query()?;
+    let mut tiles = launcher::tiles(rows, account, me.user.id)?;
+    let (has_tiles, wanted) = (!tiles.is_empty(), q.to_lowercase());
+    tiles.retain(|tile| {
+        tile.description.iter().chain([&tile.name]).any(|text| text.as_str().to_lowercase().contains(&wanted))
+    });
+    me.page.show(&ApplicationsPage { frame: Frame::new(me, Tab::Applications)?, has_tiles, q, tiles, applications })
+}
+
+/// The icon of a tile. For a user whom the application does not admit, it does not exist.
+pub(super) async fn icon(me: &Me<'_>) -> Answer {
+    let (rows, account) = (me.page.view, me.page.account);
+    let id = ClientId::parse(me.page.call.parameter("client")).map_err(|_| bad_id())?;
+    let rule = access::of(rows, account, &id)?.unwrap_or_else(Access::open);
+    rule.admits(rows, account, &me.page.caller.principal())?.ok_or_else(bad_id)?;
+    let icon = launcher::of(rows, account, &id)?.icon.ok_or_else(bad_id)?;
+    let content_type = icon.content_type().ok_or_else(bad_id)?;
+    let mut response = crate::http::response(StatusCode::OK, content_type, icon.bytes().to_vec().into());
+    // The URL contains the revision.
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("private, max-age=86400"));
+    Ok(response)
 }
 
 /// Revokes the consent, and ends the user's sessions in the application.

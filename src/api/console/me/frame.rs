@@ -32,7 +32,7 @@ pub(super) struct Frame {
     pub(super) title: &'static str,
     /// The name of the account, as on its sign-in page.
     pub(super) site: String,
-    /// The URL of the first tab.
+    /// The URL of the profile, which the paths of the other tabs follow.
     pub(super) me: String,
     /// The start of the URLs of the hosted pages.
     pub(super) provider: String,
@@ -70,7 +70,7 @@ impl HtmlSafe for TopBar {}
 
 impl Tab {
     const ALL: [Self; 6] =
-        [Self::Profile, Self::Security, Self::Sessions, Self::Applications, Self::Activity, Self::Data];
+        [Self::Applications, Self::Profile, Self::Security, Self::Sessions, Self::Activity, Self::Data];
 
     /// What follows `/me/{account}`.
     pub(super) const fn path(self) -> &'static str {
@@ -94,7 +94,7 @@ impl Tab {
             Self::Profile => t.profile,
             Self::Security => t.security,
             Self::Sessions => t.sessions,
-            Self::Applications => t.apps,
+            Self::Applications => t.my_apps,
             Self::Activity => t.activity,
             Self::Data => t.your_data,
         }

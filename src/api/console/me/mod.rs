@@ -53,6 +53,7 @@ pub(super) fn routes() -> Vec<Route> {
         me!(POST "/me/{account}/end-session" => sessions::end_one),
         me!(POST "/me/{account}/end-others" => sessions::end_others),
         me!(GET "/me/{account}/applications" => applications::show),
+        me!(GET "/me/{account}/applications/{client}/icon" => applications::icon),
         me!(POST "/me/{account}/disconnect" => applications::disconnect),
         me!(GET "/me/{account}/activity" => activity::show),
         me!(GET "/me/{account}/data" => data::show),

@@ -1,4 +1,4 @@
-//! The first tab: a welcome, the next step towards a safe account, and the user's names.
+//! The tab Profile: a welcome, the next step towards a safe account, and the user's names.
 
 use askama::Template;
 

@@ -1,0 +1,215 @@
+//! The forms of the tab Access. Lists have one entry per line, because the name of a group may contain spaces and commas.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use conclave_cluster::state::View;
+use serde_json::{Map, Value, json};
+
+use crate::api::Answer;
+use crate::api::console::applications::detail::show;
+use crate::api::console::applications::edit::done;
+use crate::api::console::applications::existing;
+use crate::api::console::applications::fields::Tab;
+use crate::api::console::branding::logo_of;
+use crate::api::console::controls::Input::{Choice, Lines, Text};
+use crate::api::console::controls::{FLAG, Field, ON, Rejected, Values, field_error, words};
+use crate::api::console::forms::Change;
+use crate::api::console::page::{Page, Saved};
+use crate::api::native::client_settings;
+use crate::domain::authority::permission;
+use crate::domain::openid::OpenIdCommand;
+use crate::domain::openid::access::Access;
+use crate::domain::openid::brand::Logo;
+use crate::domain::openid::client::{ClientId, ClientSetting};
+use crate::domain::openid::launcher::LauncherSetting;
+use crate::domain::openid::options::{self, ClientOption, Options, SharedGroups};
+use crate::domain::{Action, GroupId, Resource, group, user};
+use crate::http::problem::Problem;
+use crate::http::query::split_off;
+
+pub(super) const FIELDS: [Field; 9] = [
+    Field::new(
+        "everyone",
+        "Who may use it",
+        Choice(&[(ON, "All users"), ("false", "Only the groups, roles and users below")]),
+        "One match is enough. A user who loses access is signed out at once. Administrators are no exception.",
+    ),
+    Field::new("groups", "Groups", Lines(""), "One name per line. Members of nested groups count too."),
+    Field::new("roles", "Roles", Lines(""), "One name per line. Roles through a group count too."),
+    Field::new("users", "Users", Lines(""), "One username or email address per line."),
+    Field::new(
+        "assurance",
+        "Required authentication",
+        Choice(&[("aal1", "Any sign-in"), ("aal2", "MFA"), ("phr", "Passkey")]),
+        "A remembered device does not count as MFA. Users without a factor are asked to add one.",
+    ),
+    Field::new(
+        "share",
+        "Groups that it is told about",
+        Choice(&[("rule", "Those of the access rule"), ("only", "The shared groups below"), ("all", "All groups")]),
+        "If the access rule has no groups, the first choice shares all groups.",
+    ),
+    Field::new("shared_groups", "Shared groups", Lines(""), "One name per line."),
+    Field::new("description", "Description in My apps", Text(""), "Shown below the name of the application."),
+    Field::new("hidden", "Hide in My apps", FLAG, "This does not restrict access."),
+];
+
+/// The stored options as the form shows them.
+pub(super) struct Shown {
+    pub(super) values: Values,
+    /// The name and the ID of each group and user. A line that was not edited keeps its meaning, even if the name is ambiguous.
+    groups: Vec<(String, String)>,
+    users: Vec<(String, String)>,
+}
+
+impl Shown {
+    /// Names that the signed-in user may not read are replaced by IDs.
+    pub(super) fn new(page: &Page<'_>, rows: &View, options: &Options) -> Result<Self, Problem> {
+        let rule = options.access.clone().unwrap_or_else(Access::open);
+        let (share, shared) = match &options.shared_groups {
+            None => ("rule", Vec::new()),
+            Some(SharedGroups::All) => ("all", Vec::new()),
+            Some(SharedGroups::Only(ids)) => ("only", group_names(page, rows, ids)?),
+        };
+        let groups = group_names(page, rows, &rule.groups)?;
+        let (mut users, may_read) = (Vec::new(), page.holds(permission::READ_USERS)?);
+        for id in &rule.users {
+            let found = user::find(rows, page.account, *id)?.filter(|_| may_read);
+            users.push((found.map_or_else(|| id.to_string(), |row| row.value.login()), id.to_string()));
+        }
+        let lines = |list: &[(String, String)]| {
+            list.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join("\n")
+        };
+        let launcher = &options.launcher;
+        let values = [
+            ("everyone", rule.everyone.to_string()),
+            ("groups", lines(&groups)),
+            ("roles", rule.roles.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")),
+            ("users", lines(&users)),
+            ("assurance", rule.assurance.name().to_owned()),
+            ("share", share.to_owned()),
+            ("shared_groups", lines(&shared)),
+            ("description", launcher.description.as_ref().map(ToString::to_string).unwrap_or_default()),
+            ("hidden", if launcher.is_hidden { ON.to_owned() } else { String::new() }),
+        ];
+        Ok(Self { values: values.into_iter().collect(), groups: [groups, shared].concat(), users })
+    }
+
+    /// The request of the API for the options that were changed.
+    fn patch(&self, typed: &Values) -> Result<Map<String, Value>, Rejected> {
+        let is_changed = |name: &str| !lines(typed.text(name)).eq(lines(self.values.text(name)));
+        let is_added = |name: &str| is_changed(name) && lines(typed.text(name)).next().is_some();
+        let ids = |name: &str, known: &[(String, String)]| -> Vec<String> {
+            let id = |line: &str| known.iter().find(|(shown, _)| shown == line).map(|(_, id)| id.clone());
+            lines(typed.text(name)).map(|line| id(line).unwrap_or_else(|| line.to_owned())).collect()
+        };
+        let (everyone, share) = (typed.text("everyone") == ON, typed.text("share"));
+        if everyone && ["groups", "roles", "users"].into_iter().any(is_added) {
+            return Err(typed.invalid("everyone", "The lists below have no effect while all users are admitted."));
+        }
+        if share != "only" && is_added("shared_groups") {
+            return Err(typed.invalid("share", "The shared groups below have no effect with this choice."));
+        }
+        let mut patch = Map::new();
+        if ["everyone", "groups", "roles", "users", "assurance"].into_iter().any(is_changed) {
+            let rule = json!({
+                "everyone": everyone,
+                "groups": ids("groups", &self.groups),
+                "roles": words(typed.text("roles")).collect::<Vec<_>>(),
+                "users": ids("users", &self.users),
+                "assurance": typed.text("assurance"),
+            });
+            patch.insert("access".to_owned(), rule);
+        }
+        if is_changed("share") || is_changed("shared_groups") {
+            let shared = match share {
+                "all" => json!("all"),
+                "only" => json!(ids("shared_groups", &self.groups)),
+                _ => Value::Null,
+            };
+            patch.insert("shared_groups".to_owned(), shared);
+        }
+        if is_changed("description") || is_changed("hidden") {
+            let launcher = json!({"hidden": typed.text("hidden") == ON, "description": typed.text("description")});
+            patch.insert("launcher".to_owned(), launcher);
+        }
+        Ok(patch)
+    }
+}
+
+fn group_names(page: &Page<'_>, rows: &View, ids: &[GroupId]) -> Result<Vec<(String, String)>, Problem> {
+    let (mut names, may_read) = (Vec::new(), page.holds(permission::READ_GROUPS)?);
+    for id in ids {
+        let found = group::find(rows, page.account, *id)?.filter(|_| may_read);
+        names.push((found.map_or_else(|| id.to_string(), |row| row.value.name.to_string()), id.to_string()));
+    }
+    Ok(names)
+}
+
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(str::trim).filter(|line| !line.is_empty())
+}
+
+/// The form with the error at its field, if the problem is about one: `access.groups` is the control `groups`.
+fn at_field(typed: &Values, problem: &Problem) -> Option<Rejected> {
+    let name = problem.extra().get("field")?.as_str()?.rsplit('.').next()?;
+    let field = FIELDS.into_iter().find(|field| field.name == name)?;
+    Some(typed.invalid(field.name, field_error(problem)))
+}
+
+pub(in crate::api::console::applications) async fn save(page: &Page<'_>) -> Answer {
+    let (rows, Change { revision }) = (page.rows()?, page.form::<Change>()?);
+    let row = existing(&page.permit_at(&rows)?, page.call)?;
+    let (id, typed) = (&row.value.id, Values::typed(&FIELDS, page.call.form_text()?));
+    let shown_at = |rows: &View| Shown::new(page, rows, &options::of(rows, page.account, id)?);
+    let stored = shown_at(&rows)?;
+    if revision != row.revision {
+        let then = rows.as_of(revision).ok().map(|then| shown_at(&then)).transpose()?;
+        if typed.overwrites(&FIELDS, &stored.values, then.as_ref().map(|then| &then.values)) {
+            return show(page, &rows, Tab::Access, Some(&typed.stale())).await;
+        }
+    }
+    let settings = stored.patch(&typed).and_then(|patch| {
+        client_settings(&Value::Object(patch), &rows, page.caller).map_err(|problem| {
+            at_field(&typed, &problem).unwrap_or_else(|| typed.invalid("", field_error(&problem)))
+        })
+    });
+    let settings = match settings {
+        Ok(settings) => settings,
+        Err(rejected) => return show(page, &rows, Tab::Access, Some(&rejected)).await,
+    };
+    match page.save(Resource::Client(id.clone()), row.revision, update(id, settings)).await? {
+        Saved::Done(saved) => done(page, id, Tab::Access, &saved, &rows),
+        Saved::Conflict(newest) => show(page, &newest, Tab::Access, Some(&typed.stale())).await,
+        Saved::Failed(failure) => {
+            let rejected = at_field(&typed, &Problem::from(failure.clone())).or_else(|| typed.failed(&failure));
+            let Some(rejected) = rejected else { return Err(page.problem(failure)) };
+            show(page, &rows, Tab::Access, Some(&rejected)).await
+        }
+    }
+}
+
+pub(in crate::api::console::applications) async fn upload_icon(page: &Page<'_>) -> Answer {
+    let (files, _) = split_off(page.call.form_text()?, "logo");
+    let bytes = files.first().and_then(|file| STANDARD.decode(file).ok()).unwrap_or_default();
+    match logo_of(bytes) {
+        Ok(icon) => set_icon(page, Some(icon)).await,
+        Err(error) => show(page, page.view, Tab::Access, Some(&Values::default().invalid("", error))).await,
+    }
+}
+
+pub(in crate::api::console::applications) async fn remove_icon(page: &Page<'_>) -> Answer {
+    set_icon(page, None).await
+}
+
+async fn set_icon(page: &Page<'_>, icon: Option<Logo>) -> Answer {
+    let rows = page.rows()?;
+    let id = existing(&page.permit_at(&rows)?, page.call)?.value.id;
+    let setting = ClientSetting::Option(ClientOption::Launcher(LauncherSetting::Icon(icon)));
+    let saved = page.execute(update(&id, vec![setting])).await?;
+    done(page, &id, Tab::Access, &saved, &rows)
+}
+
+fn update(client: &ClientId, settings: Vec<ClientSetting>) -> Action {
+    Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings })
+}

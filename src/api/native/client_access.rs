@@ -1,0 +1,136 @@
+//! Which applications a user may use, and why.
+
+use conclave_cluster::state::View;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use warp::http::StatusCode;
+
+use super::clients::client_id;
+use super::{Answer, Api, Call, Operation, find_user, route};
+use crate::api::call::bad_id;
+use crate::api::reply::{self, Page};
+use crate::api::signed::{Reader, ReaderOf};
+use crate::app::Caller;
+use crate::app::permit::ReadClients;
+use crate::domain::authority::permission;
+use crate::domain::openid::access::{self, Match};
+use crate::domain::openid::assurance::Assurance;
+use crate::domain::openid::client::{self, Client};
+use crate::domain::openid::launcher::{self, Tile};
+use crate::domain::user::{self, UserStatus};
+use crate::domain::{Principal, group};
+use crate::http::problem::Problem;
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(GET "/v1/accounts/{account}/clients/{client}/access", Reader<ReadClients> => test, client)
+            .read("getClientAccess", "Tests whether a user may use an application")
+            .about("It applies the client's own access rule, not those of the APIs that it requests.")
+            .query::<AccessQuery>()
+            .gives::<Decision>(),
+        route!(GET "/v1/accounts/{account}/users/{user}/applications", ReaderOf<ReadClients> => list)
+            .read("listUserApplications", "Lists the applications in a user's launcher")
+            .about(
+                "The enabled clients that admit the user, are not hidden, and have a `home_page` or a forward auth \
+                 origin. They are ordered by name.",
+            )
+            .lists::<TileView>(),
+    ]
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct AccessQuery {
+    /// A user's ID, username or email address. Default: `me`.
+    user: Option<String>,
+}
+
+/// Whether a user may use an application.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ClientAccessDecision)]
+pub(in crate::api) struct Decision {
+    /// Whether the user is admitted. The sign-in must also reach the rule's `assurance`.
+    pub(in crate::api) allowed: bool,
+    /// The reason, as a sentence for people. Its wording may change.
+    pub(in crate::api) reason: String,
+}
+
+/// An application in a user's launcher.
+#[derive(Serialize, ToSchema)]
+#[schema(as = UserApplication)]
+struct TileView {
+    /// The client ID.
+    id: String,
+    /// The name that users see.
+    name: String,
+    /// The URL that opens it.
+    url: String,
+    /// The text below its name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    description: Option<String>,
+}
+
+impl From<Tile> for TileView {
+    fn from(tile: Tile) -> Self {
+        Self {
+            id: tile.client.into(),
+            name: tile.name.to_string(),
+            url: tile.url.to_string(),
+            description: tile.description.map(String::from),
+        }
+    }
+}
+
+impl Decision {
+    /// Decides for the user whom `login` names; 404 if there is none. The reason names a group only for a caller who may read
+    /// groups.
+    pub(in crate::api) fn new(rows: &View, caller: &Caller, client: &Client, login: &str) -> Result<Self, Problem> {
+        let account = caller.account();
+        let found = user::find(rows, account, find_user(rows, caller, login)?)?;
+        let user = found.filter(|row| row.value.status != UserStatus::Deleted).ok_or_else(bad_id)?.value;
+        let denied = |reason: &str| Ok(Self { allowed: false, reason: reason.to_owned() });
+        if !client.is_enabled {
+            return denied("The application is disabled.");
+        }
+        if !user.is_active() {
+            return denied("The user is disabled.");
+        }
+        let Some(rule) = access::of(rows, account, &client.id)? else {
+            return Ok(Self { allowed: true, reason: "The application has no access rule.".to_owned() });
+        };
+        let why = match rule.admits(rows, account, &Principal::User(user.id))? {
+            None => return denied("The user matches no group, role or user of the access rule."),
+            Some(Match::Everyone) => "The access rule admits all users".to_owned(),
+            Some(Match::User) => "The access rule names the user".to_owned(),
+            Some(Match::Role(role)) => format!("The user has the role {role}"),
+            Some(Match::Group(id)) => {
+                let may_read = caller.holds(rows, permission::READ_GROUPS)?;
+                let name = group::find(rows, account, id)?.filter(|_| may_read).map(|row| row.value.name);
+                format!("The user is in the group {}", name.map_or_else(|| id.to_string(), String::from))
+            }
+        };
+        let factor = match rule.assurance {
+            Assurance::Password => "",
+            Assurance::TwoFactors => " The sign-in requires MFA.",
+            Assurance::Passkey => " The sign-in requires a passkey.",
+        };
+        Ok(Self { allowed: true, reason: format!("{why}.{factor}") })
+    }
+}
+
+async fn test(_: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+    let Reader { signed, permit } = by;
+    let AccessQuery { user } = call.query()?;
+    let client = client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?.value;
+    let decision = Decision::new(permit.rows(), &signed.caller, &client, user.as_deref().unwrap_or("me"))?;
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &decision))
+}
+
+async fn list(_: &Api, _: &Call, by: &ReaderOf<ReadClients>) -> Answer {
+    let ReaderOf { signed, about, permit } = by;
+    let Principal::User(user) = about else { return Err(bad_id()) };
+    let items = launcher::tiles(permit.rows(), permit.account(), *user)?.into_iter().map(TileView::from).collect();
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
+}

@@ -1,0 +1,232 @@
+//! The options of an application: who may use it, its tile, forward auth, its claims, and its access to the API.
+//!
+//! Each type serves responses and changes. In a change, `None` keeps a value. Start from `default()` and set fields.
+
+use std::fmt::Display;
+
+use reqwest::Method;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::{Answer, Applications, Call, CreatedApplication, NewApplication, Page, Read, Write};
+
+/// The options of an application. In a response, `None` is the default.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ApplicationOptions {
+    /// Who may use it. Without a rule, every user may.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub access: Option<AccessRule>,
+    /// The groups that it is told about.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shared_groups: Option<SharedGroups>,
+    /// How it appears in My apps.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub launcher: Option<Launcher>,
+    /// Forward auth, if it is behind a reverse proxy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proxy: Option<ForwardAuth>,
+    /// Its claim mappings. A change replaces all of them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub claims: Option<Vec<ClaimMapping>>,
+    /// Which of its tokens the API accepts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub api_access: Option<ApiAccess>,
+    /// Scopes that are added to every authorization request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub always_scopes: Option<Vec<String>>,
+    /// A refresh token expires if it is not used for this many seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refresh_idle_seconds: Option<u64>,
+    /// Whether its URIs may use `http` on any host.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allow_http: Option<bool>,
+    /// The recipe whose instructions the console shows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recipe: Option<String>,
+}
+
+/// Who may use an application. One match is enough, and empty lists admit nobody.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AccessRule {
+    /// Whether every user is admitted. A change that has one of the lists sets it to `false` by default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub everyone: Option<bool>,
+    /// Group IDs. A change may use names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub groups: Option<Vec<String>>,
+    /// Role names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub roles: Option<Vec<String>>,
+    /// User IDs. A change may use usernames and email addresses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub users: Option<Vec<String>>,
+    /// The required authentication: `aal1`, `aal2` for MFA, or `phr` for a passkey.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assurance: Option<String>,
+}
+
+/// The groups that an application is told about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum SharedGroups {
+    /// All groups of the user.
+    All,
+    /// The groups with these IDs. A change may use names.
+    #[serde(untagged)]
+    Only(Vec<String>),
+    /// A keyword that this version does not know.
+    #[serde(untagged)]
+    Unknown(String),
+}
+
+/// How an application appears in My apps.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Launcher {
+    /// Whether it has no tile. This does not restrict access.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hidden: Option<bool>,
+    /// The text below its name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
+    /// A PNG or WebP file of at most 8 KiB, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub icon: Option<String>,
+}
+
+/// Forward auth for an application behind a reverse proxy.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ForwardAuth {
+    /// The origins of the application, such as `https://wiki.example.com`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub origins: Option<Vec<String>>,
+    /// Paths that need no sign-in, each with all paths below it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub public_paths: Option<Vec<String>>,
+    /// The lifetime of the application's cookie.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub session_seconds: Option<u64>,
+}
+
+/// A claim mapping. It has either `from` or `value`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ClaimMapping {
+    /// The name of the claim.
+    pub name: String,
+    /// The source, such as `email`, `groups` or `attributes.KEY`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
+    /// A constant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<Value>,
+    /// The entry applies only to members of this group.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub if_group: Option<String>,
+    /// The entry applies only to holders of this role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub if_role: Option<String>,
+    /// Whether the values of all entries of this name are collected in an array.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub list: Option<bool>,
+    /// Where the claim goes: `id_token`, `userinfo` and `access_token`.
+    #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
+    pub destinations: Option<Vec<String>>,
+}
+
+/// Which of an application's tokens the API accepts, if they were requested with the scope `conclave`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ApiAccess {
+    /// Whether tokens from client credentials may do all that an API key of the service account may.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub service: Option<bool>,
+    /// The most permissions that the token of a user has. `None` in a response: such tokens are rejected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<Vec<String>>,
+}
+
+/// Whether a user may use an application.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AccessDecision {
+    /// Whether the user is admitted. The sign-in must also reach the rule's assurance.
+    pub allowed: bool,
+    /// The reason, as a sentence for people.
+    pub reason: String,
+}
+
+/// An application in a user's launcher.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct UserApplication {
+    /// The `client_id`.
+    pub id: String,
+    /// The name that users see.
+    pub name: String,
+    /// The URL that opens it.
+    pub url: String,
+    /// The text below its name.
+    pub description: Option<String>,
+}
+
+#[derive(Serialize)]
+struct WithOptions<'a> {
+    #[serde(flatten)]
+    new: &'a NewApplication,
+    #[serde(flatten)]
+    options: &'a ApplicationOptions,
+}
+
+impl Applications {
+    /// Creates an application with options, so that it is never open to all users in between.
+    pub fn create_with(
+        &self,
+        new: &NewApplication,
+        options: &ApplicationOptions,
+    ) -> Call<Answer<CreatedApplication>, Write> {
+        self.0.write(Method::POST, self.0.below("clients")).json(&WithOptions { new, options })
+    }
+
+    /// Shows the options of an application.
+    pub fn options(&self, id: impl Display) -> Call<Answer<ApplicationOptions>, Read> {
+        self.0.get(self.0.below("clients").name(id))
+    }
+
+    /// Changes options, and returns all of them. Objects are merged, and lists are replaced.
+    pub fn change_options(
+        &self,
+        id: impl Display,
+        changes: &ApplicationOptions,
+    ) -> Call<Answer<ApplicationOptions>, Write> {
+        self.0.write(Method::PATCH, self.0.below("clients").name(id)).json(changes)
+    }
+
+    /// Restores the defaults of the options with these names, such as `access`.
+    pub fn remove_options(&self, id: impl Display, names: &[&str]) -> Call<Answer<ApplicationOptions>, Write> {
+        let patch: Map<String, Value> = names.iter().map(|name| ((*name).to_owned(), Value::Null)).collect();
+        self.0.write(Method::PATCH, self.0.below("clients").name(id)).json(&patch)
+    }
+
+    /// Tests whether a user may use an application.
+    pub fn test_access(&self, id: impl Display, user: impl Display) -> Call<Answer<AccessDecision>, Read> {
+        self.0.get(self.0.below("clients").name(id).word("access").query("user", Some(user)))
+    }
+
+    /// Lists the applications in a user's launcher.
+    pub fn launcher_of(&self, user: impl Display) -> Call<Answer<Page<UserApplication>>, Read> {
+        self.0.get(self.0.below("users").name(user).word("applications"))
+    }
+}
