@@ -4,6 +4,7 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::access::AccessTab;
 use super::fields::{Tab, values_of};
 use super::kind::{Endpoint, Kind};
 use super::proxy::ProxySetup;
@@ -43,6 +44,7 @@ struct ApplicationPage {
     /// The page of its service account, and the roles of that.
     service: Option<(String, Vec<String>)>,
     users: Option<Users>,
+    access: Option<AccessTab>,
     proxy_setup: Option<ProxySetup>,
     setup: Option<Setup>,
     may: May,
@@ -79,7 +81,9 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         |tab: &Tab| if *tab == Tab::Consents { has_users } else { !tab.fields(&client, level).is_empty() };
     let recipe = recipes::of(page, rows, &client)?;
     let has_setup = |tab: &Tab| *tab == Tab::Setup && recipe.is_some();
-    let mut tabs: Vec<Tab> = Tab::ALL.into_iter().filter(|tab| is_shown(tab) || has_setup(tab)).collect();
+    let has_access = |tab: &Tab| *tab == Tab::Access && level >= level::CLIENT_OPTIONS;
+    let mut tabs: Vec<Tab> =
+        Tab::ALL.into_iter().filter(|tab| is_shown(tab) || has_setup(tab) || has_access(tab)).collect();
     let proxy_setup = ProxySetup::of(page, rows, &client.id)?;
     tabs.retain(|tab| *tab != Tab::Proxy || proxy_setup.is_some() || kind == Kind::Proxy);
     let tab = if tabs.contains(&tab) { tab } else { Tab::Settings };
@@ -92,6 +96,11 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
     };
     let users = if tab == Tab::Consents {
         Some(Users::of(&permit, page, Some(client.id.clone())).await?)
+    } else {
+        None
+    };
+    let access = if tab == Tab::Access {
+        Some(AccessTab::new(page, rows, Stored { revision, value: &client }, rejected, edit).await?)
     } else {
         None
     };
@@ -111,6 +120,7 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         endpoints: kind.endpoints(page.issuer),
         service: service_of(page, rows, &client)?,
         users,
+        access,
         setup: recipe.filter(|_| tab == Tab::Setup).map(|recipe| Setup::new(page, recipe, &client, None)),
         proxy_setup: proxy_setup.filter(|_| tab == Tab::Proxy),
         may,

@@ -22,6 +22,7 @@ pub(super) enum Tab {
     Settings,
     /// The instructions of its recipe.
     Setup,
+    Access,
     Proxy,
     Flows,
     Tokens,
@@ -31,9 +32,10 @@ pub(super) enum Tab {
 }
 
 impl Tab {
-    pub(super) const ALL: [Self; 8] = [
+    pub(super) const ALL: [Self; 9] = [
         Self::Settings,
         Self::Setup,
+        Self::Access,
         Self::Proxy,
         Self::Flows,
         Self::Tokens,
@@ -52,6 +54,7 @@ impl Tab {
         match self {
             Self::Settings => ("settings", "Settings", "Main settings"),
             Self::Setup => ("setup", "Setup", ""),
+            Self::Access => ("access", "Access", ""),
             Self::Proxy => ("proxy", "Forward auth", "Forward auth"),
             Self::Flows => ("flows", "Flows", "How it gets tokens"),
             Self::Tokens => ("tokens", "Tokens", "Lifetimes and claims"),
