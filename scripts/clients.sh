@@ -4,7 +4,7 @@
 #
 #   scripts/clients.sh [NAME ...]    all by default; `quick` is one library and one browser walk, for .ci/run
 #
-# NAME is that of a script in scripts/clients/, without its end: apache, authlib, conformance, django, faults, mcp, pages ...
+# NAME is that of a script in scripts/clients/, without its end: apache, authlib, conformance, django, forward_auth, mcp ...
 # Needs Python 3 with pip and venv; installs the Debian packages of scripts/clients/packages.txt where apt is there, and
 # takes the libraries from PyPI into target/clients. BIN=FILE takes another binary.
 set -euo pipefail

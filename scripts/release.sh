@@ -42,7 +42,7 @@ part_power() { # every kind of power cut and disk fault; needs root and loop dev
   scripts/power.sh full
 }
 
-part_clients() { # all OIDC libraries, browser walks and conformance plans
+part_clients() { # all OIDC libraries, reverse proxies, browser walks and conformance plans
   use_dynamic_binary
   scripts/clients.sh
 }

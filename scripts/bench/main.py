@@ -19,6 +19,7 @@ import credentials
 import docs
 import factors
 import faults
+import forward_auth
 import functions
 import growth
 import history
@@ -50,6 +51,7 @@ RUNS = {
     "check": (checks.check, "permission checks against a bare route with the same bytes"),
     "groups": (bindings.groups, "checks through 5 nested groups against direct ones; those against OLD=FILE"),
     "bindings": (bindings.bindings, "p99 of checks on a resource among BINDINGS (1000000) against 1000"),
+    "forward_auth": (forward_auth.forward_auth, "forward auth with a session's cookie against a permission check"),
     "introspect": (tokens.introspect, "introspection: a known token to a bare route, new ones to EdDSA alone"),
     "writes": (writes.writes, "replicated writes against etcd"),
     "passwords": (passwords.passwords, "sign-ins against the bare hash pool; a hash against Debian's argon2"),

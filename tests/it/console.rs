@@ -10,6 +10,7 @@ mod cluster;
 mod coverage;
 mod deletion;
 mod form;
+mod forward_auth;
 mod groups;
 mod idle;
 mod input;

@@ -4,6 +4,7 @@ mod account;
 mod api_access;
 mod expired;
 mod factors;
+mod forward_auth;
 mod lists;
 mod metadata;
 mod other_browsers;
