@@ -6,6 +6,7 @@ mod bindings;
 mod branding;
 mod bulk;
 mod check;
+mod claims;
 mod cluster;
 mod coverage;
 mod deletion;

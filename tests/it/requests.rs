@@ -144,8 +144,8 @@ impl Things {
         if route.pattern.contains("{client}") {
             self.application = new_application(client, &account).await;
         }
-        // Passkeys and links need it.
-        let needs_address = ["/options", "/invitations", "/password-link"];
+        // Passkeys, links and tokens need it.
+        let needs_address = ["/options", "/preview", "/invitations", "/password-link"];
         if needs_address.iter().any(|end| route.pattern.ends_with(end)) {
             set_address(client, &account).await;
         }
@@ -292,6 +292,7 @@ impl Things {
             ("POST", "bindings") => json!({"principal": "users/me", "role": self.role, "on": "record/1"}),
             ("POST", "webhooks") => json!({"url": receiver(), "types": [SELDOM]}),
             ("PATCH", "{webhook}") => json!({"types": ["account.restore"]}),
+            ("POST", "preview") => json!({"user": self.user.id}),
             ("POST", "replay") => json!({"from": 1}),
             ("PATCH", "{client}") => json!({"home_page": "https://orders.stories.test/"}),
             ("PATCH", "openid") => json!({"resources": "any"}),

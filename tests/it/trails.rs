@@ -31,9 +31,10 @@ async fn records(node: usize, account: &str, trail: Trail, after: u64) -> Vec<Au
 }
 
 /// Routes that ask and change nothing, though they are no GET.
-const QUESTIONS: [&str; 12] = [
+const QUESTIONS: [&str; 13] = [
     "/check",
     "/check/batch",
+    "/clients/{client}/preview",
     "/tokens/introspect",
     "/tokens/validate",
     "/workflows/who",

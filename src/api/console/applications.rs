@@ -1,7 +1,8 @@
 //! `/console/{account}/applications`: the OAuth and OIDC clients of the account.
 
-mod api_access;
 mod access;
+mod api_access;
+mod claims;
 mod create;
 mod detail;
 mod edit;
@@ -41,6 +42,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/applications/{client}/access", permission::WRITE_CLIENTS => access::form::save),
         page!(POST "/console/{account}/applications/{client}/icon", permission::WRITE_CLIENTS => access::form::upload_icon),
         page!(POST "/console/{account}/applications/{client}/remove-icon", permission::WRITE_CLIENTS => access::form::remove_icon),
+        page!(POST "/console/{account}/applications/{client}/claims", permission::WRITE_CLIENTS => claims::save),
+        page!(POST "/console/{account}/applications/{client}/claims/arrange", permission::WRITE_CLIENTS => claims::arrange),
         page!(POST "/console/{account}/applications/{client}/restore", by_apply => edit::restore),
         page!(POST "/console/{account}/applications/{client}/disable", permission::READ_CLIENTS => set_enabled, false),
         page!(POST "/console/{account}/applications/{client}/enable", permission::READ_CLIENTS => set_enabled, true),

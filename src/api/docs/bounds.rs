@@ -95,6 +95,8 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         }
         (_, "slug") => text(SLUG),
         ("NewClient", "id") => text(CLIENT_ID),
+        ("NewClient", "client_secret") => text("^[ -~]{32,256}$"),
+        ("ClaimMapping", "name") => text("^[!-~]{1,200}$"),
         ("NewClient" | "ClientPatch", "redirect_uris" | "logout_uris") => {
             Some(json!({"minLength": 1, "maxLength": 2_000}))
         }
@@ -126,14 +128,16 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("NewInvitations", "emails") => Some(json!({"minLength": 3})),
         ("AuthzSteps" | "AuthzKeyQuestion", "steps" | "permission") => text("^[A-Za-z0-9_-]{1,128}$"),
         (_, "permission" | "permissions" | "add_permissions" | "remove_permissions" | "steps")
-        | ("NewClient" | "ClientPatch", "scopes" | "default_scopes" | "open_scopes") => text(PERMISSION),
+        | ("NewClient" | "ClientPatch", "scopes" | "default_scopes" | "open_scopes" | "always_scopes") => {
+            text(PERMISSION)
+        }
         (_, "first_name" | "last_name" | "firstName" | "lastName" | "description")
         | ("ClientSecretRequest" | "AuthenticatorAppRequest" | "NewPasskey" | "FactorPatch", "label")
         | (
             "MailServerRequest",
             "url" | "user" | "from" | "reply_to" | "oauth_token_url" | "oauth_client_id" | "oauth_scope",
         ) => Some(json!({"maxLength": 200, "pattern": r"^[^\u0000-\u001f\u007f-\u009f]*$"})),
-        (_, "refresh_token_seconds") => between(60, 366 * 86_400),
+        (_, "refresh_token_seconds" | "refresh_idle_seconds") => between(60, 366 * 86_400),
         ("ClientSecretRequest", "expires_in") => between(1, 3_650 * 86_400),
         (_, "tokenLifetime" | "access_token_seconds") | ("LockoutRule", "lock_for_s") => between(60, 86_400),
         ("ApiKeyRequest", "expires_in") | ("Replacement", "with") | ("Successor", "to") => {

@@ -22,6 +22,7 @@ use crate::domain::{Label, Lifetime, Permission, Rejection};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
+use crate::secret::Secret;
 use conclave_cluster::state::View;
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
@@ -128,6 +129,10 @@ pub(super) struct ClientRequest {
     /// `confidential` (the default) has a secret. `public` has none: for browser, mobile and command-line
     /// applications.
     r#type: Option<TypeRequest>,
+    /// A secret of your choice, such as the one from a previous provider: 32 to 256 printable ASCII characters. Default: a
+    /// generated one. A public client accepts requests with this secret or without any.
+    #[schema(value_type = Option<String>, format = Password)]
+    pub(super) client_secret: Option<Secret<String>>,
     /// The redirect URIs: at most 50, compared exactly. On loopback hosts, any port matches.
     #[serde(default, deserialize_with = "or_default")]
     redirect_uris: Vec<String>,
@@ -372,6 +377,7 @@ impl From<ClientRequest> for ClientPatch {
             id: _,
             name,
             r#type: _,
+            client_secret: _,
             redirect_uris,
             logout_uris,
             backchannel_logout_uri,
@@ -456,7 +462,17 @@ pub(in crate::api) fn client_settings(
     rows: &View,
     caller: &Caller,
 ) -> Result<Vec<ClientSetting>, Problem> {
-    settings_of(crate::http::json::parse(patch.to_string().as_bytes())?, rows, caller)
+    client_changes(patch, false, rows, caller)
+}
+
+/// The same for a client that may already have `allow_http`.
+pub(in crate::api) fn client_changes(
+    patch: &Value,
+    allows_http: bool,
+    rows: &View,
+    caller: &Caller,
+) -> Result<Vec<ClientSetting>, Problem> {
+    settings_of(crate::http::json::parse(patch.to_string().as_bytes())?, allows_http, rows, caller)
 }
 
 /// The patch for an optional member of a new client.
@@ -464,28 +480,30 @@ fn set<T>(value: Option<T>) -> Patch<T> {
     value.map_or(Patch::Keep, Patch::Set)
 }
 
-/// The settings that a request changes, as the log records them.
+/// The settings that a request changes, as the log records them. `allows_http` is the client's setting before the change.
 pub(super) fn settings_of(
     mut patch: ClientPatch,
+    allows_http: bool,
     rows: &View,
     caller: &Caller,
 ) -> Result<Vec<ClientSetting>, Problem> {
+    let allows_http = allows_http || matches!(patch.allow_http, Patch::Set(true));
     let mut settings = settings_of_tokens(&mut patch)?;
     settings.extend(options_of(&mut patch)?.settings(rows, caller)?);
     if let Some(name) = patch.name.kept("name")? {
         settings.push(ClientSetting::Name(parse_name(&name)?));
     }
     if let Some(texts) = patch.redirect_uris {
-        settings.push(ClientSetting::RedirectUris(uris(&texts, "redirect_uris")?));
+        settings.push(ClientSetting::RedirectUris(uris(&texts, "redirect_uris", allows_http)?));
     }
     if let Some(texts) = patch.logout_uris {
-        settings.push(ClientSetting::LogoutUris(uris(&texts, "logout_uris")?));
+        settings.push(ClientSetting::LogoutUris(uris(&texts, "logout_uris", allows_http)?));
     }
     match patch.backchannel_logout_uri {
         Patch::Keep => {}
         Patch::Remove => settings.push(ClientSetting::NoticeUri(None)),
         Patch::Set(uri) => {
-            settings.push(ClientSetting::NoticeUri(Some(https(&uri, "backchannel_logout_uri")?)));
+            settings.push(ClientSetting::NoticeUri(Some(backchannel(&uri, allows_http)?)));
         }
     }
     match patch.home_page {
@@ -636,11 +654,26 @@ pub(super) fn permissions(texts: &[String], field: &str) -> Result<Vec<Permissio
     Ok(given)
 }
 
-fn uris(texts: &[String], field: &str) -> Result<Vec<RedirectUri>, Rejection> {
-    let named = |fault| {
-        if let Rejection::Invalid { rule, .. } = fault { Rejection::invalid(field, &rule) } else { fault }
-    };
-    texts.iter().map(|text| RedirectUri::of_administrator(text).map_err(named)).collect()
+fn uris(texts: &[String], field: &str, allows_http: bool) -> Result<Vec<RedirectUri>, Rejection> {
+    texts.iter().map(|text| uri(text, field, allows_http)).collect()
+}
+
+fn uri(text: &str, field: &str, allows_http: bool) -> Result<RedirectUri, Rejection> {
+    let parsed = if allows_http { RedirectUri::with_http(text) } else { RedirectUri::of_administrator(text) };
+    parsed.map_err(|fault| {
+        let Rejection::Invalid { rule, .. } = fault else { return fault };
+        let remedy = if RedirectUri::with_http(text).is_ok() {
+            ", or `allow_http` for a confidential client"
+        } else {
+            ""
+        };
+        Rejection::invalid(field, &format!("{rule}{remedy}"))
+    })
+}
+
+fn backchannel(text: &str, allows_http: bool) -> Result<RedirectUri, Rejection> {
+    const FIELD: &str = "backchannel_logout_uri";
+    if allows_http && text.starts_with("http://") { uri(text, FIELD, true) } else { https(text, FIELD) }
 }
 
 /// An address that nodes send requests to.

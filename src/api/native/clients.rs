@@ -17,7 +17,7 @@ use crate::app::openid::clients::MintedSecret;
 use crate::app::permit::ReadClients;
 use crate::domain::openid::client::{self, ClientId, ClientSetting, GroupsClaim, NewClient};
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, SecretTerms};
-use crate::domain::openid::{OpenIdCommand, pattern};
+use crate::domain::openid::{OpenIdCommand, options, pattern};
 use crate::domain::{Action, Label, Lifetime, Rejection, Reply, Resource, level};
 use crate::http::problem::Problem;
 
@@ -151,17 +151,19 @@ async fn list(_: &Api, call: &Call, by: &Reader<ReadClients>) -> Answer {
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteClients>) -> Answer {
     let Writer { caller, request, .. } = by;
-    let body: ClientRequest = call.json()?;
+    let mut body: ClientRequest = call.json()?;
     let id = match given(body.id.as_deref(), ClientId::parse)? {
         Some(id) => id,
         None => ClientId::parse(&api.app.draw_id(request)?.simple().to_string())?,
     };
-    let client_type = body.client_type();
-    let settings =
-        without_new_defaults(api, settings_of(body.into(), &api.app.rows_for(request).await?, caller)?)?;
+    let (client_type, chosen) = (body.client_type(), body.client_secret.take());
+    let settings = without_new_defaults(
+        api,
+        settings_of(body.into(), false, &api.app.rows_for(request).await?, caller)?,
+    )?;
     pattern::check_settings(&settings, None)?;
     let new = NewClient { id: id.clone(), client_type, settings, secret: None };
-    let (minted, done) = api.app.create_openid_client(caller, new, request).await?;
+    let (minted, done) = api.app.create_client_with_secret(caller, new, chosen, request).await?;
     let stored = client::find(&done.view, caller.account(), &id)?.ok_or_else(bad_id)?;
     let body = Created {
         client: ClientView::new(&done.view, caller.account(), &stored.value)?,
@@ -190,8 +192,9 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answ
 async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
     let Writer { caller, request, .. } = by;
     let (patch, rows) = (call.json::<ClientPatch>()?, api.app.rows_for(request).await?);
-    let settings = without_new_defaults(api, settings_of(patch, &rows, caller)?)?;
     let client = client_id(client)?;
+    let allows_http = options::integration(&rows, caller.account(), &client)?.allows_http;
+    let settings = without_new_defaults(api, settings_of(patch, allows_http, &rows, caller)?)?;
     let before = client::find(&rows, caller.account(), &client)?.map(|row| row.value);
     pattern::check_settings(&settings, before.as_ref())?;
     let action = Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings });

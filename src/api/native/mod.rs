@@ -12,6 +12,7 @@ mod checks;
 pub(super) mod client_access;
 mod client_body;
 mod client_options;
+mod client_preview;
 mod client_view;
 mod clients;
 mod cluster;
@@ -56,7 +57,7 @@ pub(super) mod whole_user;
 mod workflows;
 
 pub(super) use backups::takes_upload;
-pub(super) use client_body::client_settings;
+pub(super) use client_body::{client_changes, client_settings};
 pub(super) use client_view::client_json;
 use conclave_cluster::state::View;
 pub(super) use openid::{openid_changes, openid_json, passkey_domain};
@@ -113,7 +114,14 @@ pub(super) fn operations() -> Vec<Section> {
         section(
             "Clients",
             "Applications that sign their users in with OpenID Connect (OIDC).",
-            [clients::operations(), client_access::operations(), consents::operations(), openid::operations()].concat(),
+            [
+                clients::operations(),
+                client_access::operations(),
+                client_preview::operations(),
+                consents::operations(),
+                openid::operations(),
+            ]
+            .concat(),
         ),
         section("Checks", "Permission checks.", checks::operations()),
         section("Workflows", "Checks of several permissions that form a workflow.", workflows::operations()),

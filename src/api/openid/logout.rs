@@ -2,17 +2,21 @@
 
 use serde::Deserialize;
 use warp::http::StatusCode;
+use warp::reply::Reply;
 
 use super::pages::Question;
 use super::texts::fill;
+use super::token::FromClient;
 use super::visit::{MessagePage, Visit};
 use super::{redirect, with_query};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::openid::access::IdHint;
+use crate::app::openid::request::OAuthError;
 use crate::domain::session::Session;
 use crate::domain::{Label, SessionId};
 use crate::http::problem::Problem;
+use crate::secret::Secret;
 
 #[derive(Deserialize)]
 struct LogoutRequest {
@@ -21,6 +25,8 @@ struct LogoutRequest {
     post_logout_redirect_uri: Option<String>,
     state: Option<String>,
     ui_locales: Option<String>,
+    /// In a form from the server of an application, instead of the hint.
+    refresh_token: Option<Secret<String>>,
     /// Set by our own page.
     confirmed: Option<String>,
     /// Set by our own redirect after a form: the session of the hint was live until that form ended it.
@@ -79,6 +85,9 @@ pub(super) async fn logout(api: &Api, call: &Call, account: &str) -> Answer {
 pub(super) async fn confirm(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let (logout_request, _) = call.form_with_resources::<LogoutRequest>()?;
+    if logout_request.refresh_token.is_some() && logout_request.id_token_hint.is_none() {
+        return by_refresh_token(&visit).await;
+    }
     visit.speak(logout_request.ui_locales.as_deref());
     if logout_request.confirmed.is_some() && logout_request.id_token_hint.is_none() && !visit.is_foreign {
         let client = logout_request.client_id.clone().unwrap_or_default();
@@ -96,6 +105,27 @@ pub(super) async fn confirm(api: &Api, call: &Call, account: &str) -> Answer {
     let parameters: Vec<(&str, &str)> =
         again.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     visit.go_to("logout", &parameters)
+}
+
+/// Signs out the user of a refresh token, for a client that authenticates as at the token endpoint. No standard defines this, but
+/// applications that were written for Keycloak send it.
+async fn by_refresh_token(visit: &Visit<'_>) -> Answer {
+    let (app, view, account) = (&visit.api.app, &visit.view, visit.account);
+    let from = match FromClient::<LogoutRequest>::read(visit.call)? {
+        Ok(from) => from,
+        Err(refusal) => return Ok(refusal),
+    };
+    let token = from.parameters.refresh_token.as_ref().map_or("", |token| token.expose().as_str());
+    let request = visit.call.request_once();
+    let is_known = match app.prove_client(view, account, &from.proof, &request).await {
+        Ok(client) => app.sign_out_by_refresh(view, account, &client, token, &request).await,
+        Err(failure) => Err(failure),
+    };
+    let unknown =
+        OAuthError("invalid_grant", "The refresh token is unknown, or was issued to another client.");
+    let outcome =
+        is_known.map(|is_known| is_known.then(|| StatusCode::NO_CONTENT.into_response()).ok_or(unknown));
+    from.answer(visit.api, visit.call, account, outcome)
 }
 
 /// Ends the session of a hint that we signed, expired or not. That needs no cookie: the server of an application has none.

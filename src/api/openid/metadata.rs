@@ -6,7 +6,7 @@ use warp::http::StatusCode;
 use warp::http::header::{CACHE_CONTROL, ETAG, HeaderValue, IF_NONE_MATCH};
 use warp::reply::Reply;
 
-use super::{not_configured, root};
+use super::{issuer_urls, not_configured, root};
 use crate::api::call::Call;
 use crate::api::signed::account_id;
 use crate::api::{Answer, Api};
@@ -20,12 +20,34 @@ use crate::domain::AccountId;
 use crate::domain::openid::settings;
 use crate::http::json::set;
 use crate::http::problem::Problem;
+use crate::http::query::all_pairs;
 use crate::replica::{Consistency, MAX_STALENESS};
 
 /// The metadata of the account whose issuer is the address of the cluster itself.
 pub(super) async fn discovery_of_root(api: &Api, call: &Call) -> Answer {
     let account = root(api, call).await?;
     discovery(api, call, account.as_str()).await
+}
+
+/// Names the issuer of the root account (OpenID Connect Discovery, section 2). The response is the same for every resource, so it
+/// does not reveal which users exist.
+pub(super) async fn webfinger(api: &Api, call: &Call) -> Answer {
+    const ISSUER: &str = "http://openid.net/specs/connect/1.0/issuer";
+    let query = all_pairs(call.query_text());
+    let values = |wanted: &str| -> Vec<&str> {
+        query.iter().filter(|(name, _)| name == wanted).map(|(_, value)| value.as_str()).collect()
+    };
+    let (resources, relations) = (values("resource"), values("rel"));
+    let Some(subject) = resources.first().filter(|uri| resources.len() == 1 && uri.contains(':')) else {
+        let how = "Send one URI as `resource`, such as acct:mia@example.com.";
+        return Err(Problem::bad_request("invalid_query", how));
+    };
+    let account = root(api, call).await?;
+    let (_, _, urls) = issuer_urls(api, call, account.as_str(), Consistency::Bounded(MAX_STALENESS)).await?;
+    let is_wanted = relations.is_empty() || relations.contains(&ISSUER);
+    let links = Vec::from_iter(is_wanted.then(|| json!({"rel": ISSUER, "href": urls.issuer})));
+    let body = json!({"subject": subject, "links": links}).to_string();
+    Ok(crate::http::response(StatusCode::OK, "application/jrd+json", body.into()))
 }
 
 pub(super) async fn discovery(api: &Api, call: &Call, account: &str) -> Answer {

@@ -114,6 +114,7 @@ pub fn well_known_routes() -> Vec<Route> {
         route!(GET "/.well-known/oauth-authorization-server/oidc/{account}", open => metadata::discovery, account),
         route!(GET "/.well-known/openid-configuration", open => metadata::discovery_of_root),
         route!(GET "/.well-known/oauth-authorization-server", open => metadata::discovery_of_root),
+        route!(GET "/.well-known/webfinger", open => metadata::webfinger),
         route!(GET "/.well-known/change-password", open => own_pages::password_of_root),
         route!(GET "/device", open => devices::device_of_root),
     ];
@@ -121,9 +122,10 @@ pub fn well_known_routes() -> Vec<Route> {
 }
 
 /// Endpoints that scripts of any origin may call: none of them reads a cookie.
-const SHARED: [&str; 10] = [
+const SHARED: [&str; 11] = [
     "openid-configuration",
     "oauth-authorization-server",
+    "webfinger",
     "jwks.json",
     "token",
     "device-authorization",

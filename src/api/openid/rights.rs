@@ -1,8 +1,11 @@
 //! What an application may do with a user's account, in words for that user.
 
+use std::collections::BTreeSet;
+
 use super::texts::{Texts, fill};
 use crate::domain::openid::api_access;
 use crate::domain::openid::client::{self, ClientId, GroupsClaim};
+use crate::domain::openid::mapping::{self, Destination};
 use crate::domain::openid::session::OFFLINE_ACCESS;
 use crate::domain::{AccountId, Label, Read};
 
@@ -52,6 +55,10 @@ pub(in crate::api) fn of(
             rights.push(right("group", t.see_groups));
         }
     }
+    let claims = mapped_claims(rows, account, client, resources);
+    if !claims.is_empty() {
+        rights.push(right("card", &fill(t.see_claims, &[("claims", &claims.join(", "))])));
+    }
     for resource in resources {
         rights.push(right("cube", &fill(t.act_at, &[("resource", resource.as_str())])));
     }
@@ -59,4 +66,16 @@ pub(in crate::api) fn of(
         rights.push(right("clock", t.go_on));
     }
     rights
+}
+
+/// The sorted names of the mapped claims that the client can read: its own, and those in its access tokens for these resources.
+fn mapped_claims(rows: &dyn Read, account: AccountId, client: &ClientId, resources: &[Label]) -> Vec<String> {
+    let own = [Destination::IdToken, Destination::UserInfo].into_iter().flat_map(|destination| {
+        mapping::for_destination(rows, account, client, destination).unwrap_or_default()
+    });
+    let of_apis = resources
+        .iter()
+        .flat_map(|uri| mapping::for_resource(rows, account, uri.as_str()).unwrap_or_default());
+    let entries = own.chain(of_apis.map(|(_, entry)| entry));
+    entries.map(|entry| entry.name.to_string()).collect::<BTreeSet<_>>().into_iter().collect()
 }

@@ -83,7 +83,7 @@ impl<T: DeserializeOwned> FromClient<T> {
                 return Ok(Err(refused(two)));
             }
             (Some(proof), _) => proof,
-            (None, Some(id)) if !is_basic => ClientProof { id, secret, assertion },
+            (None, Some(id)) if !is_basic => ClientProof { id, secret, undecoded_secret: None, assertion },
             (None, _) => return Ok(Err(no_client(is_basic, NO_ID))),
         };
         Ok(Ok(Self { proof, parameters, resources, is_basic }))
@@ -124,7 +124,7 @@ impl<T> FromClient<T> {
 }
 
 /// The id and the secret from the header. Some libraries encode them as in a form first (RFC 6749 section 2.3.1), others do
-/// not. Both work, because our ids and secrets contain no `%` or `+`.
+/// not. IDs contain no `%` or `+`, but a secret that an administrator has chosen may, so both of its spellings are tried.
 fn basic(call: &Call) -> Option<ClientProof> {
     let value = call.headers().get(AUTHORIZATION)?.to_str().ok()?;
     let (scheme, encoded) = value.split_once(' ')?;
@@ -132,9 +132,10 @@ fn basic(call: &Call) -> Option<ClientProof> {
     let text = String::from_utf8(text).ok()?;
     let (id, secret) = text.split_once(':')?;
     let plain = |text: &str| decode(text, true).unwrap_or_else(|| text.to_owned());
+    let undecoded_secret = secret.contains(['%', '+']).then(|| Secret::new(secret.to_owned()));
     // A public client has an empty secret.
     let secret = Some(plain(secret)).filter(|secret| !secret.is_empty()).map(Secret::new);
-    Some(ClientProof { id: plain(id), secret, assertion: None })
+    Some(ClientProof { id: plain(id), secret, undecoded_secret, assertion: None })
 }
 
 /// The client that an assertion names. Nothing in the assertion is verified yet.

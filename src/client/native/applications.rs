@@ -156,6 +156,21 @@ pub struct ApplicationClaims {
     pub groups_claim: GroupsClaim,
 }
 
+/// The claims that an application would get for a user.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct TokenPreview {
+    /// The claims of the ID token; `None` without the scope `openid`.
+    pub id_token: Option<serde_json::Value>,
+    /// The claims of the access token.
+    pub access_token: serde_json::Value,
+    /// The response of `userinfo`; `None` without the scope `openid`.
+    pub userinfo: Option<serde_json::Value>,
+    /// The names of the claims that are too large for a token.
+    pub omitted: Vec<String>,
+}
+
 /// A new application.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct NewApplication {
@@ -368,6 +383,18 @@ impl Applications {
         claim: GroupsClaim,
     ) -> Call<Answer<ApplicationClaims>, Write> {
         self.0.write(Method::PATCH, self.one(id)).json(&serde_json::json!({"groups_claim": claim}))
+    }
+
+    /// Shows the claims that an application would get for a user, with these scopes and for this API. No token is issued.
+    pub fn preview(
+        &self,
+        id: impl Display,
+        user: impl Display,
+        scope: &str,
+        resource: Option<&str>,
+    ) -> Call<Answer<TokenPreview>, Read> {
+        let body = serde_json::json!({"user": user.to_string(), "scope": scope, "resource": resource});
+        self.0.query(self.one(id).word("preview")).json(&body)
     }
 
     /// Deletes an application, its secrets and its sessions.

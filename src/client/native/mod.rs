@@ -35,11 +35,15 @@ mod users;
 mod webhooks;
 
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
-pub use application_options::{AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, Launcher, SharedGroups, UserApplication};
+pub use application_options::{
+    AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, Launcher,
+    SharedGroups, UserApplication,
+};
 pub use applications::{
     Application, ApplicationChanges, ApplicationClaims, ApplicationKind, ApplicationSecret,
     ApplicationSettings, Applications, Brand, ConnectedApplication, CreatedApplication, GroupsClaim,
     ListedSecret, NewApplication, NewApplicationSecret, OpenIdBase, OpenIdSettings, OpenIdSettingsChanges,
+    TokenPreview,
 };
 pub use audit::{Audit, AuditHead, AuditQuery, AuditRecord, Trail};
 pub use bindings::{Binding, BindingFilter, Bindings, Grantee, NewBinding};

@@ -10,7 +10,7 @@ use super::logout::{self, Scope};
 use super::options::{self, ClientOption, Options};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
-use super::{cutoff, proxy, resource, settings};
+use super::{cutoff, plain_http, proxy, resource, settings};
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
@@ -292,6 +292,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewClient) -> Result<Reply
     let options = Options::default().with(&new.settings);
     proxy::remove_grants(&mut client, options.proxy.as_ref(), &new.settings)?;
     save(context, &client)?;
+    plain_http::check(context, &client, &options, None)?;
     options::save(context, &new.id, &options)?;
     if let Some(first) = &new.secret {
         secret::put(context, &new.id, first, &SecretTerms::default())?;
@@ -315,6 +316,8 @@ pub(super) fn update(
     if client == before && options == options_before {
         return Ok(Reply::Changed(false));
     }
+    let excused = Some(&before).filter(|_| !options_before.integration.allows_http);
+    plain_http::check(context, &client, &options, excused)?;
     client.updated_at = context.at;
     resource::release(context, id, &before.resources)?;
     save(context, &client)?;

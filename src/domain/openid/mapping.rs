@@ -1,8 +1,12 @@
 //! Claim mappings: the claims that an application gets in addition to the standard ones.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
-use super::client::ClientId;
+use super::client::{self, ClientId, ClientSetting};
+use super::resource::{self, ResourceOwner};
+use crate::authority::{Me, permission};
 use crate::rows::tables;
 use crate::{AccountId, GroupId, Label, Read, Rejection, RoleName};
 
@@ -48,7 +52,119 @@ pub enum Destination {
     AccessToken,
 }
 
+/// The maximum size of a constant, and of all mapped claims in one token, as JSON.
+pub const MAX_BYTES: usize = 2 * 1_024;
+
+/// The claims that decide whether a token is valid, of what kind it is, and what it allows.
+const RESERVED: [&str; 32] = [
+    "iss",
+    "sub",
+    "aud",
+    "client_id",
+    "azp",
+    "exp",
+    "iat",
+    "nbf",
+    "jti",
+    "sid",
+    "scope",
+    "scopes_omitted",
+    "auth_time",
+    "acr",
+    "amr",
+    "roles",
+    "roles_omitted",
+    "groups",
+    "groups_omitted",
+    "claims_omitted",
+    "cnf",
+    "act",
+    "may_act",
+    "nonce",
+    "at_hash",
+    "c_hash",
+    "status",
+    "active",
+    "email_verified",
+    "events",
+    "_claim_names",
+    "_claim_sources",
+];
+
 pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Vec<Mapping>, Rejection> {
     let found = tables::CLIENT_CLAIMS.get(rows, account, client.as_str().as_bytes())?;
     Ok(found.map(|row| row.value).unwrap_or_default())
+}
+
+/// The client's entries for one destination, in their order.
+pub fn for_destination(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    destination: Destination,
+) -> Result<Vec<Mapping>, Rejection> {
+    let mut entries = of(rows, account, client)?;
+    entries.retain(|entry| entry.destinations.contains(&destination));
+    Ok(entries)
+}
+
+/// The entries for access tokens of a resource, each with the client that has it. Several owners count in the order of their IDs,
+/// enabled or not: the order of their registration and their state can be changed without the right to write mappings.
+pub fn for_resource(
+    rows: &dyn Read,
+    account: AccountId,
+    resource: &str,
+) -> Result<Vec<(ClientId, Mapping)>, Rejection> {
+    let owner = resource::owner_of(rows, account, resource)?;
+    let clients: BTreeSet<&ClientId> = owner.iter().flat_map(ResourceOwner::clients).collect();
+    let mut entries = Vec::new();
+    for client in clients {
+        let own = for_destination(rows, account, client, Destination::AccessToken)?;
+        entries.extend(own.into_iter().map(|entry| (client.clone(), entry)));
+    }
+    Ok(entries)
+}
+
+/// The resources of a client decide which APIs get its claims, so changing them counts as writing its mappings.
+pub(super) fn may_set_resources(
+    me: &Me<'_>,
+    client: &ClientId,
+    settings: &[ClientSetting],
+) -> Result<(), Rejection> {
+    if for_destination(me.rows(), me.account(), client, Destination::AccessToken)?.is_empty() {
+        return Ok(());
+    }
+    let before = client::find(me.rows(), me.account(), client)?.map(|row| row.value.resources);
+    let is_change = |setting: &ClientSetting| matches!(setting, ClientSetting::Resources(new) if Some(new) != before.as_ref());
+    if settings.iter().any(is_change) { may_write(me) } else { Ok(()) }
+}
+
+/// A mapping decides who is who in the application.
+pub(super) fn may_write(me: &Me<'_>) -> Result<(), Rejection> {
+    me.need(permission::READ_USERS)?;
+    me.manage_all()
+}
+
+impl Mapping {
+    pub(super) fn check(&self) -> Result<(), Rejection> {
+        let name = self.name.as_str();
+        let invalid = |rule: &str| Err(Rejection::invalid("claims", rule));
+        if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return invalid("the name of a claim has 1 to 200 printable ASCII characters, without spaces");
+        }
+        // Some JSON parsers ignore the case of names.
+        if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
+            return invalid(&format!("`{name}` is reserved, and cannot be mapped"));
+        }
+        if self.destinations.is_empty() {
+            return invalid(&format!("`{name}` must go into a token or into `userinfo`"));
+        }
+        if matches!(&self.source, Source::Value(json) if json.len() > MAX_BYTES) {
+            return invalid(&format!("the value of `{name}` must have at most {MAX_BYTES} bytes as JSON"));
+        }
+        if matches!(&self.source, Source::Attribute(key) if key.as_str().is_empty()) {
+            return invalid(&format!("`{name}` must name the key of an attribute"));
+        }
+        Ok(())
+    }
 }

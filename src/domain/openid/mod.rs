@@ -17,6 +17,7 @@ pub mod device;
 pub mod email;
 pub(crate) mod expiry;
 mod grant;
+pub mod idle;
 pub mod key;
 pub mod launcher;
 pub mod logout;
@@ -24,6 +25,7 @@ pub mod mapping;
 pub mod notice;
 pub mod options;
 pub mod pattern;
+mod plain_http;
 pub mod proxy;
 pub mod redirect;
 pub mod resource;
@@ -198,6 +200,10 @@ pub enum OpenIdCommand {
     },
     /// Ends more of the sessions whose principals have lost access.
     ContinueRevocation,
+    /// Records the use of a refresh token that does not rotate, for a client with an idle timeout.
+    KeepAlive {
+        session: SessionId,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -234,6 +240,9 @@ impl Rule for OpenIdCommand {
             Self::ContinueRevocation => {
                 Spec::new(level::CLIENT_OPTIONS, Callers::System).standalone(UNAUDITED).unaudited()
             }
+            Self::KeepAlive { .. } => {
+                Spec::new(level::CLIENT_OPTIONS, Callers::System).standalone(UNAUDITED).unaudited()
+            }
             Self::SignInBrowser { new, .. } => {
                 Spec::new(new.level().max(level::OPENID), Callers::Anyone).standalone(SESSION)
             }
@@ -257,6 +266,7 @@ impl Rule for OpenIdCommand {
             | Self::ContinueLogouts
             | Self::ContinueRevocation
             | Self::SettleLogouts { .. }
+            | Self::KeepAlive { .. }
             | Self::RequestDevice(_) => Err(system_only()),
             // These change only the caller's own data.
             Self::SignInBrowser { .. }
@@ -306,6 +316,7 @@ impl Rule for OpenIdCommand {
             | Self::SettleLogouts { .. }
             | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
+            | Self::KeepAlive { .. }
             | Self::Withdraw { .. } => false,
         })
     }
@@ -341,6 +352,7 @@ impl Rule for OpenIdCommand {
             Self::SignOutExpired { user, browser } => {
                 logout::notify(context, Scope::Browser(*user, *browser)).map(Reply::Changed)
             }
+            Self::KeepAlive { session } => idle::keep_alive(context, *session),
             Self::ContinueLogouts => logout::resume(context),
             Self::ContinueRevocation => revocation::resume(context),
             Self::SettleLogouts { logouts } => logout::settle(context, logouts),
@@ -388,6 +400,7 @@ impl Rule for OpenIdCommand {
             Self::UseAssertion { .. }
             | Self::RefreshWithKey { .. }
             | Self::ContinueLogouts
+            | Self::KeepAlive { .. }
             | Self::ContinueRevocation => ("", String::new()),
             Self::RequestDevice(new) => ("client.request-device", of_client(&new.client)),
             Self::DecideDevice { is_allowed, .. } => {
@@ -438,6 +451,7 @@ impl OpenIdCommand {
             client.map(|id| options::of(me.rows(), me.account(), id)).transpose()?.unwrap_or_default();
         let after = before.with(settings);
         after.may_replace(&before, me)?;
+        client.into_iter().try_for_each(|client| mapping::may_set_resources(me, client, settings))?;
         me.grant(scopes.iter().chain(before.api_permissions()).chain(after.api_permissions()))?;
         services.iter().try_for_each(|service| {
             me.need(permission::WRITE_SERVICES)?;

@@ -11,7 +11,7 @@ use super::client::{self, ClientId, ClientSetting, MAX_ENTRIES};
 use super::launcher::{self, Launcher, LauncherSetting};
 use super::mapping::{self, Mapping};
 use super::proxy::{self, Proxy, ProxyChanges};
-use crate::authority::{Me, permission};
+use crate::authority::Me;
 use crate::rows::tables;
 use crate::{
     AccountId, Context, GroupId, Label, Lifetime, Permission, Principal, Read, Rejection, RoleName, UserId,
@@ -116,13 +116,8 @@ impl Options {
             || (self.integration.allows_http && !before.integration.allows_http)
     }
 
-    /// A mapping decides who is who in the application.
     pub(super) fn may_replace(&self, before: &Self, me: &Me<'_>) -> Result<(), Rejection> {
-        if self.claims == before.claims {
-            return Ok(());
-        }
-        me.need(permission::READ_USERS)?;
-        me.manage_all()
+        if self.claims == before.claims { Ok(()) } else { mapping::may_write(me) }
     }
 
     fn check(&self, rows: &dyn Read, account: AccountId) -> Result<(), Rejection> {
@@ -154,6 +149,7 @@ impl Options {
         }
         shared.iter().try_for_each(|id| group::must_exist(rows, account, *id, "shared_groups"))?;
         for claim in &self.claims {
+            claim.check()?;
             claim.if_group.iter().try_for_each(|id| group::must_exist(rows, account, *id, "claims"))?;
             claim.if_role.iter().try_for_each(|name| role::must_exist(rows, account, name, "claims"))?;
         }

@@ -83,6 +83,14 @@ impl RedirectUri {
         })
     }
 
+    /// The same for a client with `allow_http`: an `http` URI must be valid as an `https` one.
+    pub fn with_http(text: &str) -> Result<Self, Rejection> {
+        match text.strip_prefix("http://") {
+            Some(rest) => Self::parse(&format!("https://{rest}")).map(|_| Self(text.to_owned())),
+            None => Self::of_administrator(text),
+        }
+    }
+
     fn checked(text: &str, is_of_application: impl Fn(&str, &str) -> bool) -> Result<Self, Rejection> {
         match fault(text, is_of_application) {
             None => Ok(Self(text.to_owned())),

@@ -191,6 +191,9 @@ pub(crate) fn is_live(
     now: Timestamp,
 ) -> Result<bool, Rejection> {
     let Some(own) = find(rows, account, session.id)? else { return Ok(false) };
+    if super::idle::deadline(rows, account, &own.client, session)?.is_some_and(|deadline| deadline <= now) {
+        return Ok(false);
+    }
     match may_go_on(rows, account, session, &own, now) {
         Ok(()) => Ok(true),
         Err(Rejection::BadCredentials | Rejection::Unauthenticated) => Ok(false),

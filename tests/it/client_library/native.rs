@@ -58,7 +58,7 @@ async fn every_operation_has_a_method_that_works() {
     programs(&root).await;
     groups(&root).await;
     super::bindings::through_groups(&root.account()).await;
-    applications(&root).await;
+    applications(&client, &root).await;
     factors(&client, &root).await;
     mails(&client, &root).await;
     super::mails::links(&client, &root).await;
@@ -333,7 +333,7 @@ async fn programs(root: &Session) {
     services.delete("robot").await.unwrap();
 }
 
-async fn applications(root: &Session) {
+async fn applications(client: &Client, root: &Session) {
     let applications = root.account().applications();
     let new = NewApplication::named("Orders", &["https://orders.stories.test/callback"]);
     let made = applications.create(&new).await.unwrap().value;
@@ -343,6 +343,11 @@ async fn applications(root: &Session) {
     assert_eq!(applications.claims(id).await.unwrap().value.groups_claim, GroupsClaim::Roles);
     let claims = applications.set_groups_claim(id, GroupsClaim::Groups).await.unwrap().value;
     assert_eq!(claims.groups_claim, GroupsClaim::Groups);
+    let operator = Kek::read_file(World::key_file()).unwrap().operator_token().expose().clone();
+    let base = OpenIdBase { base: Some(OPENID_BASE.to_owned()), ..OpenIdBase::default() };
+    client.set_openid_base(operator, &base).await.unwrap();
+    let preview = applications.preview(id, "me", "openid", None).await.unwrap().value;
+    assert_eq!(preview.id_token.unwrap()["aud"], id.as_str());
     let changes = ApplicationChanges { name: Some("Shop".to_owned()), ..ApplicationChanges::default() };
     let changed = applications.update(id, &changes).await.unwrap().value;
     assert_eq!((changed.name.as_str(), &changed.settings), ("Shop", &made.application.settings));

@@ -22,6 +22,7 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
         ("GET ../clients", 200),
         ("GET ../clients/{client}", 200),
         ("PATCH ../clients/{client}", 200),
+        ("POST ../clients/{client}/preview", 200),
         ("GET ../clients/{client}/secrets", 200),
         ("DELETE ../clients/{client}/secrets/{key}", 200),
         ("GET ../users/{user}/consents", 200),
@@ -67,6 +68,12 @@ async fn root_account(asker: &mut Asker<'_>) {
         assert_eq!(told["issuer"], BASE, "{path}");
         assert_eq!(told["token_endpoint"], format!("{endpoints}/token"), "{path}");
     }
+    let finger = "/.well-known/webfinger?resource=acct:mia@example.com";
+    let link = json!({"rel": "http://openid.net/specs/connect/1.0/issuer", "href": BASE});
+    let found = asker.node.get(finger).await.json();
+    assert_eq!(found, json!({"subject": "acct:mia@example.com", "links": [link]}));
+    assert_eq!(asker.node.get(&format!("{finger}&rel=avatar")).await.json()["links"], json!([]));
+    assert_eq!(asker.node.get("/.well-known/webfinger").await.status, 400);
     let page = asker.node.get("/.well-known/change-password").await;
     let place = page.header("location").unwrap_or_default();
     assert!(page.status == 303 && place.starts_with(&format!("{endpoints}/password")), "{page:?}");

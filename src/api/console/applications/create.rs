@@ -5,22 +5,23 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::fields::{ID, NAME, ROLES, SERVICE_ACCOUNT};
+use super::fields::{ALLOW_HTTP, CLIENT_SECRET, ID, NAME, ROLES, SERVICE_ACCOUNT};
 use super::kind::Kind;
 use super::{page_of, proxy, recipes, secrets};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Controls, Field, Rejected, Values, field_error, words};
+use crate::api::console::controls::{Controls, Field, ON, Rejected, Values, field_error, words};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{assignable_roles, find_role, quoted};
 use crate::api::console::page::Page;
-use crate::api::native::client_settings;
+use crate::api::native::client_changes;
 use crate::api::recipes::{Category, Recipe};
 use crate::app::Failure;
 use crate::domain::openid::client::{self, ClientId, ClientSetting, NewClient};
 use crate::domain::openid::pattern;
 use crate::domain::{Rejection, RoleName, UserName, level, service};
 use crate::http::problem::Problem;
+use crate::secret::Secret;
 
 #[derive(Template)]
 #[template(path = "application_form.html", config = "src/api/console/pages/askama.toml")]
@@ -112,9 +113,11 @@ async fn create_as(page: &Page<'_>, kind: Kind) -> Answer {
         id => ClientId::parse(id)?,
     };
     let new = NewClient { id: id.clone(), client_type: kind.client_type(), settings, secret: None };
+    let chosen = Some(typed.text(CLIENT_SECRET.name).trim()).filter(|text| !text.is_empty());
+    let chosen = chosen.map(|text| Secret::new(text.to_owned()));
     let created = match new_service {
         Some(service) => page.app.create_machine_client(page.caller, new, service, &request).await,
-        None => page.app.create_openid_client(page.caller, new, &request).await,
+        None => page.app.create_client_with_secret(page.caller, new, chosen, &request).await,
     };
     match created {
         Ok(_) if kind == Kind::Proxy => {
@@ -142,7 +145,8 @@ fn settings(
     kind: Kind,
     typed: &Values,
 ) -> Result<Vec<ClientSetting>, Rejected> {
-    let is_of_client = |field: &Field| ![ROLES.name, SERVICE_ACCOUNT.name].contains(&field.name);
+    let is_of_client =
+        |field: &Field| ![ROLES.name, CLIENT_SECRET.name, SERVICE_ACCOUNT.name].contains(&field.name);
     let fields: Vec<Field> = kind.new_fields().into_iter().filter(is_of_client).collect();
     typed.parse_changes(&fields, &Values::default(), |mut patch: Map<String, Value>| {
         if let Some(Value::String(id)) = patch.remove(ID.name) {
@@ -155,7 +159,8 @@ fn settings(
         if kind == Kind::Proxy {
             patch = proxy::of_new(patch, page.caller.principal());
         }
-        let settings = client_settings(&Value::Object(patch), rows, page.caller)?;
+        let settings =
+            client_changes(&Value::Object(patch), typed.text(ALLOW_HTTP.name) == ON, rows, page.caller)?;
         pattern::check_settings(&settings, None)?;
         Ok(settings)
     })

@@ -5,6 +5,7 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 
 use super::access::AccessTab;
+use super::claims::{ClaimsTab, has_unverified_emails};
 use super::fields::{Tab, values_of};
 use super::kind::{Endpoint, Kind};
 use super::proxy::ProxySetup;
@@ -47,9 +48,11 @@ struct ApplicationPage {
     access: Option<AccessTab>,
     proxy_setup: Option<ProxySetup>,
     setup: Option<Setup>,
+    claims: Option<ClaimsTab>,
     may: May,
     /// Whether users choose the username that the application gets.
     users_change_names: bool,
+    has_unverified_emails: bool,
 }
 
 /// What the user may do with the application.
@@ -82,8 +85,11 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
     let recipe = recipes::of(page, rows, &client)?;
     let has_setup = |tab: &Tab| *tab == Tab::Setup && recipe.is_some();
     let has_access = |tab: &Tab| *tab == Tab::Access && level >= level::CLIENT_OPTIONS;
-    let mut tabs: Vec<Tab> =
-        Tab::ALL.into_iter().filter(|tab| is_shown(tab) || has_setup(tab) || has_access(tab)).collect();
+    let has_claims = |tab: &Tab| *tab == Tab::Claims && kind != Kind::Proxy && level >= level::CLIENT_OPTIONS;
+    let mut tabs: Vec<Tab> = Tab::ALL
+        .into_iter()
+        .filter(|tab| is_shown(tab) || has_setup(tab) || has_access(tab) || has_claims(tab))
+        .collect();
     let proxy_setup = ProxySetup::of(page, rows, &client.id)?;
     tabs.retain(|tab| *tab != Tab::Proxy || proxy_setup.is_some() || kind == Kind::Proxy);
     let tab = if tabs.contains(&tab) { tab } else { Tab::Settings };
@@ -123,7 +129,9 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
         access,
         setup: recipe.filter(|_| tab == Tab::Setup).map(|recipe| Setup::new(page, recipe, &client, None)),
         proxy_setup: proxy_setup.filter(|_| tab == Tab::Proxy),
+        claims: (tab == Tab::Claims).then(|| ClaimsTab::new(page, rows, &client, rejected)).transpose()?,
         may,
+        has_unverified_emails: tab == Tab::Settings && has_users && has_unverified_emails(page, rows)?,
         users_change_names: !client.redirect_uris.is_empty()
             && self_service::of(rows, account)?.changes_names
             && !proxy::is_used(rows, account),

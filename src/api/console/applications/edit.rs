@@ -5,14 +5,14 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::detail::show;
-use super::fields::{self, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, Tab, values_of};
+use super::fields::{self, ALLOW_HTTP, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, Tab, values_of};
 use super::{api_access, existing, page_of, proxy};
 use crate::api::Answer;
-use crate::api::console::controls::{Field, Rejected, Values};
+use crate::api::console::controls::{Field, ON, Rejected, Values};
 use crate::api::console::forms::{Change, undo_of};
 use crate::api::console::page::{Page, Saved};
 use crate::api::console::undo::offered;
-use crate::api::native::{client_json, client_settings};
+use crate::api::native::{client_changes, client_json};
 use crate::app::permit::ReadClients;
 use crate::app::{Done, Failure};
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
@@ -114,14 +114,16 @@ fn validate(
     if !typed.text(JWKS.name).is_empty() && !typed.text(JWKS_URI.name).is_empty() {
         return Err(typed.invalid(JWKS.name, "Enter either the URL or the keys, not both."));
     }
+    let allows_http = [typed, stored].iter().any(|values| values.text(ALLOW_HTTP.name) == ON);
     typed.parse_changes(fields, stored, |mut patch| {
         api_access::nest(&mut patch, typed)?;
         let patch = proxy::nested(patch);
-        let settings = client_settings(&Value::Object(patch), rows, page.caller).map_err(|problem| {
-            let unknown =
-                Rejection::invalid(SERVICE_ACCOUNT.name, "there is no service account with this name");
-            if problem.code() == "not_found" { unknown.into() } else { problem }
-        })?;
+        let settings =
+            client_changes(&Value::Object(patch), allows_http, rows, page.caller).map_err(|problem| {
+                let unknown =
+                    Rejection::invalid(SERVICE_ACCOUNT.name, "there is no service account with this name");
+                if problem.code() == "not_found" { unknown.into() } else { problem }
+            })?;
         pattern::check_settings(&settings, Some(before))?;
         Ok(settings)
     })
@@ -135,7 +137,8 @@ fn opposite(page: &Page<'_>, rows: &View, earlier: &View) -> Result<Action, Prob
     let names = [&old, &new].into_iter().filter_map(Value::as_object).flat_map(Map::keys);
     let changed = names.filter(|name| *name != "updated_at" && old.get(name) != new.get(name));
     let patch = changed.map(|name| (name.clone(), old.get(name).cloned().unwrap_or_default())).collect();
-    let settings = client_settings(&Value::Object(patch), rows, page.caller)?;
+    let settings =
+        client_changes(&Value::Object(patch), old.get(ALLOW_HTTP.name).is_some(), rows, page.caller)?;
     Ok(Action::OpenId(OpenIdCommand::UpdateClient { client: now.id, settings }))
 }
 

@@ -26,19 +26,21 @@ pub(super) enum Tab {
     Proxy,
     Flows,
     Tokens,
+    Claims,
     Scopes,
     Keys,
     Consents,
 }
 
 impl Tab {
-    pub(super) const ALL: [Self; 9] = [
+    pub(super) const ALL: [Self; 10] = [
         Self::Settings,
         Self::Setup,
         Self::Access,
         Self::Proxy,
         Self::Flows,
         Self::Tokens,
+        Self::Claims,
         Self::Scopes,
         Self::Keys,
         Self::Consents,
@@ -58,6 +60,7 @@ impl Tab {
             Self::Proxy => ("proxy", "Forward auth", "Forward auth"),
             Self::Flows => ("flows", "Flows", "How it gets tokens"),
             Self::Tokens => ("tokens", "Tokens", "Lifetimes and claims"),
+            Self::Claims => ("claims", "Claims", ""),
             Self::Scopes => ("scopes", "Scopes and APIs", "What its tokens allow"),
             Self::Keys => ("keys", "Keys", "Authentication with private_key_jwt"),
             Self::Consents => ("consents", "Consents", ""),
@@ -90,10 +93,18 @@ impl Tab {
             ALL.iter().filter(is_here).map(|(_, field)| *field).collect()
         };
         if client.client_type == ClientType::Public {
-            let confidential = [PKCE.name, SERVICE_ACCOUNT.name, api_access::SERVICE.name, EXCHANGE_TO.name];
+            let confidential = [
+                PKCE.name,
+                ALLOW_HTTP.name,
+                SERVICE_ACCOUNT.name,
+                api_access::SERVICE.name,
+                EXCHANGE_TO.name,
+            ];
             fields.retain(|field| self != Self::Keys && !confidential.contains(&field.name));
         }
         fields.retain(|field| field.name != GROUPS_CLAIM.name || level >= level::CLIENT_SESSIONS);
+        let options = [ALLOW_HTTP.name, REFRESH_IDLE_SECONDS.name, ALWAYS_SCOPES.name];
+        fields.retain(|field| !options.contains(&field.name) || level >= level::CLIENT_OPTIONS);
         fields.retain(|field| !api_access::is_field(field) || level >= level::CLIENT_OPTIONS);
         fields
     }
@@ -123,7 +134,7 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     Ok(values)
 }
 
-const ALL: [(Tab, Field); 29] = [
+const ALL: [(Tab, Field); 32] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -134,14 +145,17 @@ const ALL: [(Tab, Field); 29] = [
     (Tab::Flows, PKCE),
     (Tab::Flows, CONSENT),
     (Tab::Flows, REQUIRE_PAR),
+    (Tab::Flows, ALLOW_HTTP),
     (Tab::Tokens, ACCESS_TOKEN_SECONDS),
     (Tab::Tokens, REFRESH_TOKEN_SECONDS),
+    (Tab::Tokens, REFRESH_IDLE_SECONDS),
     (Tab::Tokens, ALGORITHM),
     (Tab::Tokens, GROUPS_CLAIM),
     (Tab::Tokens, ID_TOKEN_CLAIMS),
     (Tab::Tokens, REQUIRE_DPOP),
     (Tab::Scopes, SCOPES),
     (Tab::Scopes, DEFAULT_SCOPES),
+    (Tab::Scopes, ALWAYS_SCOPES),
     (Tab::Scopes, DEFAULT_RESOURCE),
     (Tab::Scopes, EXCHANGE_TO),
     (Tab::Scopes, RESOURCES),
@@ -160,6 +174,12 @@ pub(super) const ID: Field = Field::new(
     "Client ID",
     Code("Generated"),
     "Optional: a readable ID such as orders. It cannot be changed later.",
+);
+pub(super) const CLIENT_SECRET: Field = Field::new(
+    "client_secret",
+    "Client secret",
+    Code("Generated"),
+    "Optional: keep the secret from a previous provider. It must have at least 32 characters.",
 );
 pub(super) const ROLES: Field =
     Field::new("roles", "Roles", Roles, "The permissions of these roles become the scopes of its tokens.");
@@ -215,6 +235,12 @@ pub(super) const SERVICE_ACCOUNT: Field = Field::new(
     Code(""),
     "Enables the client credentials grant. Its tokens have the permissions of this service account’s roles.",
 );
+pub(super) const ALLOW_HTTP: Field = Field::new(
+    "allow_http",
+    "Allow HTTP",
+    FLAG,
+    "Accept http URIs on any host. Only for a private network: authorization codes then travel unencrypted.",
+);
 const GRANT_TYPES: Field = Field::new(
     "grant_types",
     "Grant types",
@@ -243,6 +269,12 @@ const REFRESH_TOKEN_SECONDS: Field = Field::new(
     "Refresh token lifetime",
     Duration("Cluster default"),
     "1 minute to 366 days. The default is 7 days, unless an operator has changed it.",
+);
+const REFRESH_IDLE_SECONDS: Field = Field::new(
+    "refresh_idle_seconds",
+    "Idle timeout",
+    Duration("None"),
+    "A session expires if it is not refreshed for this long. Choose more than the access token lifetime.",
 );
 const ALGORITHM: Field = Field::new(
     "algorithm",
@@ -280,6 +312,12 @@ const DEFAULT_SCOPES: Field = Field::new(
     "Default scopes",
     Lines("openid"),
     "Used when a request names no scope. One per line.",
+);
+const ALWAYS_SCOPES: Field = Field::new(
+    "always_scopes",
+    "Scopes added to every request",
+    Lines("groups"),
+    "For software whose scopes cannot be configured: OIDC scopes or allowed scopes, one per line.",
 );
 pub(super) const DEFAULT_RESOURCE: Field = Field::new(
     "default_resource",

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::fields::{
-    BACKCHANNEL_LOGOUT_URI, CONSENT, DEFAULT_RESOURCE, HOME_PAGE, ID, LOGOUT_URIS, NAME, NEW_SERVICE_ACCOUNT,
-    OPEN_SCOPES, PKCE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
+    ALLOW_HTTP, BACKCHANNEL_LOGOUT_URI, CLIENT_SECRET, CONSENT, DEFAULT_RESOURCE, HOME_PAGE, ID, LOGOUT_URIS,
+    NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES, PKCE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
 };
 use super::proxy::{EVERYONE, ORIGINS, PUBLIC_PATHS, SESSION_SECONDS};
 use crate::api::console::controls::Field;
@@ -124,7 +124,8 @@ impl Kind {
     /// The fields of the form that creates an application.
     pub(super) fn new_fields(self) -> Vec<Field> {
         match self {
-            Self::Web | Self::Browser => vec![NAME, REDIRECT_URIS.required(), ID],
+            Self::Web => vec![NAME, REDIRECT_URIS.required(), ID, CLIENT_SECRET, ALLOW_HTTP],
+            Self::Browser => vec![NAME, REDIRECT_URIS.required(), ID],
             Self::Machine => vec![NAME, ROLES, DEFAULT_RESOURCE, NEW_SERVICE_ACCOUNT, ID],
             Self::Api => vec![NAME, RESOURCES.required(), ID],
             Self::Device => vec![NAME, ID],

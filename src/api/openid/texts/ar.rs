@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "الاطلاع على عنوان بريدك الإلكتروني",
     see_roles: "الاطلاع على أدوارك",
     see_groups: "الاطلاع على مجموعاتك",
+    see_claims: "الاطلاع على هذه البيانات عنك: {claims}",
     go_on: "الاحتفاظ بإذن الوصول إلى حين إلغائه",
     have_permission: "استخدام صلاحيتك {scope}",
     act_at: "اتخاذ إجراءات نيابة عنك على {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "zobrazit vaši e-mailovou adresu",
     see_roles: "zobrazit vaše role",
     see_groups: "zobrazit vaše skupiny",
+    see_claims: "zobrazit tyto údaje o vás: {claims}",
     go_on: "využívat přístup, dokud ho nezrušíte",
     have_permission: "používat vaše oprávnění {scope}",
     act_at: "jednat vaším jménem na adrese {resource}",

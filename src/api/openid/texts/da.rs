@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "se din mailadresse",
     see_roles: "se dine roller",
     see_groups: "se dine grupper",
+    see_claims: "se disse oplysninger om dig: {claims}",
     go_on: "beholde adgangen, indtil du fjerner den",
     have_permission: "bruge din tilladelse {scope}",
     act_at: "udføre handlinger for dig på {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "Ihre E-Mail-Adresse sehen",
     see_roles: "Ihre Rollen sehen",
     see_groups: "Ihre Gruppen sehen",
+    see_claims: "diese Angaben über Sie sehen: {claims}",
     go_on: "den Zugriff behalten, bis Sie ihn widerrufen",
     have_permission: "Ihre Berechtigung {scope} nutzen",
     act_at: "bei {resource} in Ihrem Namen handeln",

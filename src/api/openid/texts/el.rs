@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "να βλέπει τη διεύθυνση email σας",
     see_roles: "να βλέπει τους ρόλους σας",
     see_groups: "να βλέπει τις ομάδες σας",
+    see_claims: "να βλέπει αυτά τα στοιχεία σας: {claims}",
     go_on: "να διατηρεί την πρόσβαση μέχρι να την καταργήσετε",
     have_permission: "να χρησιμοποιεί το δικαίωμά σας {scope}",
     act_at: "να ενεργεί εκ μέρους σας στη διεύθυνση {resource}",

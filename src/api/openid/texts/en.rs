@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "see your email address",
     see_roles: "see your roles",
     see_groups: "see your groups",
+    see_claims: "see these details about you: {claims}",
     go_on: "keep this access until you remove it",
     have_permission: "use your permission {scope}",
     act_at: "act for you at {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "ver tu dirección de correo electrónico",
     see_roles: "ver tus roles",
     see_groups: "ver tus grupos",
+    see_claims: "ver estos datos sobre ti: {claims}",
     go_on: "mantener el acceso hasta que se lo retires",
     have_permission: "usar tu permiso {scope}",
     act_at: "actuar en tu nombre en {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "nähdä sähköpostiosoitteesi",
     see_roles: "nähdä roolisi",
     see_groups: "nähdä ryhmäsi",
+    see_claims: "nähdä nämä tietosi: {claims}",
     go_on: "säilyttää käyttöoikeuden, kunnes poistat sen",
     have_permission: "käyttää oikeuttasi {scope}",
     act_at: "toimia puolestasi osoitteessa {resource}",

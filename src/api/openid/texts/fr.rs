@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "voir votre adresse e-mail",
     see_roles: "voir vos rôles",
     see_groups: "voir vos groupes",
+    see_claims: "voir ces informations vous concernant : {claims}",
     go_on: "conserver cet accès jusqu’à ce que vous le retiriez",
     have_permission: "utiliser votre autorisation {scope}",
     act_at: "agir en votre nom sur {resource}",

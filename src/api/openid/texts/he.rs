@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "לראות את כתובת האימייל שלך",
     see_roles: "לראות את התפקידים שלך",
     see_groups: "לראות את הקבוצות שלך",
+    see_claims: "לראות את הפרטים האלה עליך: {claims}",
     go_on: "להמשיך לגשת לחשבון עד לביטול הגישה",
     have_permission: "להשתמש בהרשאה {scope} שלך",
     act_at: "לבצע פעולות בשמך ב-{resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "आपका ईमेल पता देखना",
     see_roles: "आपकी भूमिकाएं देखना",
     see_groups: "आपके ग्रुप देखना",
+    see_claims: "आपकी यह जानकारी देखना: {claims}",
     go_on: "आपके अनुमति हटाने तक ऐक्सेस बनाए रखना",
     have_permission: "आपकी अनुमति {scope} का इस्तेमाल करना",
     act_at: "{resource} पर आपकी ओर से कार्रवाई करना",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "melihat alamat email Anda",
     see_roles: "melihat peran Anda",
     see_groups: "melihat grup Anda",
+    see_claims: "melihat informasi berikut tentang Anda: {claims}",
     go_on: "tetap memiliki akses sampai Anda mencabutnya",
     have_permission: "menggunakan izin {scope} Anda",
     act_at: "bertindak atas nama Anda di {resource}",

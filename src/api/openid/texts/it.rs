@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "vedere il tuo indirizzo email",
     see_roles: "vedere i tuoi ruoli",
     see_groups: "vedere i tuoi gruppi",
+    see_claims: "vedere questi dati su di te: {claims}",
     go_on: "mantenere l’accesso finché non lo revochi",
     have_permission: "usare la tua autorizzazione {scope}",
     act_at: "agire per tuo conto su {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "メールアドレスを参照する",
     see_roles: "ロールを参照する",
     see_groups: "グループを参照する",
+    see_claims: "次の情報を参照する: {claims}",
     go_on: "許可が取り消されるまでアクセスを続ける",
     have_permission: "権限 {scope} を使用する",
     act_at: "{resource} であなたの代わりに操作する",

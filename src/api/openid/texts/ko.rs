@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "내 이메일 주소 보기",
     see_roles: "내 역할 보기",
     see_groups: "내 그룹 보기",
+    see_claims: "다음 내 정보 보기: {claims}",
     go_on: "허용을 취소할 때까지 계속 액세스",
     have_permission: "내 {scope} 권한 사용",
     act_at: "{resource}에서 나를 대신하여 작업",

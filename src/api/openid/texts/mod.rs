@@ -177,6 +177,7 @@ pub(in crate::api) struct Texts {
     pub(in crate::api) see_email: &'static str,
     pub(in crate::api) see_roles: &'static str,
     pub(in crate::api) see_groups: &'static str,
+    pub(in crate::api) see_claims: &'static str,
     pub(in crate::api) go_on: &'static str,
     pub(in crate::api) have_permission: &'static str,
     pub(in crate::api) act_at: &'static str,

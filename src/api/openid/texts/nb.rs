@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "se e-postadressen din",
     see_roles: "se rollene dine",
     see_groups: "se gruppene dine",
+    see_claims: "se disse opplysningene om deg: {claims}",
     go_on: "beholde tilgangen til du fjerner den",
     have_permission: "bruke tillatelsen {scope}",
     act_at: "utføre handlinger for deg på {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "je e-mailadres zien",
     see_roles: "je rollen zien",
     see_groups: "je groepen zien",
+    see_claims: "deze gegevens over jou zien: {claims}",
     go_on: "toegang houden totdat je die intrekt",
     have_permission: "je machtiging {scope} gebruiken",
     act_at: "namens jou handelen bij {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "zobaczyć Twój adres e-mail",
     see_roles: "zobaczyć Twoje role",
     see_groups: "zobaczyć Twoje grupy",
+    see_claims: "zobaczyć te informacje o Tobie: {claims}",
     go_on: "zachować dostęp, dopóki go nie cofniesz",
     have_permission: "korzystać z Twojego uprawnienia {scope}",
     act_at: "działać w Twoim imieniu pod adresem {resource}",

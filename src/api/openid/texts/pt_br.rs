@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "ver seu endereço de e-mail",
     see_roles: "ver suas funções",
     see_groups: "ver seus grupos",
+    see_claims: "ver estes dados sobre você: {claims}",
     go_on: "manter o acesso até que você o remova",
     have_permission: "usar sua permissão {scope}",
     act_at: "agir em seu nome em {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "să vă vadă adresa de e-mail",
     see_roles: "să vă vadă rolurile",
     see_groups: "să vă vadă grupurile",
+    see_claims: "să vadă aceste date despre dvs.: {claims}",
     go_on: "să păstreze accesul până când îl retrageți",
     have_permission: "să folosească permisiunea dvs. {scope}",
     act_at: "să acționeze în numele dvs. pe {resource}",

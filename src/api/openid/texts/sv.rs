@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "se din e-postadress",
     see_roles: "se dina roller",
     see_groups: "se dina grupper",
+    see_claims: "se de här uppgifterna om dig: {claims}",
     go_on: "behålla åtkomsten tills du tar bort den",
     have_permission: "använda din behörighet {scope}",
     act_at: "utföra åtgärder åt dig på {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "e-posta adresinizi görme",
     see_roles: "rollerinizi görme",
     see_groups: "gruplarınızı görme",
+    see_claims: "şu bilgilerinizi görme: {claims}",
     go_on: "siz kaldırana kadar erişimi sürdürme",
     have_permission: "{scope} izninizi kullanma",
     act_at: "{resource} adresinde sizin adınıza işlem yapma",

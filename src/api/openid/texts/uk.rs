@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "бачити вашу електронну адресу",
     see_roles: "бачити ваші ролі",
     see_groups: "бачити ваші групи",
+    see_claims: "бачити такі дані про вас: {claims}",
     go_on: "зберігати доступ, доки ви його не скасуєте",
     have_permission: "використовувати ваш дозвіл {scope}",
     act_at: "діяти від вашого імені за адресою {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "xem địa chỉ email của bạn",
     see_roles: "xem vai trò của bạn",
     see_groups: "xem nhóm của bạn",
+    see_claims: "xem các thông tin sau về bạn: {claims}",
     go_on: "giữ quyền truy cập cho đến khi bạn thu hồi",
     have_permission: "sử dụng quyền {scope} của bạn",
     act_at: "thay mặt bạn thực hiện thao tác tại {resource}",

@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "查看您的电子邮件地址",
     see_roles: "查看您的角色",
     see_groups: "查看您的群组",
+    see_claims: "查看您的以下信息：{claims}",
     go_on: "持续访问，直到您取消授权",
     have_permission: "使用您的 {scope} 权限",
     act_at: "在 {resource} 上代表您执行操作",

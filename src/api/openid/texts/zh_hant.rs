@@ -138,6 +138,7 @@ pub(super) const TEXTS: Texts = Texts {
     see_email: "查看您的電子郵件地址",
     see_roles: "查看您的角色",
     see_groups: "查看您的群組",
+    see_claims: "查看您的下列資訊：{claims}",
     go_on: "持續存取，直到您取消授權",
     have_permission: "使用您的 {scope} 權限",
     act_at: "在 {resource} 上代表您執行操作",

@@ -6,12 +6,13 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::claims;
 use super::clients::KnownClient;
 use super::keys::AccountKeys;
 use super::lists::Lists;
+use super::mapped::Subject;
 use super::refresh_token::session_of_refresh;
 use super::token::{AccessClaims, still_granted};
+use super::{api_scope, claims};
 use crate::app::terms::scopes_of;
 use crate::app::{App, Failure, Request};
 use crate::auth::cache::TokenHash;
@@ -19,9 +20,10 @@ use crate::auth::jws;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
 use crate::auth::token;
 use crate::domain::openid::OpenIdCommand;
+use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session as client_session;
 use crate::domain::session::{self, Live, TokenProfile};
-use crate::domain::{AccountId, Action, Label, Permission, Rejection, SessionId, Timestamp};
+use crate::domain::{AccountId, Action, Label, Permission, Principal, Rejection, SessionId, Timestamp};
 
 /// The claims that are read from an ID token which a client sends back.
 #[derive(Clone, Debug, Deserialize)]
@@ -97,12 +99,9 @@ impl App {
     /// # Errors
     /// If this node cannot read the claims.
     pub fn userinfo(&self, view: &View, account: AccountId, token: &GoodToken) -> Result<Value, Failure> {
-        let (principal, scope) = (&token.live.session.principal, &token.claims.scope);
-        let mut told = claims::of(view, account, principal, scope)?;
         let client =
             self.find_client(view, account, &token.claims.client_id)?.ok_or(Rejection::Unauthenticated)?;
-        Lists::read(view, account, principal, scope, &client.row, usize::MAX)?.add_to_userinfo(&mut told);
-        Ok(Value::Object(told))
+        userinfo_of(view, account, &client, &token.live.session.principal, &token.claims)
     }
 
     /// The introspection of a token (RFC 7662). A token is inactive for a client unless it is the client's own, or for an API
@@ -131,7 +130,11 @@ impl App {
             };
             // Nobody has vetted such a client, so it learns only what the user has consented to.
             let may_see_name = !client.is_self_made() || scope.split(' ').any(|scope| scope == "profile");
-            let claims = AccessClaims { scope, scopes_omitted: false, ..(*good.claims).clone() };
+            let mut claims = AccessClaims { scope, scopes_omitted: false, ..(*good.claims).clone() };
+            if std::mem::take(&mut claims.claims_omitted) {
+                let subject = Subject { view, account, principal: &good.live.session.principal };
+                subject.mapped_for_audience(&good.claims)?.add_all(&mut claims.mapped);
+            }
             let told = serde_json::to_value(&claims);
             let mut told = told.map_err(|_| Failure::Internal("the claims are not valid JSON"))?;
             if let Some(members) = told.as_object_mut() {
@@ -172,7 +175,8 @@ impl App {
         // Of the APIs of the session, those in the audience of this token.
         let is_meant = |one: &Label| good.claims.aud.is_for(std::slice::from_ref(one));
         let resources = own.resources.into_iter().filter(is_meant).collect();
-        let (named, _) = still_granted(view, account, &client, session, &scopes, resources)?;
+        let is_for_api = api_scope::is_of_token(view, account, session.id, &scopes)?;
+        let (named, _) = still_granted(view, account, &client, session, &scopes, resources, is_for_api)?;
         if !good.claims.scopes_omitted {
             return Ok(named.join(" "));
         }
@@ -207,6 +211,32 @@ impl App {
         self.execute_as_system_for(account, action, request).await.map(drop)
     }
 
+    /// Signs a user out by a refresh token of the client: the browser session ends as by a hint, and so does the session of the token,
+    /// even with `offline_access`. Returns whether the token is one of this client.
+    pub async fn sign_out_by_refresh(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        token: &str,
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        let found = session_of_refresh(view, account, token)?;
+        let Some((own, session)) = found.filter(|(own, _)| own.client == client.row.id) else {
+            return Ok(false);
+        };
+        // A token that was revoked has no power over the browser.
+        if session.ended_at.is_some() {
+            return Ok(true);
+        }
+        if let Some(browser) = own.parent {
+            self.sign_out_session(view, account, (&session.principal.id(), browser), &request.step(1))
+                .await?;
+        }
+        let action = Action::EndSession { session: session.id };
+        self.execute_as_system_for(account, action, &request.step(2)).await.map(|_| true)
+    }
+
     /// The claims of an ID token of this cluster, expired or not.
     ///
     /// # Errors
@@ -221,4 +251,26 @@ impl App {
         let hint: Option<IdHint> = self.openid_keys(view, account)?.verify("JWT", token);
         Ok(hint.filter(|hint| issuer.as_ref() == Some(&hint.iss)))
     }
+}
+
+/// The response of `userinfo` for an access token. It also has the mapped claims that were too large for their token.
+pub(super) fn userinfo_of(
+    view: &View,
+    account: AccountId,
+    client: &KnownClient,
+    principal: &Principal,
+    access: &AccessClaims,
+) -> Result<Value, Failure> {
+    let mut told = claims::of(view, account, principal, &access.scope)?;
+    Lists::read(view, account, principal, &access.scope, &client.row, usize::MAX)?.add_to_userinfo(&mut told);
+    let subject = Subject { view, account, principal };
+    let of_id_token = subject.mapped(&client.row.id, Destination::IdToken, access)?;
+    if of_id_token.is_oversized() {
+        of_id_token.add_all(&mut told);
+    }
+    if access.claims_omitted {
+        subject.mapped_for_audience(access)?.add_all(&mut told);
+    }
+    subject.mapped(&client.row.id, Destination::UserInfo, access)?.add_all(&mut told);
+    Ok(Value::Object(told))
 }

@@ -5,7 +5,8 @@ use serde_json::{Map, Value};
 
 use crate::app::Failure;
 use crate::domain::openid::email;
-use crate::domain::{AccountId, Principal, Rejection, user};
+use crate::domain::user::{self, User};
+use crate::domain::{AccountId, Label, Principal, Rejection};
 
 /// The claims of these scopes according to the rows, without `roles` and `groups`.
 pub(super) fn of(
@@ -22,15 +23,11 @@ pub(super) fn of(
     tell("sub", id.to_string().into());
     if has("profile") {
         let (first, last) = (user.first_name.as_ref(), user.last_name.as_ref());
-        let full: Vec<&str> = [first, last].into_iter().flatten().map(crate::domain::Label::as_str).collect();
-        let login =
-            user.name.as_ref().map(ToString::to_string).or(user.email.as_ref().map(ToString::to_string));
-        let shown = if full.is_empty() { login.clone() } else { Some(full.join(" ")) };
         let texts = [
-            ("name", shown),
+            ("name", display_name(&user)),
             ("given_name", first.map(ToString::to_string)),
             ("family_name", last.map(ToString::to_string)),
-            ("preferred_username", login),
+            ("preferred_username", login(&user)),
         ];
         for (name, text) in texts {
             if let Some(text) = text {
@@ -46,4 +43,16 @@ pub(super) fn of(
         tell("email_verified", email::is_verified(view, account, &user)?.into());
     }
     Ok(claims)
+}
+
+/// The username, else the email address.
+pub(super) fn login(user: &User) -> Option<String> {
+    user.name.as_ref().map(ToString::to_string).or_else(|| user.email.as_ref().map(ToString::to_string))
+}
+
+/// The full name, else the login.
+pub(super) fn display_name(user: &User) -> Option<String> {
+    let full: Vec<&str> =
+        [&user.first_name, &user.last_name].into_iter().flatten().map(Label::as_str).collect();
+    if full.is_empty() { login(user) } else { Some(full.join(" ")) }
 }

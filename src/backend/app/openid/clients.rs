@@ -1,18 +1,19 @@
 //! The clients of the OpenID Provider: creates, finds and authenticates them.
 
-use aws_lc_rs::constant_time::verify_slices_are_equal;
 use conclave_cluster::state::View;
 
 use super::request::Fault;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::ApiKeyForm;
 use crate::auth::token;
-use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, NewClient};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret, SecretTerms};
+use crate::domain::openid::{OpenIdCommand, options};
 use crate::domain::service::{NewApiKey, NewServiceAccount};
-use crate::domain::{AccountId, Action, ApiKeyId, Lifetime, Rejection, RoleName, ServiceId, UserName};
+use crate::domain::{
+    AccountId, Action, ApiKeyId, Lifetime, Permission, Rejection, RoleName, ServiceId, UserName,
+};
 use crate::secret::Secret;
 
 /// A secret that is shown once.
@@ -63,6 +64,8 @@ impl KnownClient {
 pub struct ClientProof {
     pub id: String,
     pub secret: Option<Secret<String>>,
+    /// The secret of a `Basic` header before form decoding, which not every library applies.
+    pub undecoded_secret: Option<Secret<String>>,
     /// A signed assertion in place of a secret.
     pub assertion: Option<Secret<String>>,
 }
@@ -75,12 +78,31 @@ impl App {
     pub async fn create_openid_client(
         &self,
         caller: &Caller,
-        mut new: NewClient,
+        new: NewClient,
         request: &Request,
     ) -> Result<(Option<MintedSecret>, Done), Failure> {
-        let minted = match new.client_type {
-            ClientType::Confidential => Some(self.mint_client_secret(request)?),
-            ClientType::Public => None,
+        self.create_client_with_secret(caller, new, None, request).await
+    }
+
+    /// The same, with the secret that the administrator has chosen, if any. A public client may have one too, for software that
+    /// sends a built-in secret. It proves nothing there.
+    ///
+    /// # Errors
+    /// [`Failure::Rejected`] if a rule rejects the client or its secret.
+    pub async fn create_client_with_secret(
+        &self,
+        caller: &Caller,
+        mut new: NewClient,
+        chosen: Option<Secret<String>>,
+        request: &Request,
+    ) -> Result<(Option<MintedSecret>, Done), Failure> {
+        let minted = match (chosen, new.client_type) {
+            (Some(secret), _) => {
+                check_chosen(secret.expose())?;
+                Some(MintedSecret { secret, ..self.mint_client_secret(request)? })
+            }
+            (None, ClientType::Confidential) => Some(self.mint_client_secret(request)?),
+            (None, ClientType::Public) => None,
         };
         new.secret = minted.as_ref().map(NewClientSecret::from);
         self.make_openid_keys(caller.account(), request).await?;
@@ -186,18 +208,38 @@ impl App {
         }
         let is_proven = match (client.row.client_type, &proof.secret) {
             (ClientType::Public, None) => true,
-            (ClientType::Confidential, Some(shown)) => {
-                let (hash, now) = (token::hash(shown.expose()), self.now(view));
-                let is_same = |known: &[u8]| verify_slices_are_equal(known, hash.as_bytes()).is_ok();
-                secret::list(view, account, &client.row.id)?
-                    .iter()
-                    .any(|known| known.is_good(now) && is_same(known.hash.as_bytes()))
-                    || self.is_registration_secret(view, account, &client, shown)?
+            (ClientType::Confidential, None) => false,
+            (client_type, Some(shown)) => {
+                let spellings = std::iter::once(shown).chain(&proof.undecoded_secret);
+                let hashes: Vec<_> = spellings.map(|secret| token::hash(secret.expose())).collect();
+                let now = self.now(view);
+                secret::list(view, account, &client.row.id)?.iter().any(|known| {
+                    known.is_good(now) && hashes.iter().any(|hash| token::is_same(&known.hash, hash))
+                }) || (client_type == ClientType::Confidential
+                    && self.is_registration_secret(view, account, &client, shown)?)
             }
-            (ClientType::Public, Some(_)) | (ClientType::Confidential, None) => false,
         };
         if is_proven { Ok(client) } else { Err(Rejection::BadCredentials.into()) }
     }
+}
+
+/// Only the SHA-256 of a secret is stored, so it must be too long to guess.
+fn check_chosen(secret: &str) -> Result<(), Rejection> {
+    if (32..=256).contains(&secret.len()) && secret.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+        return Ok(());
+    }
+    Err(Rejection::invalid("client_secret", "a client secret must have 32 to 256 printable ASCII characters"))
+}
+
+/// The requested scopes, followed by the client's `always_scopes`. They are granted by the same rules.
+pub(super) fn with_always_scopes(
+    view: &View,
+    account: AccountId,
+    client: &KnownClient,
+    requested: &str,
+) -> Result<String, Rejection> {
+    let always = options::integration(view, account, &client.row.id)?.always_scopes;
+    Ok(std::iter::once(requested).chain(always.iter().map(Permission::as_str)).collect::<Vec<_>>().join(" "))
 }
 
 impl From<&MintedSecret> for NewClientSecret {

@@ -6,7 +6,7 @@ use conclave_cluster::state::View;
 
 use super::api_scope::{self, NO_DPOP};
 use super::authorize::Code;
-use super::clients::{ClientProof, KnownClient};
+use super::clients::{ClientProof, KnownClient, with_always_scopes};
 use super::device::{Allowed, Polled};
 use super::refresh_token::session_of_refresh;
 use super::request::OAuthError;
@@ -125,7 +125,10 @@ impl App {
             None if client.row.is_key_bound => return Ok(Err(NO_PROOF)),
             None => None,
         };
-        let sought = Sought { scope: wanted.scope, resources: wanted.resources, key };
+        // An application that repeats its fixed scopes does not mean to give up the added ones.
+        let repeated = wanted.scope.filter(|_| matches!(grant, Grant::Code { .. } | Grant::Refresh { .. }));
+        let scope = repeated.map(|scope| with_always_scopes(view, account, &client, scope)).transpose()?;
+        let sought = Sought { scope: scope.as_deref().or(wanted.scope), resources: wanted.resources, key };
         let outcome = self.grant_to(view, account, &client, grant, sought, request).await;
         // A scope or an API that was granted at first was revoked since.
         if let Err(Failure::Rejected(Rejection::BadRefreshToken)) = outcome {
@@ -324,6 +327,7 @@ impl App {
                 Err(Rejection::BadRefreshToken) => return Ok(Err(BAD_REFRESH)),
                 Err(rejection) => return Err(rejection.into()),
             };
+            let (live, now) = self.keep_alive(view, account, client, (live, now), request).await?;
             let refresh = Some(Secret::new(token.to_owned()));
             let given = TokenInput {
                 client,

@@ -23,8 +23,9 @@ pub(super) struct Lists {
 
 /// The maximum size of a token's claims as JSON. In base64, with its header and an RSA signature, it stays below 8 KiB.
 const MAX_CLAIMS_BYTES: usize = 5_700;
-/// The room for the names of both claims and their markers.
-const FRAME_BYTES: usize = r#","roles":[],"groups":[],"roles_omitted":true,"groups_omitted":true"#.len();
+/// The room for the names of both claims, and for all markers.
+const FRAME_BYTES: usize =
+    r#","roles":[],"groups":[],"roles_omitted":true,"groups_omitted":true,"claims_omitted":true"#.len();
 /// The maximum size of each list in an access token, which travels in a header.
 const ACCESS_LIST_BYTES: usize = 1_024;
 /// More roles never fit into a token: each needs a letter, two quotation marks and a comma.
@@ -118,11 +119,11 @@ pub fn shared_group_names(
     Ok(names)
 }
 
-/// The bytes that these claims leave for the names in lists.
-fn room_beside(claims: &impl serde::Serialize) -> usize {
+/// The bytes that these claims leave for lists and mapped claims.
+pub(super) fn room_beside(claims: &impl serde::Serialize) -> usize {
     (MAX_CLAIMS_BYTES - FRAME_BYTES).saturating_sub(json_bytes(claims))
 }
 
-fn json_bytes(value: &impl serde::Serialize) -> usize {
+pub(super) fn json_bytes(value: &impl serde::Serialize) -> usize {
     serde_json::to_vec(value).map_or(usize::MAX, |json| json.len())
 }

@@ -17,7 +17,9 @@ pub mod grants;
 mod jose;
 pub mod keys;
 pub mod lists;
+mod mapped;
 mod notices;
+pub mod preview;
 mod programs;
 pub mod proof;
 pub mod proxy;
@@ -40,7 +42,7 @@ use crate::auth::mint::MintKey;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::{self, Base, OpenIdCommand, logout};
 use crate::domain::session::{self, Session};
-use crate::domain::{AccountId, Action, Actor, Command, Rejection, UserId, account};
+use crate::domain::{AccountId, Action, Actor, Command, Rejection, SessionId, UserId, account};
 
 /// The memory of this node for the OpenID Provider. Other nodes do not need it.
 #[derive(Default)]
@@ -143,7 +145,18 @@ impl App {
         hint: &access::IdHint,
         request: &Request,
     ) -> Result<bool, Failure> {
-        match session::live(view, account, hint.sid, self.now(view)) {
+        self.sign_out_session(view, account, (&hint.sub, hint.sid), request).await
+    }
+
+    /// Signs out the browser session of the user with this ID. Returns whether it was live.
+    async fn sign_out_session(
+        &self,
+        view: &View,
+        account: AccountId,
+        (user, browser): (&str, SessionId),
+        request: &Request,
+    ) -> Result<bool, Failure> {
+        match session::live(view, account, browser, self.now(view)) {
             Ok(live) => {
                 return self.end_browser_session(account, &live.session, request).await.map(|()| true);
             }
@@ -151,10 +164,10 @@ impl App {
             Err(rejection) => return Err(rejection.into()),
         }
         // Other applications may still have their sessions from it.
-        if let Ok(user) = hint.sub.parse().map(UserId::new)
-            && logout::awaits_sign_out(view, account, user, hint.sid)?
+        if let Ok(user) = user.parse().map(UserId::new)
+            && logout::awaits_sign_out(view, account, user, browser)?
         {
-            let action = Action::OpenId(OpenIdCommand::SignOutExpired { user, browser: hint.sid });
+            let action = Action::OpenId(OpenIdCommand::SignOutExpired { user, browser });
             self.execute_as_system_for(account, action, request).await?;
         }
         Ok(false)

@@ -14,7 +14,6 @@ use tokio::time::{Instant, sleep};
 
 use super::IssuerUrls;
 use crate::app::changed_accounts::ChangedAccounts;
-use crate::app::outbound::NamedBy;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
 use crate::domain::audit::{Observation, Trail};
@@ -195,7 +194,7 @@ impl App {
         let token =
             self.logout_token(view, account, &client, target).map_err(|failure| failure.to_string())?;
         let form = format!("logout_token={token}");
-        let response = self.outbound.post_form(uri.as_str(), form, NamedBy::Administrator).await;
+        let response = self.outbound.post_logout_form(uri.as_str(), form).await;
         match response.map(|response| response.status) {
             Ok(200 | 204) => Ok(()),
             Ok(status) => Err(format!("it responded with {status}")),

@@ -2,12 +2,15 @@
 
 use conclave_cluster::state::View;
 
+use super::clients::KnownClient;
 use crate::app::refresh::successor;
+use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
 use crate::auth::token;
 use crate::domain::openid::session::{self as client_session, ClientSession};
+use crate::domain::openid::{OpenIdCommand, idle};
 use crate::domain::session::{self, Refresh, Session};
-use crate::domain::{AccountId, Rejection};
+use crate::domain::{AccountId, Action, Rejection, Timestamp};
 
 /// The client session of a refresh token, live or not.
 pub(super) fn session_of_refresh(
@@ -24,6 +27,24 @@ pub(super) fn session_of_refresh(
 }
 
 impl App {
+    /// Restarts the idle timeout of a session whose refresh token does not rotate, and returns the session with the time of the refresh.
+    /// Without an idle timeout, nothing is written.
+    pub(super) async fn keep_alive(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        (session, now): (Session, Timestamp),
+        request: &Request,
+    ) -> Result<(Session, Timestamp), Failure> {
+        if idle::deadline(view, account, &client.row.id, &session)?.is_none() {
+            return Ok((session, now));
+        }
+        let action = Action::OpenId(OpenIdCommand::KeepAlive { session: session.id });
+        let done = self.execute_as_system_for(account, action, request).await?;
+        Ok((opened(&done, account)?, done.at))
+    }
+
     /// Presents a used refresh token to the log, which ends its session. Otherwise a thief who has bound a stolen token to a key
     /// would keep the session when its owner returns without that key.
     pub(super) async fn report_if_used(

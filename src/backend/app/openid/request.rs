@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::api_scope::{self, ScopeRequest};
 use super::assurance::Assurance;
-use super::clients::KnownClient;
+use super::clients::{KnownClient, with_always_scopes};
 use super::pushed;
 use crate::app::{App, Failure};
 use crate::domain::openid::client::ClientType;
@@ -236,7 +236,10 @@ impl App {
         scope: Option<&str>,
         resources: &[String],
     ) -> Result<Result<Granted, OAuthError>, Failure> {
-        let request = ScopeRequest { client, scope, resources, is_of_user: true };
+        let usual: Vec<&str> = client.row.default_scopes.iter().map(Permission::as_str).collect();
+        let usual = if usual.is_empty() { "openid".to_owned() } else { usual.join(" ") };
+        let requested = with_always_scopes(view, account, client, scope.unwrap_or(&usual))?;
+        let request = ScopeRequest { client, scope: Some(&requested), resources, is_of_user: true };
         let (resources, is_for_api) = match self.audience_of(view, account, &request)? {
             Ok(audience) => audience,
             Err(error) => return Ok(Err(error)),
@@ -254,10 +257,8 @@ impl App {
                 // Scopes of foreign APIs mean nothing here, and `aud` limits the token to those APIs.
                 || is_foreign
         };
-        let usual: Vec<&str> = client.row.default_scopes.iter().map(Permission::as_str).collect();
-        let usual = if usual.is_empty() { "openid".to_owned() } else { usual.join(" ") };
         let mut scopes: Vec<Label> = Vec::new();
-        for scope in scope.unwrap_or(&usual).split(' ').filter(|scope| !scope.is_empty()).filter(is_given) {
+        for scope in requested.split(' ').filter(|scope| !scope.is_empty()).filter(is_given) {
             match Label::parse(scope) {
                 Ok(scope) if scopes.contains(&scope) => {}
                 Ok(scope) if scopes.len() < MAX_SCOPES => scopes.push(scope),

@@ -6,13 +6,14 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave_cluster::LogTime;
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::assurance::{Assurance, methods};
 use super::clients::KnownClient;
 use super::grants::Narrower;
 use super::lists::{Lists, MAX_ROLES_IN_TOKEN};
+use super::mapped::Subject;
 use super::request::{SCOPES, are_foreign, are_known};
 use super::{api_scope, claims};
 use crate::app::{App, Failure};
@@ -20,8 +21,9 @@ use crate::auth::claims::{dated_id, made_at};
 use crate::auth::mint::Mint;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
 use crate::domain::openid::key::Algorithm;
+use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session::{self as client_session, ClientSession};
-use crate::domain::openid::{api_access, client, resource, settings};
+use crate::domain::openid::{api_access, client, idle, resource, settings};
 use crate::domain::session::Session;
 use crate::domain::{AccountId, Label, Lifetime, Principal, Rejection, SessionId, Timestamp, authority};
 use crate::secret::Secret;
@@ -80,6 +82,12 @@ pub struct AccessClaims {
     /// The client that acts for the user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub act: Option<Acting>,
+    /// The mapped claims are missing: `userinfo` and `introspect` return them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub claims_omitted: bool,
+    /// The claims that the API in the audience has mapped.
+    #[serde(flatten)]
+    pub mapped: Map<String, Value>,
 }
 
 impl AccessClaims {
@@ -140,6 +148,16 @@ pub(super) struct TokenInput<'g> {
     pub(super) scopes_omitted: bool,
 }
 
+/// The claims of an access token before it is signed, and what the ID token beside it is made of.
+pub(super) struct Draft {
+    pub(super) access: AccessClaims,
+    pub(super) has_id_token: bool,
+    /// The names of the mapped claims that did not fit into their token.
+    pub(super) omitted: Vec<String>,
+    lists: Lists,
+    resources: Vec<Label>,
+}
+
 /// The default lifetime of access tokens.
 pub(super) const ACCESS_LIFETIME: Lifetime = Lifetime::from_secs(15 * 60);
 
@@ -151,23 +169,59 @@ impl App {
         given: TokenInput<'_>,
         at: Timestamp,
     ) -> Result<OpenIdTokens, Failure> {
-        let TokenInput { client, session, nonce, refresh, narrower, scopes_omitted, key } = given;
-        let own = client_session::find(view, account, session.id)?.ok_or(Rejection::Unauthenticated)?;
+        let own = client_session::find(view, account, given.session.id)?.ok_or(Rejection::Unauthenticated)?;
+        let is_api_session = api_scope::is_of_token(view, account, given.session.id, &own.scopes)?;
+        let mut draft = self.draft_tokens(view, account, &given, &own, is_api_session, at)?;
+        let keys = self.openid_keys(view, account)?;
+        let unsigned = |_| Failure::Internal("a token could not be signed");
+        let own_algorithm = given.client.row.algorithm;
+        let algorithm = algorithm_of(view, account, &draft.resources)?.unwrap_or(own_algorithm);
+        let signed = keys.signing(algorithm, at)?.sign(ACCESS_TOKEN_TYP, &draft.access).map_err(unsigned)?;
+        let id = if draft.has_id_token {
+            let told = id_claims(view, account, &given, &own, &mut draft, &signed)?;
+            Some(Secret::new(keys.signing(own_algorithm, at)?.sign("JWT", &told).map_err(unsigned)?))
+        } else {
+            None
+        };
+        Ok(OpenIdTokens {
+            access: Secret::new(signed),
+            id,
+            refresh: given.refresh,
+            expires_in: draft.access.exp.saturating_sub(draft.access.iat),
+            is_key_bound: draft.access.cnf.is_some(),
+            scope: draft.access.scope,
+        })
+    }
+
+    pub(super) fn draft_tokens(
+        &self,
+        view: &View,
+        account: AccountId,
+        given: &TokenInput<'_>,
+        own: &ClientSession,
+        is_api_session: bool,
+        at: Timestamp,
+    ) -> Result<Draft, Failure> {
+        let TokenInput { client, session, scopes_omitted, .. } = *given;
+        let (narrower, key) = (given.narrower.clone(), given.key.as_ref());
         let issuer = self.openid_issuer(view, account)?.ok_or(Failure::NotReady)?;
         let (scopes, resources) = narrower.unwrap_or_else(|| (own.scopes.clone(), own.resources.clone()));
-        let is_for_api = api_scope::is_of_token(view, account, session.id, &scopes)?;
-        let (scopes, resources) = still_granted(view, account, client, session, &scopes, resources)?;
+        let is_for_api = is_api_session && api_access::has_scope(&scopes);
+        let (scopes, resources) =
+            still_granted(view, account, client, session, &scopes, resources, is_for_api)?;
         let has = |wanted: &str| scopes.iter().any(|scope| scope == wanted);
         let is_user = matches!(session.principal, Principal::User(_));
         let lifetime = longest_for(view, account, &resources)?.unwrap_or(session.grant.access);
         let expires_at = at.plus(lifetime.min(session.grant.access)).min(session.expires_at);
+        let expires_at = idle::deadline(view, account, &own.client, session)?
+            .map_or(expires_at, |idle| idle.min(expires_at));
         let ahead = self.ahead(view);
         let scope = scopes.join(" ");
         let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
         let shown = if is_user { Some(client_session::factors(view, account, session.id)?) } else { None };
         let mut access = AccessClaims {
             iss: issuer.clone(),
-            sub: subject_of(view, account, client, session, &own)?,
+            sub: subject_of(view, account, client, session, own)?,
             aud: audience(if is_for_api { api_access::AUDIENCE } else { &issuer }, &resources),
             client_id: client.name.clone(),
             azp: Some(client.name.clone()),
@@ -186,46 +240,28 @@ impl App {
             groups_omitted: false,
             cnf: key.map(|key| Confirmation { jkt: key.to_string() }),
             act: own.is_delegated.then(|| Acting { sub: client.name.clone() }),
+            claims_omitted: false,
+            mapped: Map::new(),
         };
         lists.add_to_access_token(&mut access);
-        let keys = self.openid_keys(view, account)?;
-        let unsigned = |_| Failure::Internal("a token could not be signed");
-        let own_algorithm = client.row.algorithm;
-        let algorithm = algorithm_of(view, account, &resources)?.unwrap_or(own_algorithm);
-        let signed = keys.signing(algorithm, at)?.sign(ACCESS_TOKEN_TYP, &access).map_err(unsigned)?;
-        let id = if has("openid") && is_user && !own.is_delegated {
-            let mut told = id_claims(view, account, client, session, &own, &access, &signed, nonce)?;
-            if !client.row.has_small_id_tokens {
-                lists.add_to_id_token(&mut told);
-            }
-            Some(Secret::new(keys.signing(own_algorithm, at)?.sign("JWT", &told).map_err(unsigned)?))
-        } else {
-            None
-        };
-        let expires_in = access.exp.saturating_sub(access.iat);
-        let is_key_bound = access.cnf.is_some();
-        Ok(OpenIdTokens {
-            access: Secret::new(signed),
-            id,
-            refresh,
-            expires_in,
-            scope: access.scope,
-            is_key_bound,
-        })
+        let subject = Subject { view, account, principal: &session.principal };
+        let omitted = subject.mapped_for_audience(&access)?.add_to_access_token(&mut access);
+        let has_id_token = has("openid") && is_user && !own.is_delegated;
+        Ok(Draft { access, has_id_token, omitted, lists, resources })
     }
 }
 
-#[expect(clippy::too_many_arguments, reason = "what an ID token is made of")]
-fn id_claims(
+/// The claims of the ID token beside the access token `signed`. Mapped claims get their room before the lists, because they may
+/// identify the user.
+pub(super) fn id_claims(
     view: &View,
     account: AccountId,
-    client: &KnownClient,
-    session: &Session,
+    given: &TokenInput<'_>,
     own: &ClientSession,
-    access: &AccessClaims,
+    draft: &mut Draft,
     signed: &str,
-    nonce: Option<String>,
-) -> Result<serde_json::Map<String, Value>, Failure> {
+) -> Result<Map<String, Value>, Failure> {
+    let (client, session, access) = (given.client, given.session, &draft.access);
     // A client with small ID tokens reads the other claims from `userinfo`.
     let scope = if client.row.has_small_id_tokens { "" } else { access.scope.as_str() };
     let mut told = claims::of(view, account, &session.principal, scope)?;
@@ -235,7 +271,13 @@ fn id_claims(
         "sid": own.parent.unwrap_or(session.id), "at_hash": left_half(signed),
     });
     told.extend(of_token.as_object().cloned().unwrap_or_default());
-    told.extend(nonce.map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
+    told.extend(given.nonce.clone().map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
+    let subject = Subject { view, account, principal: &session.principal };
+    let mapped = subject.mapped(&client.row.id, Destination::IdToken, access)?;
+    draft.omitted.extend(mapped.add_to_id_token(&mut told));
+    if !client.row.has_small_id_tokens {
+        draft.lists.add_to_id_token(&mut told);
+    }
     Ok(told)
 }
 
@@ -247,6 +289,7 @@ pub(super) fn still_granted(
     session: &Session,
     scopes: &[Label],
     resources: Vec<Label>,
+    is_for_api: bool,
 ) -> Result<(Vec<String>, Vec<Label>), Failure> {
     if !are_known(view, account, &resources)? && !settings::of(view, account)?.takes_any_resource {
         return Err(Rejection::BadRefreshToken.into());
@@ -256,7 +299,6 @@ pub(super) fn still_granted(
     let open = resource::open_scopes(view, account, &resources)?;
     let is_free =
         |scope: &str| is_foreign || SCOPES.contains(&scope) || open.iter().any(|open| open.as_str() == scope);
-    let is_for_api = api_scope::is_of_token(view, account, session.id, scopes)?;
     let mut granted = Vec::with_capacity(scopes.len());
     for scope in scopes {
         let scope = scope.as_str();

@@ -86,8 +86,18 @@ pub(super) enum NotFetched {
 struct Target {
     authority: Authority,
     path: Uri,
-    /// Without TLS. Only for this machine, where the data does not leave it.
+    /// Without TLS.
     is_plain: bool,
+    plain_hosts: PlainHosts,
+}
+
+/// The hosts that may be reached without TLS.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PlainHosts {
+    /// This machine, where the data does not leave it.
+    Loopback,
+    /// Those in `outbound_allow`.
+    Listed,
 }
 
 /// The connection of a request, with or without TLS.
@@ -115,14 +125,10 @@ impl Outbound {
         self.ask(Method::GET, &Target::secure(url)?, Bytes::new(), by, most).await
     }
 
-    /// Sends a form.
-    pub(super) async fn post_form(
-        &self,
-        url: &str,
-        form: String,
-        by: NamedBy,
-    ) -> Result<Fetched, NotFetched> {
-        self.ask(Method::POST, &Target::secure(url)?, form.into(), by, MAX_FORM_RESPONSE).await
+    /// Sends a form to the back-channel logout URL of a client. If that is an `http` URL, the operator must have listed its host.
+    pub(super) async fn post_logout_form(&self, url: &str, form: String) -> Result<Fetched, NotFetched> {
+        let target = Target::parse_with(url, PlainHosts::Listed)?;
+        self.ask(Method::POST, &target, form.into(), NamedBy::Administrator, MAX_FORM_RESPONSE).await
     }
 
     /// Sends a form to a URL of the operator. Like the receiver of a webhook, it may be on this machine, without TLS.
@@ -153,8 +159,15 @@ impl Outbound {
     async fn connect(&self, target: &Target, by: NamedBy) -> Result<Box<dyn Stream>, NotFetched> {
         let host = target.host();
         let addresses = (self.resolve)(host.to_owned(), target.port()).await?;
+        let must_be_listed = target.is_plain && target.plain_hosts == PlainHosts::Listed;
+        if must_be_listed && !addresses.iter().all(|address| self.is_listed(host, address.ip())) {
+            let how =
+                format!("{host} is called without TLS only if an operator lists it in `outbound_allow`");
+            return Err(io::Error::other(how).into());
+        }
         let may_ask = |address: IpAddr| {
-            self.may_ask(host, address, by) && (!target.is_plain || address.to_canonical().is_loopback())
+            self.may_ask(host, address, by)
+                && (!target.is_plain || must_be_listed || address.to_canonical().is_loopback())
         };
         if let Some(inner) = addresses.iter().find(|address| !may_ask(address.ip())) {
             return Err(NotFetched::NotPublic { host: host.to_owned(), address: inner.ip() });
@@ -169,11 +182,15 @@ impl Outbound {
     }
 
     fn may_ask(&self, host: &str, address: IpAddr, by: NamedBy) -> bool {
+        is_public(address) || (by == NamedBy::Administrator && self.is_listed(host, address))
+    }
+
+    fn is_listed(&self, host: &str, address: IpAddr) -> bool {
         let is_allowed = |allowed: &Destination| match allowed {
             Destination::Host(name) => name.eq_ignore_ascii_case(host),
             Destination::Network(network) => network.contains(address),
         };
-        is_public(address) || (by == NamedBy::Administrator && self.allowed.iter().any(is_allowed))
+        self.allowed.iter().any(is_allowed)
     }
 
     /// Trusts the certificate authorities of the system, or those in `SSL_CERT_FILE`.
@@ -209,17 +226,22 @@ impl Target {
     }
 
     fn parse(url: &str) -> Result<Self, NotFetched> {
+        Self::parse_with(url, PlainHosts::Loopback)
+    }
+
+    fn parse_with(url: &str, plain_hosts: PlainHosts) -> Result<Self, NotFetched> {
         let bad = || NotFetched::BadUrl(url.to_owned());
         let uri: Uri = url.parse().map_err(|_| bad())?;
         let authority = uri.authority().filter(|found| !found.as_str().contains('@')).ok_or_else(bad)?;
+        let is_local = matches!(authority.host(), "localhost" | "127.0.0.1" | "[::1]");
         let is_plain = match uri.scheme_str() {
             Some("https") => false,
-            Some("http") if matches!(authority.host(), "localhost" | "127.0.0.1" | "[::1]") => true,
+            Some("http") if is_local || plain_hosts == PlainHosts::Listed => true,
             Some(_) | None => return Err(bad()),
         };
         let path = uri.path_and_query().map_or("/", PathAndQuery::as_str);
         let path: Uri = path.parse().map_err(|_| bad())?;
-        Ok(Self { authority: authority.clone(), path, is_plain })
+        Ok(Self { authority: authority.clone(), path, is_plain, plain_hosts })
     }
 
     /// The name to resolve: without the brackets of an IPv6 address.
@@ -348,6 +370,25 @@ mod tests {
             let (answer, seen) = tokio::join!(asking, closing);
             assert!(matches!(answer, Err(NotFetched::Failed(_))) && seen.is_ok(), "{answer:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_logout_token_travels_without_tls_only_to_a_listed_host() {
+        let listener = listener();
+        let url = format!("http://wiki.internal:{}/", listener.local_addr().unwrap().port());
+        let refused = outbound(&["other.internal"]).post_logout_form(&url, String::new()).await.unwrap_err();
+        assert!(refused.to_string().contains("outbound_allow"), "{refused}");
+        assert_eq!(listener.accept().unwrap_err().kind(), io::ErrorKind::WouldBlock);
+
+        let outbound = outbound(&["wiki.internal"]);
+        let reading = tokio::task::spawn_blocking(move || {
+            listener.set_nonblocking(false).unwrap();
+            let mut method = [0; 4];
+            io::Read::read_exact(&mut listener.accept().unwrap().0, &mut method).unwrap();
+            method
+        });
+        let (_, method) = tokio::join!(outbound.post_logout_form(&url, String::new()), reading);
+        assert_eq!(&method.unwrap(), b"POST");
     }
 
     /// An example is an IPv6 address in a network that supports only IPv4.

@@ -104,3 +104,21 @@ fn a_stored_pattern_may_be_sent_back_in_its_own_field_only() {
         assert!(pattern::check_settings(&[new], Some(&stored)).is_err());
     }
 }
+
+#[test]
+fn a_session_with_an_idle_timeout_lasts_while_it_is_refreshed() {
+    let idle = options::ClientOption::RefreshIdle(Some(Lifetime::from_secs(100)));
+    let mut world = World::new(vec![ClientSetting::Option(idle)]);
+    world.sign_in(2, 1);
+    world.redeem(&world.code(10, 1, &["openid"])).unwrap();
+    for (id, refresh) in [(11, NewRefresh::Fixed(hash(11))), (12, NewRefresh::None)] {
+        world.redeem(&Redemption { refresh, ..world.code(id, 1, &["openid"]) }).unwrap();
+    }
+    let keep_alive = || OpenIdCommand::KeepAlive { session: session(11) };
+    for (presented, next) in [(10, 20), (20, 30)] {
+        assert!(is_opened(&world.refresh(99, presented, next)) && is_opened(&world.system(keep_alive())));
+    }
+    assert_eq!(world.refresh(100, 30, 40), Err(Rejection::BadRefreshToken));
+    assert_eq!(world.system(keep_alive()), Err(Rejection::BadRefreshToken));
+    assert_eq!([10, 11, 12].map(|id| world.is_live(id)), [false, false, true]);
+}

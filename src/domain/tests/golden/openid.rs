@@ -138,6 +138,7 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
         OpenIdCommand::ContinueLogouts,
         OpenIdCommand::SettleLogouts { logouts: vec![Logout { revision: 300, target: target_key() }] },
         OpenIdCommand::ContinueRevocation,
+        OpenIdCommand::KeepAlive { session: browser() },
     ]
 }
 

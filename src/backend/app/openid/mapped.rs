@@ -1,0 +1,184 @@
+//! Evaluates claim mappings for a principal.
+
+use std::collections::BTreeMap;
+
+use conclave_cluster::state::View;
+use serde_json::{Map, Value};
+
+use super::claims::{display_name, login};
+use super::lists::{json_bytes, room_beside, shared_group_names};
+use super::token::{AccessClaims, Audience};
+use crate::app::Failure;
+use crate::domain::group::nested;
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::mapping::{self, Destination, MAX_BYTES, Mapping, Source};
+use crate::domain::user::{self, User, attributes};
+use crate::domain::{AccountId, Principal, Rejection, effective};
+
+/// The principal that a token is about.
+#[derive(Clone, Copy)]
+pub(super) struct Subject<'s> {
+    pub(super) view: &'s View,
+    pub(super) account: AccountId,
+    pub(super) principal: &'s Principal,
+}
+
+/// The mapped claims for one destination.
+#[derive(Default)]
+pub(super) struct Mapped {
+    /// All names that the mappings define, including those without a value for this principal.
+    names: Vec<String>,
+    values: Map<String, Value>,
+}
+
+impl Subject<'_> {
+    /// The claims that a client has mapped for itself. `access` is the access token that is issued with them.
+    pub(super) fn mapped(
+        &self,
+        client: &ClientId,
+        destination: Destination,
+        access: &AccessClaims,
+    ) -> Result<Mapped, Failure> {
+        let entries = mapping::for_destination(self.view, self.account, client, destination)?;
+        self.evaluate(entries.iter().map(|entry| (client, entry)), access)
+    }
+
+    /// The claims that the API in the audience has mapped. A token for several APIs gets none: they would take each other's claims
+    /// for their own.
+    pub(super) fn mapped_for_audience(&self, access: &AccessClaims) -> Result<Mapped, Failure> {
+        match &access.aud {
+            Audience::One(resource) if *resource != access.iss => {
+                let entries = mapping::for_resource(self.view, self.account, resource)?;
+                self.evaluate(entries.iter().map(|(owner, entry)| (owner, entry)), access)
+            }
+            Audience::One(_) | Audience::Several(_) => Ok(Mapped::default()),
+        }
+    }
+
+    fn evaluate<'m>(
+        &self,
+        entries: impl Iterator<Item = (&'m ClientId, &'m Mapping)>,
+        access: &AccessClaims,
+    ) -> Result<Mapped, Failure> {
+        let mut by_name: BTreeMap<&str, (bool, Vec<Value>)> = BTreeMap::new();
+        for (client, entry) in entries {
+            let (is_list, values) = by_name.entry(entry.name.as_str()).or_default();
+            *is_list |= entry.is_list;
+            if self.meets_conditions(entry)? {
+                values.extend(self.value(client, &entry.source, access)?.filter(|value| !value.is_null()));
+            }
+        }
+        let names = by_name.keys().map(ToString::to_string).collect();
+        let values = by_name.into_iter().filter_map(|(name, (is_list, values))| {
+            let value = if is_list { collected(values) } else { values.into_iter().next() };
+            Some((name.to_owned(), value?))
+        });
+        Ok(Mapped { names, values: values.collect() })
+    }
+
+    fn meets_conditions(&self, entry: &Mapping) -> Result<bool, Rejection> {
+        let Self { view, account, principal } = *self;
+        if let Some(group) = entry.if_group
+            && !nested::all_groups_of(view, account, principal)?.contains(group)
+        {
+            return Ok(false);
+        }
+        entry.if_role.as_ref().map_or(Ok(true), |role| effective::has_role(view, account, principal, role))
+    }
+
+    fn value(
+        &self,
+        client: &ClientId,
+        source: &Source,
+        access: &AccessClaims,
+    ) -> Result<Option<Value>, Failure> {
+        let Self { view, account, principal } = *self;
+        Ok(match source {
+            Source::Value(json) => Some(parse(json)?),
+            Source::Attribute(key) => {
+                let Principal::User(id) = principal else { return Ok(None) };
+                parse(attributes::of(view, account, *id)?.as_str())?.get(key.as_str()).cloned()
+            }
+            Source::Id => Some(principal.id().into()),
+            Source::Login => Some(self.of_user(login)?.unwrap_or_else(|| principal.id().into())),
+            Source::Email => self.of_user(|user| user.email.as_ref().map(ToString::to_string))?,
+            Source::Name => self.of_user(display_name)?,
+            Source::GivenName => self.of_user(|user| user.first_name.as_ref().map(ToString::to_string))?,
+            Source::FamilyName => self.of_user(|user| user.last_name.as_ref().map(ToString::to_string))?,
+            Source::Groups => Some(shared_group_names(view, account, client, principal)?.into()),
+            Source::Roles => {
+                Some(effective::roles_of(view, account, principal)?.iter().map(ToString::to_string).collect())
+            }
+            Source::Amr => access.amr.clone().map(Value::from),
+        })
+    }
+
+    /// A field of the user. A service account has none.
+    fn of_user(&self, field: fn(&User) -> Option<String>) -> Result<Option<Value>, Rejection> {
+        let Principal::User(id) = self.principal else { return Ok(None) };
+        Ok(user::find(self.view, self.account, *id)?.and_then(|row| field(&row.value)).map(Value::from))
+    }
+}
+
+impl Mapped {
+    /// Whether the claims are too large for any token.
+    pub(super) fn is_oversized(&self) -> bool {
+        json_bytes(&self.values) > MAX_BYTES
+    }
+
+    /// Adds the claims whatever their size.
+    pub(super) fn add_all(self, claims: &mut Map<String, Value>) {
+        self.remove_replaced(claims);
+        claims.extend(self.values);
+    }
+
+    /// Adds all claims or none, and returns the names of the omitted ones.
+    pub(super) fn add_to_id_token(self, claims: &mut Map<String, Value>) -> Vec<String> {
+        self.remove_replaced(claims);
+        if self.fits_beside(claims) {
+            claims.extend(self.values);
+            return Vec::new();
+        }
+        claims.insert("claims_omitted".to_owned(), true.into());
+        self.values.into_iter().map(|(name, _)| name).collect()
+    }
+
+    /// The same for an access token.
+    pub(super) fn add_to_access_token(self, claims: &mut AccessClaims) -> Vec<String> {
+        if self.fits_beside(claims) {
+            claims.mapped = self.values;
+            return Vec::new();
+        }
+        claims.claims_omitted = true;
+        self.values.into_iter().map(|(name, _)| name).collect()
+    }
+
+    fn fits_beside(&self, claims: &impl serde::Serialize) -> bool {
+        self.values.is_empty() || (!self.is_oversized() && json_bytes(&self.values) <= room_beside(claims))
+    }
+
+    /// A built-in claim is removed even if its mapping has no value: users choose their own names, and an application that expects
+    /// one from an administrator must not get such a name instead. Some JSON parsers ignore the case of names.
+    fn remove_replaced(&self, claims: &mut Map<String, Value>) {
+        let is_mapped = |claim: &str| self.names.iter().any(|name| name.eq_ignore_ascii_case(claim));
+        claims
+            .retain(|claim, _| !is_mapped(if claim == "email_verified" { "email" } else { claim.as_str() }));
+    }
+}
+
+/// The values as one array without duplicates. An array contributes its items.
+fn collected(values: Vec<Value>) -> Option<Value> {
+    let mut items = Vec::new();
+    for value in values {
+        for item in if let Value::Array(inner) = value { inner } else { vec![value] } {
+            if !items.contains(&item) {
+                items.push(item);
+            }
+        }
+    }
+    (!items.is_empty()).then_some(Value::Array(items))
+}
+
+fn parse(json: &str) -> Result<Value, Rejection> {
+    serde_json::from_str(json).map_err(|_| Rejection::Damaged)
+}
