@@ -359,7 +359,11 @@ fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Rejection> {
     Ok(Reply::Done)
 }
 
-fn add_member(context: &mut Context<'_>, group: GroupId, member: &Principal) -> Result<Reply, Rejection> {
+pub(crate) fn add_member(
+    context: &mut Context<'_>,
+    group: GroupId,
+    member: &Principal,
+) -> Result<Reply, Rejection> {
     existing(context, group)?;
     member_exists(context, member)?;
     if tables::GROUP_MEMBER.has(context.rows, context.account, &member_key(group, member)) {

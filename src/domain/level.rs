@@ -82,6 +82,8 @@ pub const BINDINGS: u32 = 6;
 pub const DELEGATION: u32 = 6;
 /// Attributes of users.
 pub const ATTRIBUTES: u32 = 6;
+/// Users without a password, their links to choose one, and invitations to groups.
+pub const ONBOARDING: u32 = 6;
 /// Access rules, the launcher, forward auth, claim mappings and API access of clients.
 pub const CLIENT_OPTIONS: u32 = 6;
 

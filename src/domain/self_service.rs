@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use crate::authority::{self, Caller, Me, permission};
 use crate::openid::proxy;
 use crate::rows::tables;
-use crate::user::{self, Login, NewUser, User, UserChanges};
-use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, address, level, mail};
+use crate::user::{self, Login, User, UserChanges};
+use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, UserName, address, level, mail};
 
 /// What the users of an account may change themselves. By default, both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,8 +84,8 @@ pub(crate) fn may_confirm(me: &Me<'_>, id: UserId, email: &Email) -> Result<(), 
 }
 
 /// Rejects a username that a person chooses at a registration, or when accepting an invitation.
-pub(crate) fn check_new(context: &Context<'_>, new: &NewUser) -> Result<(), Rejection> {
-    let is_chosen = new.name.is_some() && *context.caller == Caller::Anonymous;
+pub(crate) fn check_new(context: &Context<'_>, name: Option<&UserName>) -> Result<(), Rejection> {
+    let is_chosen = name.is_some() && *context.caller == Caller::Anonymous;
     if is_chosen && !of(context.rows, context.account)?.changes_names {
         let rule =
             "only an administrator sets a username in this account (`users_change_names`): leave it out";

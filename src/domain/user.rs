@@ -19,7 +19,7 @@ use crate::{
     Stored, Timestamp, UserId, UserName, account, address, factor, level, lockout, mail, membership, openid,
     self_service, session,
 };
-pub use command::UserCommand;
+pub use command::{PasswordlessUser, UserCommand};
 
 /// A person. A user has a `name`, an `email`, or both, and signs in with either.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -214,6 +214,17 @@ pub fn list(
 }
 
 pub(super) fn create(context: &mut Context<'_>, new: &NewUser, is_root: bool) -> Result<Reply, Rejection> {
+    let NewUser { id, name, email, first_name, last_name, password, roles } = new.clone();
+    let user = PasswordlessUser { id, name, email, first_name, last_name, roles };
+    insert(context, &user, Some(password), is_root)
+}
+
+fn insert(
+    context: &mut Context<'_>,
+    new: &PasswordlessUser,
+    password: Option<PasswordHash>,
+    is_root: bool,
+) -> Result<Reply, Rejection> {
     if new.name.is_none() && new.email.is_none() {
         return Err(Rejection::invalid("name", "a user has a name, an e-mail address, or both"));
     }
@@ -224,7 +235,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewUser, is_root: bool) ->
         return Err(Rejection::IdTaken);
     }
     check_new_name(context, new.name.as_ref())?;
-    self_service::check_new(context, new)?;
+    self_service::check_new(context, new.name.as_ref())?;
     let user = User {
         id: new.id,
         is_root,
@@ -240,8 +251,10 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewUser, is_root: bool) ->
     claim(context, &user, None)?;
     save(context.rows, context.account, &user)?;
     openid::email::written(context, user.id, user.email.as_ref())?;
-    let password = Password { hash: new.password.clone(), set_at: context.at, previous: Vec::new() };
-    tables::PASSWORD.put(context.rows, context.account, new.id.uuid().as_bytes(), &password)?;
+    if let Some(hash) = password {
+        let password = Password { hash, set_at: context.at, previous: Vec::new() };
+        tables::PASSWORD.put(context.rows, context.account, new.id.uuid().as_bytes(), &password)?;
+    }
     for role in &new.roles {
         membership::add(context, &Principal::User(new.id), role)?;
     }

@@ -210,6 +210,8 @@ async fn people(asker: &mut Asker<'_>) {
         ("PATCH ../roles/{role}", 200),
         ("GET ../roles", 200),
         ("GET ../users", 200),
+        ("PUT ../users/{user}/attributes", 200),
+        ("GET ../users/{user}/attributes", 200),
         ("GET ../audit", 200),
         ("GET ../audit/head", 200),
         ("GET ../statistics", 200),

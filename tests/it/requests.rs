@@ -293,6 +293,7 @@ impl Things {
             ("POST", "webhooks") => json!({"url": receiver(), "types": [SELDOM]}),
             ("PATCH", "{webhook}") => json!({"types": ["account.restore"]}),
             ("POST", "preview") => json!({"user": self.user.id}),
+            ("PUT", "attributes") => json!({"badge": name}),
             ("POST", "replay") => json!({"from": 1}),
             ("PATCH", "{client}") => json!({"home_page": "https://orders.stories.test/"}),
             ("PATCH", "openid") => json!({"resources": "any"}),

@@ -13,7 +13,7 @@ use super::members::Names;
 use super::page::{Page, page};
 use super::signed_in::SIGN_IN_FIRST;
 use super::time::Moment;
-use super::users::{LanguageField, RoleFields};
+use super::users::{GroupFields, LanguageField, RoleFields};
 use crate::api::people::{addresses, must_be_new};
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadUsers;
@@ -22,7 +22,7 @@ use crate::domain::authority::permission;
 use crate::domain::mail::invitation::{self, Invitation, MAX_A_DAY, MAX_AT_ONCE, expired};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId};
-use crate::domain::{Action, Email, Label, Noun, Rejection, RoleName, Timestamp, operator, user};
+use crate::domain::{Action, Email, GroupId, Label, Noun, Rejection, RoleName, Timestamp, operator, user};
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
 
@@ -49,6 +49,7 @@ struct Invitations {
     /// What a form has done, if it has left somebody out.
     note: Option<String>,
     roles: RoleFields,
+    groups: GroupFields,
     language: LanguageField,
     /// The links to pass on, each with its address.
     links: Vec<(String, String)>,
@@ -64,6 +65,14 @@ struct Invited {
     ends: Moment,
     /// Why the link does not work, if so.
     fault: Option<&'static str>,
+}
+
+/// What a list of people is invited with.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Terms {
+    roles: Vec<RoleName>,
+    groups: Vec<GroupId>,
+    language: Option<Label>,
 }
 
 /// A new invitation.
@@ -128,6 +137,7 @@ impl Invitations {
             error: None,
             note: None,
             roles: RoleFields::new(page, rows, text)?,
+            groups: GroupFields::new(page, text)?,
             language: LanguageField::new(text),
             links: Vec::new(),
             list: list.collect::<Result<_, _>>()?,
@@ -168,7 +178,8 @@ impl Invited {
 async fn send(page: &Page<'_>) -> Answer {
     let mut template = Invitations::new(page, page.view, page.call.form_text()?)?;
     let (roles, request) = (template.roles.resolve(page)?, page.request()?);
-    let language = template.language.resolve()?;
+    let terms =
+        Terms { roles, groups: template.groups.resolve(page)?, language: template.language.resolve()? };
     let emails = match people(page, &template.emails, &request) {
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) => {
@@ -183,7 +194,7 @@ async fn send(page: &Page<'_>) -> Answer {
         return page.invalid(&template);
     }
     let mut report = Report::default();
-    report.invite(page, &emails, &roles, language.as_ref(), &request).await?;
+    report.invite(page, &emails, &terms, &request).await?;
     report.respond(page, page.call.form_text()?)
 }
 
@@ -214,16 +225,16 @@ impl Report {
         &mut self,
         page: &Page<'_>,
         emails: &[Email],
-        roles: &[RoleName],
-        language: Option<&Label>,
+        terms: &Terms,
         request: &Request,
     ) -> Result<(), Problem> {
         for (emails, step) in emails.chunks(MAX_AT_ONCE).zip(1..) {
-            let command = LinkCommand::Invite {
-                emails: emails.to_vec(),
-                roles: roles.to_vec(),
-                language: language.cloned(),
-            };
+            let command = LinkCommand::invite(
+                emails.to_vec(),
+                terms.roles.clone(),
+                terms.groups.clone(),
+                terms.language.clone(),
+            );
             let result = match self.failure.take() {
                 Some(failure) => Err(failure),
                 None => page.submit(&request.step(step), Action::Link(command)).await,
@@ -318,11 +329,12 @@ fn chosen(page: &Page<'_>, request: &Request) -> Result<Vec<Invitation>, Problem
 async fn send_again(page: &Page<'_>) -> Answer {
     let request = page.request()?;
     let chosen = chosen(page, &request)?;
-    let mut alike: BTreeMap<(Vec<RoleName>, Option<Label>), Vec<Email>> = BTreeMap::new();
+    let mut alike: BTreeMap<Terms, Vec<Email>> = BTreeMap::new();
     // People who registered by themselves were not invited, and can request another email.
-    for Invitation { email, roles, language, .. } in chosen.into_iter().filter(|one| one.by.is_some()) {
+    for Invitation { id, email, roles, language, .. } in chosen.into_iter().filter(|one| one.by.is_some()) {
         if user::find_by_login(page.view, page.account, email.as_str())?.is_none() {
-            alike.entry((roles, language)).or_default().push(email);
+            let groups = invitation::groups_of(page.view, page.account, id)?;
+            alike.entry(Terms { roles, groups, language }).or_default().push(email);
         }
     }
     if alike.is_empty() {
@@ -333,10 +345,10 @@ async fn send_again(page: &Page<'_>) -> Answer {
         );
     }
     let mut report = Report::default();
-    for (((roles, language), emails), step) in alike.iter().zip(0..) {
+    for ((terms, emails), step) in alike.iter().zip(0..) {
         // The first command has the idempotency key of the form, by which a retry is recognized.
         let request = if step == 0 { request.clone() } else { request.step(1_000 + step) };
-        report.invite(page, emails, roles, language.as_ref(), &request).await?;
+        report.invite(page, emails, terms, &request).await?;
     }
     report.respond(page, "")
 }
@@ -366,6 +378,8 @@ fn undo_of_revocation(page: &Page<'_>, invitation: &Invitation) -> Option<Undo> 
     let roles = invitation.roles.iter().map(|role| ("roles".to_owned(), role.to_string()));
     let email = ("emails".to_owned(), invitation.email.to_string());
     let language = invitation.language.iter().map(|tag| ("language".to_owned(), tag.to_string()));
-    let fields: Vec<_> = [email].into_iter().chain(language).chain(roles).collect();
+    let groups = invitation::groups_of(page.view, page.account, invitation.id).ok()?;
+    let groups = groups.iter().map(|group| ("groups".to_owned(), group.to_string()));
+    let fields: Vec<_> = [email].into_iter().chain(language).chain(roles).chain(groups).collect();
     (fields.len() <= MAX_UNDO).then(|| Undo { action: format!("{}/send", path_of(page)), fields })
 }

@@ -8,7 +8,7 @@ use super::page::Page;
 use super::signed_in::all_here;
 use crate::api::openid::visit::{host_of, is_secure};
 use crate::app::Caller;
-use crate::domain::authority::{self, permission};
+use crate::domain::authority::permission;
 use crate::domain::openid::{launcher, settings};
 use crate::domain::{AccountId, Principal, Rejection, operator, user};
 use crate::http::problem::Problem;
@@ -189,7 +189,7 @@ fn groups(view: &View, caller: &Caller) -> Result<Vec<(&'static str, Vec<&'stati
         let mut links = Vec::new();
         for link in all {
             if managed.replaces_for_some(link.permission)
-                || authority::holds(view, caller.account(), &caller.principal(), link.permission)?
+                || caller.holds(view, link.permission)?
             {
                 links.push(link);
             }

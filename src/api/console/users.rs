@@ -2,6 +2,7 @@
 
 mod fields;
 mod filters;
+mod group_fields;
 mod new_user;
 
 use askama::Template;
@@ -30,6 +31,7 @@ use crate::http::query::encode;
 pub(super) use fields::{LanguageField, RoleFields};
 use filters::Chip;
 pub(super) use filters::Filters;
+pub(super) use group_fields::GroupFields;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

@@ -180,6 +180,7 @@ fn count(schema: &str, member: &str) -> Option<(u64, u64)> {
         ("Transaction", "actions") | ("NewInvitations", "emails") => Some((1, 100)),
         ("CheckBatch", "checks") => Some((0, 200)),
         ("GroupMembers", "members") => Some((0, 1_000)),
+        ("NewUser" | "NewInvitations", "groups") => Some((0, 50)),
         ("PasswordQuestion", "names") => Some((0, 8)),
         ("SecondFactorRule", "roles")
         | ("SettingsPatch", "registration_domains")

@@ -7,7 +7,7 @@ use warp::http::StatusCode;
 
 use super::openid::language_of;
 use super::users::UserView;
-use super::{Answer, Api, Call, Operation, PASSWORDS, location, route};
+use super::{Answer, Api, Call, Operation, PASSWORDS, location, references, route};
 use crate::api::call::bad_id;
 use crate::api::names::given;
 use crate::api::people::{addresses, must_be_new};
@@ -19,7 +19,7 @@ use crate::app::permit::ReadUsers;
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
 use crate::domain::mail::link::LinkCommand;
-use crate::domain::{Action, Label, RoleName, UserName, user};
+use crate::domain::{AccountId, Action, Label, Read, Rejection, RoleName, UserName, user};
 use crate::http::json::or_default;
 use crate::secret::Secret;
 
@@ -32,7 +32,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(
                 "At most 100 addresses. Each string in `emails` may hold several, as pasted from an email or a \
                  spreadsheet: with names, other columns and a header row. The link in the email is valid for 7 \
-                 days, as long as you could assign the roles yourself. A new invitation replaces earlier ones to \
+                 days, as long as you could give the roles and groups. A new invitation replaces earlier ones to \
                  the same address. An address gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the \
                  addresses beyond that. An account can invite at most 1,000 people a day. If the cluster has no \
                  SMTP server, the response contains the links, which you pass on yourself.",
@@ -67,6 +67,10 @@ struct NewInvitations {
     /// The roles that are assigned when the invitation is accepted.
     #[serde(default, deserialize_with = "or_default")]
     roles: Vec<String>,
+    /// The IDs or names of the groups that the new users join: at most 50. You must be allowed to add members to them, also when
+    /// the invitation is accepted.
+    #[serde(default, deserialize_with = "or_default")]
+    groups: Vec<String>,
     /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
 }
@@ -80,6 +84,8 @@ struct InvitationView {
     email: String,
     /// The roles that are assigned when the invitation is accepted.
     roles: Vec<String>,
+    /// The IDs of the groups that the new user joins.
+    groups: Vec<String>,
     /// The inviter, as in the audit log. Missing for a self-service registration.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -97,8 +103,10 @@ struct InvitationView {
 }
 
 impl InvitationView {
-    fn new(invitation: &Invitation) -> Self {
-        Self {
+    fn new(rows: &dyn Read, account: AccountId, invitation: &Invitation) -> Result<Self, Rejection> {
+        let groups = invitation::groups_of(rows, account, invitation.id)?;
+        Ok(Self {
+            groups: groups.iter().map(ToString::to_string).collect(),
             id: invitation.id.to_string(),
             email: invitation.email.to_string(),
             roles: invitation.roles.iter().map(ToString::to_string).collect(),
@@ -106,7 +114,7 @@ impl InvitationView {
             created_at: time(invitation.created_at),
             expires_at: time(invitation.expires_at),
             link: None,
-        }
+        })
     }
 }
 
@@ -157,13 +165,15 @@ async fn invite(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     let roles = body.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
     let language = given(body.language.as_deref(), language_of)?;
     must_be_new(&rows, caller.account(), &emails)?;
-    let action = Action::Link(LinkCommand::Invite { emails: emails.clone(), roles, language });
+    let groups = references::initial_groups(&rows, caller.account(), &body.groups)?;
+    let action = Action::Link(LinkCommand::invite(emails.clone(), roles, groups, language));
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
     // The id of an invitation has the revision of the command that created it.
     let before = ItemId { revision: done.revision.saturating_sub(1), number: u16::MAX };
     let mut made = invitation::list(&done.view, caller.account(), Some(before), MAX_AT_ONCE, done.at)?;
     made.retain(|invitation| invitation.id.revision == done.revision);
-    let mut items: Vec<_> = made.iter().map(InvitationView::new).collect();
+    let items = made.iter().map(|one| InvitationView::new(&done.view, caller.account(), one));
+    let mut items = items.collect::<Result<Vec<_>, _>>()?;
     for (item, invitation) in items.iter_mut().zip(&made) {
         let shown = api.app.shown_link(&done.view, caller.account(), invitation.id)?;
         item.link = shown.map(|link| link.address.expose().clone());
@@ -186,7 +196,8 @@ async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
         }
         None => invitation::list(permit.rows(), permit.account(), after, limit + 1, now)?,
     };
-    let page = Page::new(found, limit, |one| one.id.to_string(), |one| InvitationView::new(&one));
+    let views = found.iter().map(|one| InvitationView::new(permit.rows(), permit.account(), one));
+    let page = Page::new(views.collect::<Result<Vec<_>, _>>()?, limit, |one| one.id.clone(), |one| one);
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 

@@ -55,6 +55,7 @@ const KINDS: &str = "\
 | `address_restored` | a user undoes an address change, and needs a new password |
 | `confirm_address` | a user enters an email address |
 | `invitation` | somebody is invited |
+| `first_password` | a user without a password is invited, or requests a password reset |
 | `registration` | somebody registers on the hosted pages |
 | `approval_requested` | a registration needs approval; to the administrators |
 | `approval_pending` | a user who awaits approval asks for a link or a code |

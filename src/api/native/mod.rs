@@ -32,6 +32,7 @@ mod mail_sign_in;
 mod mail_support;
 mod mail_texts;
 mod memberships;
+pub(super) mod new_user;
 mod nodes;
 mod openid;
 mod operators;
@@ -51,6 +52,7 @@ mod sign_up;
 pub(super) mod statistics;
 mod tokens;
 mod transactions;
+pub(super) mod user_attributes;
 mod users;
 mod webhooks;
 pub(super) mod whole_user;
@@ -97,7 +99,11 @@ pub(super) fn operations() -> Vec<Section> {
             passwords::operations(),
         ),
         section("Email links", "Password resets and email verification.", links::operations()),
-        section("Users", "Users, by ID, username, email address or `me`.", users::operations()),
+        section(
+            "Users",
+            "Users, by ID, username, email address or `me`.",
+            [users::operations(), user_attributes::operations()].concat(),
+        ),
         section("Invitations", "Invite users by email.", invitations::operations()),
         section(
             "MFA",

@@ -3,6 +3,7 @@
 use conclave_cluster::state::View;
 
 use crate::app::Caller;
+use crate::domain::mail::invitation::MAX_GROUPS;
 use crate::domain::{AccountId, GroupId, Rejection, RoleName, UserId, group};
 use crate::http::problem::Problem;
 
@@ -19,6 +20,22 @@ pub(in crate::api) fn group(
         (found, _) => found,
     };
     found.map(|row| row.value.id).ok_or_else(|| unknown("group", text, field))
+}
+
+/// The field `groups` of a new user or an invitation, without duplicates.
+pub(in crate::api) fn initial_groups(
+    rows: &View,
+    account: AccountId,
+    texts: &[String],
+) -> Result<Vec<GroupId>, Problem> {
+    if texts.len() > MAX_GROUPS {
+        return Err(Rejection::invalid("groups", &format!("must have at most {MAX_GROUPS} entries")).into());
+    }
+    let mut groups =
+        texts.iter().map(|text| group(rows, account, text, "groups")).collect::<Result<Vec<_>, _>>()?;
+    groups.sort_unstable();
+    groups.dedup();
+    Ok(groups)
 }
 
 /// The name of a role. The command checks that it exists.

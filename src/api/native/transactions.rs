@@ -8,8 +8,9 @@ use utoipa::{PartialSchema, ToSchema};
 use warp::http::StatusCode;
 
 use super::bindings::{self, NewBinding};
+use super::new_user::NewUser;
 use super::roles::{NewRole, RolePatch, role_name};
-use super::users::{NewUser, UserPatch};
+use super::users::UserPatch;
 use super::{Answer, Api, Call, Operation, find_principal, find_user, references, route};
 use crate::api::call::bad_id;
 use crate::api::reply;
@@ -18,7 +19,7 @@ use crate::app::{Caller, Request};
 use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
 use crate::domain::group::GroupCommand;
-use crate::domain::user::UserStatus;
+use crate::domain::user::{UserCommand, UserStatus};
 use crate::domain::{Action, Expectation, MAX_TRANSACTION, Principal, Rejection, Resource, UserId};
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -201,7 +202,11 @@ async fn commit(api: &Api, call: &Call, by: &Writer<Varied>) -> Answer {
     let (mut actions, mut results) = (Vec::<Action>::new(), Vec::new());
     for step in body.actions {
         let step = step.parse(api, &rows, caller, request, &actions, &mut ids).await?;
-        let id = if let [Action::CreateUser(new)] = &*step { Some(new.id.to_string()) } else { None };
+        let id = match step.first() {
+            Some(Action::CreateUser(new)) => Some(new.id.to_string()),
+            Some(Action::User(UserCommand::CreatePasswordless(new))) => Some(new.id.to_string()),
+            Some(_) | None => None,
+        };
         results.push(StepView { id });
         actions.extend(step);
     }
@@ -304,7 +309,8 @@ impl Step {
         Ok(vec![match self {
             Self::CreateUser(new) => {
                 let id = ids.next().ok_or_else(Problem::internal)?;
-                return Ok(new.parse()?.ready(api, caller, id, request).await?);
+                let newcomer = new.parse(&api.app, caller.account(), request).await?;
+                return Ok(newcomer.actions(&api.app, caller.account(), id, request).await?);
             }
             Self::UpdateUser { user: text, changes } => {
                 let (id, changes) = (user(&text)?, changes.parse()?);

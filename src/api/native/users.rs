@@ -6,27 +6,26 @@ use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::factors::named;
+use super::new_user::NewUser;
 use super::openid::language_of;
-use super::{Answer, Api, Call, Operation, PASSWORDS, location, route};
+use super::{Answer, Api, Call, Operation, PASSWORDS, location, references, route};
 use crate::api::call::bad_id;
-use crate::api::names::{NamePatch, given};
+use crate::api::names::NamePatch;
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{OrOwn, Reader, ReaderOf, WriteUsers, Writer, expected, signed_command};
-use crate::app::accounts::Person;
 use crate::app::passwords::WantedPassword;
-use crate::app::permit::ReadUsers;
+use crate::app::permit::{ReadGroups, ReadUsers};
+use crate::app::user_list::{Part, State, Wanted};
 use crate::app::users::NameChanges;
-use crate::app::{Caller, Done, Failure, Permit, Request};
+use crate::app::{Caller, Done, Failure, Permit};
 use crate::auth::password::Password;
-use crate::auth::phc;
 use crate::domain::openid::email;
-use crate::domain::user::{self, User, UserChanges, UserStatus, deletion};
+use crate::domain::search::Search;
+use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{
-    AccountId, Action, Email, Label, PasswordHash, Principal, Read, Rejection, Resource, RoleName, Stored,
-    UserId, UserName, factor, language, lockout,
+    AccountId, Action, Label, Principal, Read, Rejection, Resource, Stored, UserId, factor, language, lockout,
 };
 use crate::http::Patch;
-use crate::http::json::or_default;
 use crate::http::problem::Problem;
 use crate::secret::Secret;
 
@@ -46,8 +45,8 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/accounts/{account}/users", Reader<ReadUsers> => list)
             .read("listUsers", "Lists the users")
             .about(
-                "With `second_factor` or `status`, a page scans a limited number of users: it can be short or \
-                 empty and still have a `next`.",
+                "With a filter, a page scans a limited number of users: it can be short or empty and still have a \
+                 `next`. With `search`, `role` or `group`, users are ordered by username, then by email address.",
             )
             .query::<UserQuery>()
             .lists::<UserView>(),
@@ -167,98 +166,6 @@ impl UserView {
     }
 }
 
-/// A new user. Only the root user may assign roles that do not exist yet.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NewUser {
-    /// The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case.
-    name: Option<String>,
-    /// The email address: at most 254 bytes, unique in the account, ignoring case.
-    email: Option<String>,
-    /// The user's first name: at most 200 characters.
-    first_name: Option<String>,
-    /// The user's last name: at most 200 characters.
-    last_name: Option<String>,
-    /// The language of the user's emails and hosted pages.
-    language: Option<String>,
-    /// The password, which must satisfy the password policy. Send this or `password_hash`.
-    #[schema(value_type = Option<String>, format = Password)]
-    password: Option<Secret<String>>,
-    /// Instead of `password`: its Argon2id hash from another system (`$argon2id$v=19$…`, salt of 16 and hash of 32
-    /// bytes, at most 64 MiB and 4 passes). The password policy is not applied.
-    #[schema(value_type = Option<String>, format = Password)]
-    password_hash: Option<Secret<String>>,
-    /// The names of the roles to assign. You must have all their permissions.
-    #[serde(default, deserialize_with = "or_default")]
-    roles: Vec<String>,
-}
-
-/// A parsed new user.
-pub(super) struct Newcomer {
-    names: UserChanges,
-    password: FirstPassword,
-    roles: Vec<RoleName>,
-    language: Option<Label>,
-}
-
-enum FirstPassword {
-    Clear(WantedPassword),
-    Hashed(PasswordHash),
-}
-
-impl NewUser {
-    pub(super) fn parse(self) -> Result<Newcomer, Problem> {
-        let names = UserChanges {
-            name: given(self.name.as_deref(), UserName::parse)?,
-            email: given(self.email.as_deref(), Email::parse)?,
-            first_name: given(self.first_name.as_deref(), Label::parse)?,
-            last_name: given(self.last_name.as_deref(), Label::parse)?,
-        };
-        let password = match (self.password, self.password_hash) {
-            (Some(password), None) => FirstPassword::Clear(WantedPassword::parse(password, PASSWORDS)?),
-            (None, Some(hash)) => FirstPassword::Hashed(imported(&hash)?),
-            (None, None) | (Some(_), Some(_)) => {
-                let rule = "A new user must have a password or a password hash.";
-                return Err(Problem::bad_request("invalid_value", rule).with("field", "password"));
-            }
-        };
-        let roles = self.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
-        Ok(Newcomer { names, password, roles, language: given(self.language.as_deref(), language_of)? })
-    }
-}
-
-fn imported(hash: &Secret<String>) -> Result<PasswordHash, Problem> {
-    phc::import(hash.expose()).map_err(|error| {
-        Problem::bad_request("invalid_value", format!("password_hash: {error}."))
-            .with("field", "password_hash")
-    })
-}
-
-impl Newcomer {
-    /// The actions that create the user, with its password checked and hashed.
-    pub(super) async fn ready(
-        self,
-        api: &Api,
-        caller: &Caller,
-        id: UserId,
-        request: &Request,
-    ) -> Result<Vec<Action>, Failure> {
-        let Self { names: UserChanges { name, email, first_name, last_name }, password, roles, language } =
-            self;
-        let new = match password {
-            FirstPassword::Clear(password) => {
-                let person = Person { name, email, first_name, last_name, password };
-                api.app.new_user(caller.account(), id, person, roles, request).await?
-            }
-            FirstPassword::Hashed(password) => {
-                user::NewUser { id, name, email, first_name, last_name, password, roles }
-            }
-        };
-        let language = language.map(|language| Action::SetLanguage { user: id, language: Some(language) });
-        Ok([Action::CreateUser(new)].into_iter().chain(language).collect())
-    }
-}
-
 async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
     let Principal::User(id) = about else { return Err(bad_id()) };
@@ -272,6 +179,13 @@ async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct UserQuery {
+    /// Only users who have all these words in their username, email address, first or last name, ignoring case and accents. A
+    /// part of a name is enough. At most 200 characters.
+    search: Option<String>,
+    /// Only users to whom this role is assigned.
+    role: Option<String>,
+    /// Only direct members of this group, by its ID or name. Requires `iam:groups:read`.
+    group: Option<String>,
     /// `none`: only users without an authenticator app, passkey or security key.
     #[param(inline)]
     second_factor: Option<FactorFilter>,
@@ -321,14 +235,39 @@ impl UserFilter {
     }
 }
 
-async fn list(_: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
+async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
     let Reader { signed, permit } = by;
-    let UserQuery { second_factor, status, limit, cursor } = call.query()?;
+    let UserQuery { search, role, group, second_factor, status, limit, cursor } = call.query()?;
     let page = PageQuery { limit, cursor };
-    let (limit, after) = (page.limit()?, page.after()?);
-    let page = page_of(permit, after, limit, UserFilter { second_factor, status })?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
+    let limit = page.limit()?;
+    if search.is_none() && role.is_none() && group.is_none() {
+        let page = page_of(permit, page.after()?, limit, UserFilter { second_factor, status })?;
+        return Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page));
+    }
+    if search.as_ref().is_some_and(|text| text.chars().count() > MAX_SEARCH) {
+        return Err(Rejection::invalid("search", "must have at most 200 characters").into());
+    }
+    if group.is_some() {
+        signed.caller.authorize::<ReadGroups>(&signed.now, &signed.rows)?;
+    }
+    let (rows, account) = (permit.rows(), permit.account());
+    let wanted = Wanted {
+        search: search.as_deref().map(Search::new),
+        role: role.map(|text| references::role(&text, "role")).transpose()?,
+        group: group.map(|text| references::group(rows, account, &text, "group")).transpose()?,
+        state: status.map(|StatusFilter::Waiting| State::Waiting),
+        lacks_factor: second_factor.is_some(),
+        ..Wanted::default()
+    };
+    let (reading, after, now) = (permit.clone(), page.after()?, api.app.now(rows));
+    let searching = tokio::task::spawn_blocking(move || wanted.part(&reading, after, limit, now));
+    let Part { users, next } =
+        searching.await.map_err(|_| Failure::Internal("searching users panicked"))??;
+    let items = users.iter().map(|row| UserView::new(rows, account, &row.value)).collect::<Result<_, _>>()?;
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: next.map(reply::cursor) }))
 }
+
+const MAX_SEARCH: usize = 200;
 
 /// The users after `after` that match the filters. With a filter, a page reads a limited number of users: otherwise one
 /// request could read all users to find a few.
@@ -363,11 +302,9 @@ const LOOKED_AT: usize = 1_000;
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     let Writer { caller, request, .. } = by;
-    let newcomer = call.json::<NewUser>()?.parse()?;
+    let newcomer = call.json::<NewUser>()?.parse(&api.app, caller.account(), request).await?;
     let id = UserId::new(api.app.draw_id(request)?);
-    let mut actions = newcomer.ready(api, caller, id, request).await?;
-    let only = if actions.len() == 1 { actions.pop() } else { None };
-    let action = only.unwrap_or(Action::Transaction(actions));
+    let action = newcomer.action(&api.app, caller.account(), id, request).await?;
     let done = api.app.execute(&caller.command(request, Vec::new(), action), request).await?;
     let stored = user::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
     let location = location(caller.account(), "users", &id);

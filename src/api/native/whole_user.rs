@@ -8,10 +8,11 @@ use super::devices::DeviceView;
 use super::factors::FactorView;
 use super::groups::GroupView;
 use super::sessions::SessionView;
+use super::user_attributes::UserAttributes;
 use super::users::UserView;
 use crate::api::reply::time;
 use crate::domain::openid::consent;
-use crate::domain::user::{self, User};
+use crate::domain::user::{self, User, attributes};
 use crate::domain::{
     AccountId, Principal, Rejection, SessionId, Timestamp, factor, group, lockout, membership, session,
 };
@@ -24,6 +25,7 @@ pub(in crate::api) struct WholeUser {
     last_sign_in_at: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     password_set_at: Option<String>,
+    attributes: UserAttributes,
     roles: Vec<String>,
     groups: Vec<GroupView>,
     factors: Vec<FactorView>,
@@ -54,6 +56,7 @@ impl WholeUser {
             user: UserView::new(rows, account, of)?,
             last_sign_in_at: lockout::find(rows, account, id)?.last_success.map(time),
             password_set_at: user::find_password(rows, account, id)?.map(|row| time(row.value.set_at)),
+            attributes: UserAttributes::new(&attributes::of(rows, account, id)?)?,
             roles: membership::roles_of(rows, account, &principal)?.into_iter().map(String::from).collect(),
             groups,
             factors: factors.iter().map(|factor| FactorView::new(rows, factor)).collect::<Result<_, _>>()?,

@@ -96,6 +96,8 @@ fn new_logins(rows: &dyn Read, account: AccountId, action: &Action) -> Result<Op
         action
     {
         (new.id, new.name.clone(), new.email.clone())
+    } else if let Action::User(user::UserCommand::CreatePasswordless(new)) = action {
+        (new.id, new.name.clone(), new.email.clone())
     } else if let Action::UpdateUser { user, changes } = action {
         (*user, changes.name.clone(), changes.email.clone())
     } else if let Action::CreateAccount(new) | Action::Setup(SetupCommand::CreateAccount { new, .. }) = action
@@ -134,6 +136,7 @@ fn given_by_link(
         | LinkCommand::SetPassword { .. }
         | LinkCommand::RefuseCode { .. }
         | LinkCommand::Invite { .. }
+        | LinkCommand::InviteToGroups { .. }
         | LinkCommand::Uninvite { .. }
         | LinkCommand::AskRegistration { .. }
         | LinkCommand::AskSignIn { .. }

@@ -19,6 +19,7 @@ mod links;
 mod mail;
 mod memberships;
 mod nodes;
+mod onboarding;
 mod page;
 mod passwords;
 mod reports;
@@ -74,6 +75,7 @@ pub use nodes::{
     ChangedMembership, CreatedJoinToken, JoinToken, JoinTokenState, JoinTokens, NewJoinToken,
     NodeCertificate, NodeCertificates, RevokedCertificates, RotatedCertificate, Setup, SetupOffer,
 };
+pub use onboarding::{Attributes, PasswordlessUser, UserExtras, UserFilter};
 pub use page::{Page, Pages};
 pub use passwords::{Breach, PasswordStrength};
 pub use reports::{NodeReport, Reports};

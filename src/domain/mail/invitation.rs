@@ -17,8 +17,8 @@ use crate::authority::{self, Caller};
 use crate::rows::tables;
 use crate::user::{self, NewUser};
 use crate::{
-    AccountId, Context, Email, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp, account,
-    level, openid, role,
+    AccountId, Context, Email, GroupId, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp,
+    account, group, level, openid, role,
 };
 
 /// A person who was invited, or who wants to register.
@@ -39,6 +39,8 @@ pub struct Invitation {
 
 /// The most people who can be invited at once, and the most roles that they get.
 pub const MAX_AT_ONCE: usize = 100;
+/// The most groups of an invitation or a new user.
+pub const MAX_GROUPS: usize = 50;
 /// The most invitations of an account per day, and the most registration requests: all accounts share one mail server and its
 /// reputation.
 pub const MAX_A_DAY: usize = 1_000;
@@ -55,6 +57,14 @@ pub fn find(
         Some(invitation) if is_valid(rows, account, &invitation, now)? => Ok(Some(invitation)),
         Some(_) | None => Ok(None),
     }
+}
+
+/// The groups that the invited person joins, without those that were deleted since.
+pub fn groups_of(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Vec<GroupId>, Rejection> {
+    let stored = tables::INVITATION_GROUPS.get(rows, account, &id.to_bytes())?;
+    let mut groups = stored.map(|row| row.value).unwrap_or_default();
+    groups.retain(|group| tables::GROUP.has(rows, account, group.uuid().as_bytes()));
+    Ok(groups)
 }
 
 /// At most `limit` valid invitations that follow `after`, the oldest first.
@@ -116,7 +126,7 @@ fn is_valid(
         return Ok(false);
     }
     match &invitation.by {
-        Some(by) => may_give(rows, account, by, &invitation.roles),
+        Some(by) => may_give(rows, account, by, invitation),
         None => Ok(true),
     }
 }
@@ -125,10 +135,11 @@ fn may_give(
     rows: &dyn Read,
     account: AccountId,
     by: &Principal,
-    roles: &[RoleName],
+    invitation: &Invitation,
 ) -> Result<bool, Rejection> {
     if level::of(rows)? >= level::ADDRESSES {
-        let invite = LinkCommand::Invite { emails: Vec::new(), roles: roles.to_vec(), language: None };
+        let groups = groups_of(rows, account, invitation.id)?;
+        let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None);
         return author::may_repeat(rows, account, by, &invite);
     }
     match by.standing(rows, account) {
@@ -137,7 +148,7 @@ fn may_give(
         Err(Rejection::NotFound(_)) => return Ok(false),
         Err(other) => return Err(other),
     }
-    for name in roles {
+    for name in &invitation.roles {
         let Some(role) = role::find(rows, account, name)? else { return Ok(false) };
         for permission in &role.value.permissions {
             if !authority::holds(rows, account, by, permission.as_str())? {
@@ -152,6 +163,7 @@ pub(super) fn invite(
     context: &mut Context<'_>,
     emails: &[Email],
     roles: &[RoleName],
+    groups: &[GroupId],
     language: Option<&Label>,
 ) -> Result<Reply, Rejection> {
     must_have_address(context.rows)?;
@@ -162,6 +174,10 @@ pub(super) fn invite(
         let what = "addresses, and roles, in one invitation".to_owned();
         return Err(Rejection::LimitReached { what, limit: MAX_AT_ONCE as u64 });
     }
+    if groups.len() > MAX_GROUPS {
+        return Err(Rejection::invalid("groups", &format!("must have at most {MAX_GROUPS} entries")));
+    }
+    groups.iter().try_for_each(|id| group::must_exist(context.rows, context.account, *id, "groups"))?;
     let Caller::SignedIn { principal, .. } = context.caller else { return Err(Rejection::Unauthenticated) };
     must_be_few(context, emails.len(), true)?;
     for email in emails {
@@ -171,6 +187,14 @@ pub(super) fn invite(
         // The new invitation replaces earlier ones, which may have other roles.
         if let Some(new) = add(context, email, roles, Some(*principal), language)? {
             end(context, email, |other| other != new)?;
+            if !groups.is_empty() {
+                tables::INVITATION_GROUPS.put(
+                    context.rows,
+                    context.account,
+                    &new.to_bytes(),
+                    &groups.to_vec(),
+                )?;
+            }
         }
     }
     Ok(Reply::Done)
@@ -285,12 +309,15 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
     let found = found.ok_or(Rejection::LinkExpired)?;
     crate::language::adopt(context, new.id, found.language.as_ref())?;
     let invited = if found.by.is_none() { sent_to(context, &found.email)? } else { None };
-    let (email, Invitation { roles, by, .. }) = (found.email.clone(), invited.unwrap_or(found));
+    let (email, Invitation { id: accepted, roles, by, .. }) = (found.email.clone(), invited.unwrap_or(found));
     let roles = match by {
         Some(_) => roles,
         None => account::roles_of_registered(context, Some(&email))?,
     };
     user::create(context, &NewUser { email: Some(email.clone()), roles, ..new.clone() }, false)?;
+    for group in groups_of(context.rows, context.account, accepted)? {
+        group::add_member(context, group, &Principal::User(new.id))?;
+    }
     if by.is_none() {
         account::await_approval(context, new.id)?;
     }
@@ -349,6 +376,9 @@ fn with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Vec
 
 pub(super) fn forget(context: &mut Context<'_>, id: ItemId) {
     tables::INVITATION.delete(context.rows, context.account, &id.to_bytes());
+    if tables::INVITATION_GROUPS.has(context.rows, context.account, &id.to_bytes()) {
+        tables::INVITATION_GROUPS.delete(context.rows, context.account, &id.to_bytes());
+    }
 }
 
 #[cfg(test)]

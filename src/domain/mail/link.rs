@@ -11,8 +11,8 @@ use crate::rows::tables;
 use crate::rule::{Callers, Rule, Spec};
 use crate::user::NewUser;
 use crate::{
-    AccountId, Context, Email, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply, RoleName,
-    Timestamp, UserId, account, factor, level, openid, self_service,
+    AccountId, Context, Email, GroupId, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply,
+    RoleName, Timestamp, UserId, account, factor, group, level, openid, self_service,
 };
 
 /// The purpose of a link. New variants go at the end.
@@ -90,6 +90,8 @@ pub enum LinkCommand {
     ConfirmSupport { link: ItemId },
     /// Removes the support address, and revokes the link to a pending one.
     RemoveSupport,
+    /// Like [`LinkCommand::Invite`]. The new users also become members of these groups.
+    InviteToGroups { emails: Vec<Email>, roles: Vec<RoleName>, groups: Vec<GroupId>, language: Option<Label> },
 }
 
 /// How long the code in a mail can be used instead of the link.
@@ -121,10 +123,34 @@ impl Purpose {
     }
 }
 
+impl Content {
+    /// The lifetime of the link or code in the mail, if there is one. A link for a first password lasts as long as an invitation.
+    pub fn lifetime(&self) -> Option<Lifetime> {
+        let purpose = if *self == Self::FirstPassword { Some(Purpose::Invitation) } else { self.purpose() };
+        purpose.map(Purpose::lifetime)
+    }
+}
+
 impl IssuedLink {
     /// Whether the code in the mail can still be used instead of the link.
     pub fn takes_codes(&self, now: Timestamp) -> bool {
         now < self.issued_at.plus(CODE_LIFETIME) && self.wrong_codes < MAX_WRONG_CODES
+    }
+}
+
+impl LinkCommand {
+    /// The command for an invitation. Without groups, it is the one that earlier releases know.
+    pub fn invite(
+        emails: Vec<Email>,
+        roles: Vec<RoleName>,
+        groups: Vec<GroupId>,
+        language: Option<Label>,
+    ) -> Self {
+        if groups.is_empty() {
+            Self::Invite { emails, roles, language }
+        } else {
+            Self::InviteToGroups { emails, roles, groups, language }
+        }
     }
 }
 
@@ -147,6 +173,7 @@ impl Rule for LinkCommand {
             | Self::Invite { .. }
             | Self::Uninvite { .. }
             | Self::CreatePasswordLink { .. } => standalone(level::MAILS, Callers::SignedIn),
+            Self::InviteToGroups { .. } => standalone(level::ONBOARDING, Callers::SignedIn),
             Self::VerifyAddress { .. } => standalone(level::ADDRESSES, Callers::SignedIn),
             Self::AskStepUpCode { .. } => standalone(level::STEP_UP, Callers::SignedIn),
             Self::AskSupport { .. } | Self::RemoveSupport => {
@@ -178,6 +205,11 @@ impl Rule for LinkCommand {
                 me.need(permission::WRITE_USERS)?;
                 me.give_new(roles)
             }
+            Self::InviteToGroups { roles, groups, .. } => {
+                me.need(permission::WRITE_USERS)?;
+                me.give_new(roles)?;
+                groups.iter().try_for_each(|group| me.add_to_group(*group))
+            }
             Self::Uninvite { .. } | Self::DemandPassword { .. } => me.need(permission::WRITE_USERS),
             Self::AskSupport { .. } | Self::RemoveSupport => me.need(permission::WRITE_SETTINGS),
             Self::AskNewPassword { .. }
@@ -196,6 +228,14 @@ impl Rule for LinkCommand {
         Ok(match self {
             Self::AskAddress { user, email, .. } => factor::is_new_email(context, *user, email)?,
             Self::Invite { roles, .. } => !roles.is_empty(),
+            Self::InviteToGroups { roles, groups, .. } => {
+                let mut gives_rights = !roles.is_empty();
+                for group in groups {
+                    gives_rights =
+                        gives_rights || group::gives_rights(context.rows, context.account, *group)?;
+                }
+                gives_rights
+            }
             Self::CreatePasswordLink { .. }
             | Self::VerifyAddress { .. }
             | Self::AskSupport { .. }
@@ -232,7 +272,10 @@ impl Rule for LinkCommand {
             Self::RefuseCode { user, link } => address::refuse_code(context, *user, *link),
             Self::UndoAddress { user, link } => address::undo(context, *user, *link),
             Self::Invite { emails, roles, language } => {
-                invitation::invite(context, emails, roles, language.as_ref())
+                invitation::invite(context, emails, roles, &[], language.as_ref())
+            }
+            Self::InviteToGroups { emails, roles, groups, language } => {
+                invitation::invite(context, emails, roles, groups, language.as_ref())
             }
             Self::Uninvite { invitation } => invitation::withdraw(context, *invitation),
             Self::AskRegistration { email, language } => invitation::ask(context, email, language.as_ref()),
@@ -270,6 +313,11 @@ impl Rule for LinkCommand {
             Self::Invite { roles, .. } => {
                 let roles: Vec<_> = roles.iter().map(|role| format!("role/{role}")).collect();
                 ("user.invite", roles.join(" "))
+            }
+            Self::InviteToGroups { roles, groups, .. } => {
+                let roles = roles.iter().map(|role| format!("role/{role}"));
+                let groups = groups.iter().map(|group| format!("group/{group}"));
+                ("user.invite", roles.chain(groups).collect::<Vec<_>>().join(" "))
             }
             Self::Uninvite { invitation } => ("invitation.withdraw", format!("invitation/{invitation}")),
             Self::AskRegistration { email, .. } => ("registration.request", typed(email.as_str())),

@@ -13,6 +13,7 @@ mod address_change;
 pub(crate) mod administrators;
 pub mod approval;
 mod author;
+pub mod first_password;
 pub mod invitation;
 pub mod link;
 pub mod outbox;

@@ -95,6 +95,8 @@ pub enum Content {
     PasswordDemanded,
     /// A link to confirm the support address of the account.
     ConfirmSupport,
+    /// A link with which a user without a password chooses one.
+    FirstPassword,
 }
 
 /// An event that the user should know about, because an attacker may have caused it. New variants go at the end.
@@ -192,7 +194,9 @@ impl Content {
     /// The purpose of the link or code in the mail, if there is one.
     pub const fn purpose(&self) -> Option<Purpose> {
         match self {
-            Self::NewPassword | Self::AddressRestored | Self::PasswordDemanded => Some(Purpose::NewPassword),
+            Self::NewPassword | Self::AddressRestored | Self::PasswordDemanded | Self::FirstPassword => {
+                Some(Purpose::NewPassword)
+            }
             Self::ConfirmAddress | Self::StepUpCode => Some(Purpose::Address),
             Self::Invitation | Self::Registration => Some(Purpose::Invitation),
             Self::SignIn => Some(Purpose::SignIn),
@@ -213,6 +217,7 @@ impl Content {
             Self::Registration => TextKind::Registration,
             Self::SignIn => TextKind::SignIn,
             Self::StepUpCode => TextKind::StepUpCode,
+            Self::FirstPassword => TextKind::FirstPassword,
             Self::PasswordDemanded => TextKind::PasswordDemanded,
             Self::AddressChanged { .. } => TextKind::AddressChanged,
             Self::AddressReplaced => TextKind::AddressReplaced,
@@ -273,7 +278,7 @@ impl Content {
             | Self::AddressChanged { .. }
             | Self::Test
             | Self::Sample { .. } => 0,
-            Self::Invitation | Self::PasswordDemanded => 1,
+            Self::Invitation | Self::PasswordDemanded | Self::FirstPassword => 1,
             Self::AddressReplaced | Self::Notice(_) => 2,
         }
     }

@@ -3,8 +3,9 @@
 use super::link::{self, Purpose};
 use super::outbox::{self, Content, Notice};
 use super::queue::{self, Recipient};
+use super::sent::{self, Kind};
 use super::{ItemId, address, address_change, author, invitation, must_be_configured, must_have_address};
-use crate::{Context, Label, PasswordHash, Rejection, Reply, UserId, account, lockout, user};
+use crate::{Context, Label, PasswordHash, Rejection, Reply, UserId, account, level, lockout, user};
 
 /// Sends a link to the user with this login. The reply is the same if there is no such user, because it must not reveal
 /// who has an account.
@@ -30,8 +31,25 @@ pub(super) fn offer(
     language: Option<&Label>,
 ) -> Result<(), Rejection> {
     let has_one = user::find_password(context.rows, context.account, user)?.is_some();
-    let content = if has_one { Content::NewPassword } else { Content::AddressRestored };
+    let content = if has_one {
+        Content::NewPassword
+    } else if context.level < level::ONBOARDING || was_just_restored(context, user)? {
+        Content::AddressRestored
+    } else {
+        Content::FirstPassword
+    };
     queue::write_to_user(context, user, language, content)
+}
+
+/// Whether the mail that followed the restore of the user's address is still stored.
+fn was_just_restored(context: &Context<'_>, user: UserId) -> Result<bool, Rejection> {
+    for (id, _) in sent::to(context.rows, context.account, user, Kind::Link(Purpose::NewPassword))? {
+        let mail = outbox::find(context.rows, context.account, id)?;
+        if mail.is_some_and(|mail| mail.content == Content::AddressRestored) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Sends the link to a user whose password an administrator has invalidated. If the user has received too many links, the notice

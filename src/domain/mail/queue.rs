@@ -3,7 +3,6 @@
 //! A table of the cluster contains the next due time of each mail, so the leader need not search all accounts. Only
 //! [`store`] changes the two rows of a mail.
 
-use super::link::Purpose;
 use super::outbox::{self, Content, Due, Mail, MailState, Outcome};
 use super::{ItemId, approval, author, invitation, sent};
 use crate::rows::tables;
@@ -77,7 +76,7 @@ fn add(
     state: MailState,
 ) -> Result<ItemId, Rejection> {
     let id = next(context)?;
-    let expires_at = context.at.plus(content.purpose().map_or(sent::DAY, Purpose::lifetime));
+    let expires_at = context.at.plus(content.lifetime().unwrap_or(sent::DAY));
     let recipient = sent::counted_by(to.user, to.email, &content);
     sent::issue(context, recipient, content.kind(), id, to.email, expires_at)?;
     let language = match (to.language, to.user) {

@@ -49,6 +49,8 @@ pub enum TextKind {
     PasswordDemanded,
     /// Not in [`TextKind::ALL`]: a template could hide from the recipient what the link confirms.
     ConfirmSupport,
+    /// A user without a password chooses one.
+    FirstPassword,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -77,7 +79,7 @@ const EXTENSIONS: [&str; 26] = [
 
 impl TextKind {
     /// All kinds that can have a template, in the order of the enum.
-    pub const ALL: [Self; 26] = [
+    pub const ALL: [Self; 27] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -104,6 +106,7 @@ impl TextKind {
         Self::UnconfirmedAddressChanged,
         Self::StepUpCode,
         Self::PasswordDemanded,
+        Self::FirstPassword,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -135,6 +138,7 @@ impl TextKind {
             Self::UnconfirmedAddressChanged => ("unconfirmed_address_changed", None, &[]),
             Self::StepUpCode => ("step_up_code", None, &[CODE]),
             Self::PasswordDemanded => ("password_demanded", None, &[LINK]),
+            Self::FirstPassword => ("first_password", None, &[LINK]),
             Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
         }
     }
@@ -147,6 +151,8 @@ impl TextKind {
             level::STEP_UP
         } else if matches!(self, Self::ConfirmSupport) {
             level::EMAIL_OPTIONS
+        } else if matches!(self, Self::FirstPassword) {
+            level::ONBOARDING
         } else {
             level::INVITATIONS
         }

@@ -17,6 +17,7 @@ use crate::level::{
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
+use crate::mail::first_password::DailyCount;
 use crate::mail::invitation::Invitation;
 use crate::mail::link::IssuedLink;
 use crate::mail::outbox::Mail;
@@ -266,6 +267,9 @@ tables! {
     CLIENT_API_ACCESS: ApiAccess = 0xcd, since CLIENT_OPTIONS, restore FromBackup, times none;
     /// By client id.
     CLIENT_INTEGRATION: Integration = 0xce, since CLIENT_OPTIONS, restore FromBackup, times none;
+    /// By the id of the invitation; only if it has any.
+    INVITATION_GROUPS: Vec<GroupId> = 0xda, since ONBOARDING, restore Never, times dropped;
+    FIRST_PASSWORD_COUNT: DailyCount = 0xdb, since ONBOARDING, restore Never, times dropped;
     /// By session id.
     API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;
     /// Only while sessions must still be compared with the access rules.

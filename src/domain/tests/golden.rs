@@ -200,7 +200,9 @@ fn lines() -> String {
     variants_of("NewKind", &factors::new_kinds(), &mut text);
     variants_of("SignInSetting", &mails::sign_in_settings(), &mut text);
     variants_of("MailCommand", &mails::mail_commands(), &mut text);
-    variants_of("TextKind", &[TextKind::ALL.as_slice(), &[TextKind::ConfirmSupport]].concat(), &mut text);
+    let mut kinds = [TextKind::ALL.as_slice(), &[TextKind::ConfirmSupport]].concat();
+    kinds.sort_by_key(|kind| *kind as usize);
+    variants_of("TextKind", &kinds, &mut text);
     variants_of("OAuthGrant", &mails::oauth_grants(), &mut text);
     variants_of("Content", &mails::contents(), &mut text);
     variants_of("Notice", &mails::notices(), &mut text);
@@ -405,6 +407,8 @@ fn rows(text: &mut String) {
         CLIENT_CLAIMS(b"id") = access::claims();
         CLIENT_API_ACCESS(b"id") = access::api_access();
         CLIENT_INTEGRATION(b"id") = access::integration();
+        INVITATION_GROUPS(b"serial") = vec![sample::group()];
+        FIRST_PASSWORD_COUNT(&[]) = crate::mail::first_password::DailyCount { since: sample::at(), sent: 3 };
         API_SESSION(b"id") = access::api_session();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }

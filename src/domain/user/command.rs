@@ -3,27 +3,56 @@
 use serde::{Deserialize, Serialize};
 
 use super::attributes::{self, Attributes};
-use crate::authority::Me;
+use crate::authority::{Me, permission};
+use crate::mail::first_password;
 use crate::rule::{Callers, Rule, Spec};
-use crate::{Context, Principal, Rejection, Reply, UserId, level};
+use crate::{Context, Email, Label, Principal, Rejection, Reply, RoleName, UserId, UserName, level};
 
 /// New variants go at the end: the log stores variants by their number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum UserCommand {
     /// Replaces all attributes of the user.
-    SetAttributes { user: UserId, attributes: Attributes },
+    SetAttributes {
+        user: UserId,
+        attributes: Attributes,
+    },
+    CreatePasswordless(PasswordlessUser),
+    /// Emails a user without a password a link to choose one.
+    SendFirstPassword {
+        user: UserId,
+    },
+}
+
+/// A new user who signs in without a password, or chooses one later.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PasswordlessUser {
+    pub id: UserId,
+    pub name: Option<UserName>,
+    pub email: Option<Email>,
+    pub first_name: Option<Label>,
+    pub last_name: Option<Label>,
+    pub roles: Vec<RoleName>,
 }
 
 impl Rule for UserCommand {
     fn spec(&self) -> Spec {
         match self {
             Self::SetAttributes { .. } => Spec::new(level::ATTRIBUTES, Callers::SignedIn),
+            Self::CreatePasswordless(_) | Self::SendFirstPassword { .. } => {
+                Spec::new(level::ONBOARDING, Callers::SignedIn)
+            }
         }
     }
 
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
         match self {
             Self::SetAttributes { user, .. } => attributes::may_set(me, *user),
+            Self::CreatePasswordless(new) => {
+                me.need(permission::WRITE_USERS)?;
+                me.give_new(&new.roles)
+            }
+            // The link goes to the user's own address, like one that anybody can request.
+            Self::SendFirstPassword { .. } => me.need(permission::WRITE_USERS),
         }
     }
 
@@ -32,18 +61,24 @@ impl Rule for UserCommand {
             Self::SetAttributes { user, attributes } => {
                 Ok(attributes::of(context.rows, context.account, *user)? != *attributes)
             }
+            Self::CreatePasswordless(new) => Ok(!new.roles.is_empty()),
+            Self::SendFirstPassword { .. } => Ok(false),
         }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::SetAttributes { user, attributes } => attributes::set(context, *user, attributes),
+            Self::CreatePasswordless(new) => super::insert(context, new, None, false),
+            Self::SendFirstPassword { user } => first_password::send(context, *user),
         }
     }
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {
         match self {
             Self::SetAttributes { user, .. } => ("user.set-attributes", Principal::User(*user).to_string()),
+            Self::CreatePasswordless(new) => ("user.create", Principal::User(new.id).to_string()),
+            Self::SendFirstPassword { user } => ("password-link.send", Principal::User(*user).to_string()),
         }
     }
 }

@@ -110,7 +110,10 @@ async fn every_spoiled_body_is_refused_by_every_route_and_changes_nothing() {
         {
             continue;
         }
-        let Some(body) = &sample.body else { continue };
+        // Attributes can have any members.
+        let Some(body) = sample.body.as_ref().filter(|_| !route.name.ends_with("/attributes")) else {
+            continue;
+        };
         let ask = || world.ask(index, sample.method, &sample.path).by(proofs.of(route, &sample));
         for (what, bytes) in spoiled(&sample, body) {
             let expected = if what == "too long" { 413 } else { 400 };

@@ -5,6 +5,7 @@ mod bindings;
 mod katamari;
 mod mails;
 mod native;
+mod onboarding;
 mod relay;
 mod released;
 mod rodmena;

@@ -62,6 +62,7 @@ async fn every_operation_has_a_method_that_works() {
     factors(&client, &root).await;
     mails(&client, &root).await;
     super::mails::links(&client, &root).await;
+    super::onboarding::users(&root.account()).await;
     super::webhooks::all(&root).await;
 
     let records = account.audit().list(0, Some(3)).await.unwrap().value.items;

@@ -88,3 +88,37 @@ async fn an_invitation_has_the_chosen_language_also_after_an_undo() {
     let mut bo = Visitor { browser: Browser::new(&world), account: account.id.clone() };
     bo.get(&link).await.says("<html lang=\"de\"");
 }
+
+#[tokio::test]
+async fn the_forms_give_groups_and_attributes_and_need_no_password() {
+    let world = World::new();
+    let account = world.account().await;
+    let staff = account.send(&world, 0, "POST", "/groups", json!({"name": "Staff"})).await.is(201).text("id");
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let form = ada.get("/new-user").await.form("/new-user");
+    let form = form.with(&[("name", "ann"), ("passwordless", "true"), ("groups", &staff)]);
+    let wrong = form.clone().with(&[("attributes", "[]"), ("password", PASSWORD)]).submit(&mut ada).await;
+    wrong
+        .answers(422, "not a JSON object")
+        .answers(422, "Leave this empty")
+        .answers(422, &format!("{staff}\" checked"));
+    form.with(&[("attributes", r#"{"level": 3}"#)])
+        .submit(&mut ada)
+        .await
+        .says("was created without a password");
+    assert_eq!(
+        account.ask(&world, 1, "GET", "/users/ann/attributes").await.is(200).json,
+        json!({"level": 3})
+    );
+    assert_eq!(account.ask(&world, 1, "GET", "/users/ann/groups").await.is(200).items()[0]["id"], staff);
+
+    let form = ada.get("/invitations").await.form("/send");
+    form.with(&[("emails", "bo@x.example"), ("groups", &staff)]).submit(&mut ada).await.says("bo@x.example");
+    let listed = async || account.ask(&world, 2, "GET", "/invitations").await.is(200).items()[0].clone();
+    let first = listed().await;
+    ada.post("/invitations/again", &[("invitation", first["id"].as_str().unwrap())])
+        .await
+        .says("bo@x.example");
+    let second = listed().await;
+    assert!(second["id"] != first["id"] && second["groups"] == json!([staff]), "{second}");
+}

@@ -194,3 +194,58 @@ async fn addresses_that_get_no_email_are_named() {
     // This route sends no email.
     account.send(&post, 0, "POST", "/users", json!({"email": broken, "password": PASSWORD})).await.is(201);
 }
+
+#[tokio::test]
+async fn a_user_without_a_password_chooses_one_by_a_link() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let create = async |body: Value| account.send(&post, 0, "POST", "/users", body).await;
+    assert_eq!(create(json!({"name": "ann", "invite": true})).await.is(400).json["field"], "email");
+    let (ann, bob) = (address("ann"), address("bob"));
+    create(json!({"name": "ann", "email": ann, "invite": true, "language": "de"})).await.is(201);
+    let link = link_in(&post.letter(&ann, "Wählen Sie Ihr Passwort").await);
+    let body = json!({"token": link.split_once("?t=").unwrap().1, "password": PASSWORD});
+    let complete = || post.post(1, account.at("/password-reset/complete")).json(&body);
+    assert!(complete().await.status < 300);
+    complete().await.is(410);
+    account.sign_in(&post, 2, &ann, PASSWORD).await.is(200);
+
+    create(json!({"email": bob, "passwordless": true})).await.is(201);
+    post.post(1, account.at("/password-reset")).json(&json!({"login": bob})).await.is(202);
+    assert!(post.letter(&bob, "Choose your password").await.text.contains("no password yet"));
+}
+
+#[tokio::test]
+async fn an_invitation_gives_its_groups_while_its_author_could() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let group = async |name: &str| {
+        account.send(&post, 0, "POST", "/groups", json!({"name": name})).await.is(201).text("id")
+    };
+    let (staff, gone) = (group("Staff").await, group("Gone").await);
+    account.role(&post, "inviter", &["iam:users:write"]).await;
+    account.role(&post, "grouper", &["iam:groups:write"]).await;
+    let author = account.user(&post, "author", &["inviter"]).await.token;
+    let (ann, bob) = (address("ann"), address("bob"));
+    let body = json!({"emails": [ann, bob], "groups": ["Staff", gone]});
+    let invite = || post.post(0, account.at("/invitations")).by(&author).json(&body);
+    invite().await.is(403);
+    account.ask(&post, 0, "PUT", "/users/author/roles/grouper").await.is(200);
+    invite().await.is(201);
+    account.ask(&post, 0, "DELETE", &format!("/groups/{gone}")).await.is(204);
+    assert_eq!(
+        account.ask(&post, 1, "GET", "/invitations").await.is(200).items()[0]["groups"],
+        json!([staff])
+    );
+
+    let accept = async |email: &str| {
+        let link = link_in(&post.letter(email, "Your invitation").await);
+        let body = json!({"token": link.split_once("?t=").unwrap().1, "password": PASSWORD});
+        post.post(2, account.at("/invitations/accept")).json(&body).await
+    };
+    let id = accept(&ann).await.is(201).text("id");
+    let groups = account.ask(&post, 1, "GET", &format!("/users/{id}/groups")).await.is(200);
+    assert_eq!((groups.items().len(), &groups.items()[0]["id"]), (1, &json!(staff)));
+    account.ask(&post, 0, "DELETE", "/users/author/roles/grouper").await.is(200);
+    accept(&bob).await.is(410);
+}

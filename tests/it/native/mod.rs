@@ -7,6 +7,7 @@ mod groups;
 mod listing;
 mod lockout;
 mod names;
+mod onboarding;
 mod people;
 mod programs;
 mod reading;

@@ -202,6 +202,7 @@ const LABELS: &[(&str, &str)] = &[
     ("operator.remove", "Operator rights revoked"),
     ("operator.set", "Operator rights granted"),
     ("password-link.create", "Password reset link created"),
+    ("password-link.send", "First password link sent"),
     ("password-reset.complete", "Password reset"),
     ("password-reset.request", "Password reset requested"),
     ("read.settings", "Settings read"),

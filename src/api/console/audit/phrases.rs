@@ -187,6 +187,7 @@ const DONE: &[(&str, &str)] = &[
     ("operator.remove", "{actor} revoked the operator rights of {user}"),
     ("operator.set", "{actor} allowed {user} to {value} the cluster"),
     ("password-link.create", "{actor} created a password reset link for {user}"),
+    ("password-link.send", "{actor} sent {user} a link to choose a password"),
     ("password-reset.complete", "{user} reset their password"),
     ("password-reset.request", "{actor} required a new password from {user} | {actor} requested a password reset"),
     ("read.settings", "{actor} read the settings"),

@@ -6,7 +6,8 @@ use crate::domain::mail::text::TextKind as K;
 #[rustfmt::skip]
 pub(super) const TOPICS: [(&str, &[K]); 5] = [
     ("Invitations and registration", &[
-        K::Invitation, K::Registration, K::ApprovalRequested, K::ApprovalPending, K::ApprovalGranted, K::ApprovalDenied,
+        K::Invitation, K::FirstPassword, K::Registration, K::ApprovalRequested, K::ApprovalPending, K::ApprovalGranted,
+        K::ApprovalDenied,
     ]),
     ("Passwords and sign-in", &[K::NewPassword, K::PasswordDemanded, K::PasswordChanged, K::SignIn, K::NewSignIn, K::SignInLocked]),
     ("MFA", &[
@@ -27,6 +28,7 @@ pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
         K::ConfirmAddress => ("Email verification", "a user enters an email address"),
         K::ConfirmSupport => ("Support address confirmation", "an administrator sets the support address"),
         K::Invitation => ("Invitation", "somebody is invited"),
+        K::FirstPassword => ("First password", "a user without a password is invited, or requests a password reset"),
         K::Registration => ("Registration", "somebody registers"),
         K::AddressChanged => ("Address changed", "a user changes their address; it goes to the old one"),
         K::AddressReplaced => ("Address replaced", "an administrator changes an address; it goes to the old one"),

@@ -1,24 +1,27 @@
-//! `/console/{account}/new-user`: creates a user with an initial password, which the administrator passes on.
+//! `/console/{account}/new-user`: creates a user with an initial password, which the administrator passes on, or without one.
 
 use askama::Template;
 use serde::Deserialize;
 
-use super::{LanguageField, RoleFields};
+use super::{GroupFields, LanguageField, RoleFields};
 use crate::api::Answer;
 use crate::api::console::forms::{Errors, rule};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{called, quoted};
 use crate::api::console::page::Page;
 use crate::api::names::given;
-use crate::app::accounts::Person;
+use crate::api::native::new_user::{FirstPassword, Newcomer};
+use crate::api::native::user_attributes;
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
 use crate::auth::phc;
+use crate::domain::authority::permission;
 use crate::domain::policy::PasswordPolicy;
-use crate::domain::user::{self, NewUser, UserChanges};
-use crate::domain::{Action, Email, Label, PasswordHash, RoleName, UserId, UserName, level, sign_in};
-use crate::http::form;
+use crate::domain::user::attributes::Attributes;
+use crate::domain::user::{self, UserChanges};
+use crate::domain::{Email, Label, UserId, UserName, level, mail, sign_in};
 use crate::http::problem::Problem;
+use crate::http::{form, query};
 use crate::secret::Secret;
 
 #[derive(Template)]
@@ -28,6 +31,10 @@ struct UserForm {
     input: UserInput,
     errors: Errors,
     roles: RoleFields,
+    groups: GroupFields,
+    may_omit_password: bool,
+    may_set_attributes: bool,
+    has_mail: bool,
     /// `None` during a rolling upgrade, until all nodes can store a language.
     language: Option<LanguageField>,
 }
@@ -42,23 +49,26 @@ struct UserInput {
     last_name: String,
     password: Option<Secret<String>>,
     password_hash: Option<Secret<String>>,
-}
-
-enum FirstPassword {
-    Clear(WantedPassword),
-    Hashed(PasswordHash),
+    passwordless: bool,
+    invite: bool,
+    attributes: String,
 }
 
 impl UserForm {
     /// `text` is a submitted form, or empty.
     fn new(page: &Page<'_>, text: &str) -> Result<Self, Problem> {
-        let stores_language = level::of(page.view)? >= level::HOSTED_FLOWS;
+        let level = level::of(page.view)?;
+        let (_, single) = query::split_off(&RoleFields::split_off(text).1, "groups");
         Ok(Self {
             frame: Frame::new(page, Section::Users, "Create user")?,
-            input: form::parse(RoleFields::split_off(text).1.as_bytes())?,
+            input: form::parse(single.as_bytes())?,
             errors: Errors::default(),
             roles: RoleFields::new(page, page.view, text)?,
-            language: stores_language.then(|| LanguageField::new(text)),
+            groups: GroupFields::new(page, text)?,
+            may_omit_password: level >= level::ONBOARDING,
+            may_set_attributes: level >= level::ATTRIBUTES && page.holds(permission::ASSIGN_ROLES)?,
+            has_mail: mail::is_configured(page.view)?,
+            language: (level >= level::HOSTED_FLOWS).then(|| LanguageField::new(text)),
         })
     }
 
@@ -81,6 +91,11 @@ impl UserForm {
 
     fn password(&mut self, policy: PasswordPolicy) -> Option<FirstPassword> {
         match (self.input.password.take(), self.input.password_hash.take()) {
+            (None, None) if self.input.invite => Some(FirstPassword::Invited),
+            (None, None) if self.input.passwordless => Some(FirstPassword::Absent),
+            _ if self.input.invite || self.input.passwordless => {
+                self.errors.check("password", Err("Leave this empty to create the user without a password."))
+            }
             (Some(password), None) => {
                 let detail = |failure: Failure| Problem::from(failure).detail().to_owned();
                 let parsed = WantedPassword::parse(password, policy).map_err(detail);
@@ -95,6 +110,16 @@ impl UserForm {
             (Some(_), Some(_)) => self.errors.check("password", Err("Enter a password or a hash, not both.")),
         }
     }
+
+    fn attributes(&mut self) -> Option<Attributes> {
+        if self.input.attributes.trim().is_empty() {
+            return Some(Attributes::default());
+        }
+        let object = serde_json::from_str(&self.input.attributes)
+            .map_err(|error| format!("This is not a JSON object: {error}."));
+        self.errors
+            .check("attributes", object.and_then(|object| user_attributes::parse(object).map_err(rule)))
+    }
 }
 
 pub(super) async fn new_form(page: &Page<'_>) -> Answer {
@@ -106,12 +131,20 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     let (roles, request) = (form.roles.resolve(page)?, page.request()?);
     let language = form.language.as_ref().map(LanguageField::resolve).transpose()?.flatten();
     let policy = PasswordPolicy::of_pages(&sign_in::of(page.view, page.account)?);
-    let valid = form.names().zip(form.password(policy)).filter(|_| form.roles.error.is_none());
-    let Some((names, password)) = valid else { return page.invalid(&form) };
-    match create_user(page, (names, password), roles, language, &request).await {
+    let groups = form.groups.resolve(page)?;
+    let valid =
+        form.names().zip(form.password(policy)).zip(form.attributes()).filter(|_| form.roles.error.is_none());
+    let Some(((names, password), attributes)) = valid else { return page.invalid(&form) };
+    let outcome = match password {
+        FirstPassword::Clear(_) | FirstPassword::Hashed(_) => "and can sign in now",
+        FirstPassword::Absent => "without a password",
+        FirstPassword::Invited => "and gets an email to choose a password",
+    };
+    let newcomer = Newcomer { names, password, roles, groups, attributes, language };
+    match create_user(page, newcomer, &request).await {
         Ok((id, name)) => {
             let path = format!("/console/{}/users/{id}", page.account);
-            page.done(&path, &format!("{} was created and can sign in now.", quoted(&name)), None)
+            page.done(&path, &format!("{} was created {outcome}.", quoted(&name)), None)
         }
         Err(failure) => match Errors::of_user(&failure) {
             Some(errors) => page.invalid(&UserForm { errors, ..form }),
@@ -123,27 +156,11 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
 /// Returns the ID and the display name.
 async fn create_user(
     page: &Page<'_>,
-    (names, password): (UserChanges, FirstPassword),
-    roles: Vec<RoleName>,
-    language: Option<Label>,
+    newcomer: Newcomer,
     request: &Request,
 ) -> Result<(UserId, String), Failure> {
     let id = UserId::new(page.app.draw_id(request)?);
-    let UserChanges { name, email, first_name, last_name } = names;
-    let new = match password {
-        FirstPassword::Clear(password) => {
-            let person = Person { name, email, first_name, last_name, password };
-            page.app.new_user(page.account, id, person, roles, request).await?
-        }
-        FirstPassword::Hashed(password) => {
-            NewUser { id, name, email, first_name, last_name, password, roles }
-        }
-    };
-    let action = if language.is_some() {
-        Action::Transaction(vec![Action::CreateUser(new), Action::SetLanguage { user: id, language }])
-    } else {
-        Action::CreateUser(new)
-    };
+    let action = newcomer.action(page.app, page.account, id, request).await?;
     let done = page.submit(request, action).await?;
     let found = user::find(&done.view, page.account, id)?;
     Ok((id, found.map(|row| called(&row.value)).unwrap_or_default()))

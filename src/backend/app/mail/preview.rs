@@ -105,6 +105,7 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         TextKind::Test => Content::Test,
         TextKind::SignIn => Content::SignIn,
         TextKind::StepUpCode => Content::StepUpCode,
+        TextKind::FirstPassword => Content::FirstPassword,
         TextKind::PasswordDemanded => Content::PasswordDemanded,
         TextKind::WebhookFails => Content::Notice(Notice::WebhookFails),
         TextKind::ApprovalRequested => Content::Notice(Notice::ApprovalRequested),
@@ -112,7 +113,7 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         TextKind::ApprovalGranted => Content::Notice(Notice::ApprovalGranted),
         TextKind::ApprovalDenied => Content::Notice(Notice::ApprovalDenied),
     };
-    let until = content.purpose().map(|purpose| sample.created_at.plus(purpose.lifetime()));
+    let until = content.lifetime().map(|lifetime| sample.created_at.plus(lifetime));
     let expires_at = until.unwrap_or(sample.expires_at);
     Ok(Mail { id: NO_ITEM, content, expires_at, ..sample.clone() })
 }

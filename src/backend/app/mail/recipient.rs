@@ -22,7 +22,9 @@ pub fn check(rows: &dyn Read, email: &Email) -> Result<(), Rejection> {
 /// The same for all new addresses that a command sends a link to.
 pub(in crate::app) fn check_command(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
     for action in command.action.each() {
-        if let Action::Link(LinkCommand::Invite { emails, .. }) = action {
+        if let Action::Link(LinkCommand::Invite { emails, .. } | LinkCommand::InviteToGroups { emails, .. }) =
+            action
+        {
             emails.iter().try_for_each(|email| check(rows, email))?;
         } else if let Action::Link(
             LinkCommand::AskRegistration { email, .. }

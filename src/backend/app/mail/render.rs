@@ -355,6 +355,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
         | Content::SignIn
         | Content::StepUpCode
         | Content::PasswordDemanded
+        | Content::FirstPassword
         | Content::AddressChanged { .. }
         | Content::AddressReplaced
         | Content::Test

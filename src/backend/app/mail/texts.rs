@@ -132,6 +132,9 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::NewPassword => ["new_password.subject", "new_password", "new_password.button", "if_not_you new_password.stays"],
         K::AddressRestored => ["new_password.subject", "address_restored", "new_password.button", "ask_administrator"],
         K::PasswordDemanded => ["new_password.subject", "password_demanded", "new_password.button", "password_demanded.expired"],
+        K::FirstPassword => [
+            "first_password.subject", "first_password", "first_password.button", "password_demanded.expired invitation.ignore",
+        ],
         K::ConfirmAddress => ["confirm_address.subject", "confirm_address", "confirm_address.button", "confirm_address.ignore"],
         K::ConfirmSupport => ["confirm_support.subject", "confirm_support", "confirm_address.button", "confirm_address.ignore"],
         K::Invitation => ["invitation.subject", "invitation", "invitation.button", "invitation.ignore"],

@@ -1,6 +1,6 @@
 //! Samples of bindings, delegation, attributes and the options of clients.
 
-use super::samples::{at, group, label, user};
+use super::samples::{at, email, group, label, name, user};
 use crate::binding::{BindingCommand, BindingKey, Grantee, Target, Validity};
 use crate::delegation::{DelegationCommand, Manages};
 use crate::openid::access::{Access, AccessChanges};
@@ -12,8 +12,8 @@ use crate::openid::launcher::{Launcher, LauncherSetting};
 use crate::openid::mapping::{Destination, Mapping, Source};
 use crate::openid::options::{ClientOption, Integration, SharedGroups};
 use crate::openid::proxy::{Proxy, ProxyChanges};
-use crate::user::UserCommand;
 use crate::user::attributes::Attributes;
+use crate::user::{PasswordlessUser, UserCommand};
 use crate::{Action, Lifetime, Permission, Principal, RoleName};
 
 pub(super) fn actions() -> Vec<Action> {
@@ -57,7 +57,19 @@ pub(super) fn attributes() -> Attributes {
 }
 
 pub(super) fn user_commands() -> Vec<UserCommand> {
-    vec![UserCommand::SetAttributes { user: user(), attributes: attributes() }]
+    let new = PasswordlessUser {
+        id: user(),
+        name: Some(name()),
+        email: Some(email()),
+        first_name: Some(label()),
+        last_name: None,
+        roles: vec![role()],
+    };
+    vec![
+        UserCommand::SetAttributes { user: user(), attributes: attributes() },
+        UserCommand::CreatePasswordless(new),
+        UserCommand::SendFirstPassword { user: user() },
+    ]
 }
 
 pub(super) fn access() -> Access {

@@ -1,6 +1,6 @@
 //! Samples of mails, their links, and the sign-in policy.
 
-use super::samples::{at, email, label, new_user, password, role, sealed, session, user};
+use super::samples::{at, email, group, label, new_user, password, role, sealed, session, user};
 use crate::mail::invitation::Invitation;
 use crate::mail::link::{IssuedLink, LinkCommand, Purpose};
 use crate::mail::outbox::{Content, Mail, MailCommand, MailState, Notice, Outcome};
@@ -73,6 +73,7 @@ pub(super) fn link_commands() -> Vec<LinkCommand> {
         LinkCommand::AskSupport { email: email(), language: Some(label()) },
         LinkCommand::ConfirmSupport { link },
         LinkCommand::RemoveSupport,
+        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label())),
     ]
 }
 
@@ -92,6 +93,7 @@ pub(super) fn contents() -> Vec<Content> {
         Content::StepUpCode,
         Content::PasswordDemanded,
         Content::ConfirmSupport,
+        Content::FirstPassword,
     ]
 }
 

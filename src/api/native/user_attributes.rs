@@ -1,0 +1,65 @@
+//! Attributes of users: values that administrators write, and that applications get as claims.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::factors::named;
+use super::{Answer, Api, Call, Operation, route};
+use crate::api::call::bad_id;
+use crate::api::reply;
+use crate::api::signed::{AssignRoles, ReaderOf, Writer, signed_command};
+use crate::app::permit::ReadUsers;
+use crate::domain::user::UserCommand;
+use crate::domain::user::attributes::{self, Attributes};
+use crate::domain::{Action, Principal, Rejection};
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(GET "/v1/accounts/{account}/users/{user}/attributes", ReaderOf<ReadUsers> => show)
+            .read("getUserAttributes", "Shows the attributes of a user")
+            .gives::<UserAttributes>(),
+        route!(PUT "/v1/accounts/{account}/users/{user}/attributes", Writer<AssignRoles> => replace, user)
+            .write("setUserAttributes", "Replaces the attributes of a user")
+            .about(
+                "Applications base decisions on attributes, so this also requires `iam:users:write` and all \
+                 permissions of the user. Changing your own requires `*`. `{}` removes all attributes.",
+            )
+            .takes::<UserAttributes>(json!({"department": "Finance", "cost_center": 4200}))
+            .gives::<UserAttributes>(),
+    ]
+}
+
+/// The attributes of a user: any JSON object of at most 8 KiB, not counting whitespace.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(value_type = Object)]
+pub(super) struct UserAttributes(Map<String, Value>);
+
+impl UserAttributes {
+    pub(super) fn new(attributes: &Attributes) -> Result<Self, Rejection> {
+        serde_json::from_str(attributes.as_str()).map_err(|_| Rejection::Damaged)
+    }
+}
+
+/// The stored form. The keys of a [`Map`] are sorted at every depth, so equal objects have equal texts.
+pub(in crate::api) fn parse(object: Map<String, Value>) -> Result<Attributes, Rejection> {
+    Attributes::new(Value::Object(object).to_string())
+}
+
+async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
+    let ReaderOf { signed, about, permit } = by;
+    let Principal::User(user) = about else { return Err(bad_id()) };
+    let stored = attributes::of(permit.rows(), permit.account(), *user)?;
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &UserAttributes::new(&stored)?))
+}
+
+async fn replace(api: &Api, call: &Call, by: &Writer<AssignRoles>, text: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let body: UserAttributes = call.json()?;
+    let attributes = parse(body.0.clone())?;
+    let user = named(api, call, caller, text).await?;
+    let action = Action::User(UserCommand::SetAttributes { user, attributes });
+    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+    Ok(reply::at(done.revision, StatusCode::OK, &body))
+}

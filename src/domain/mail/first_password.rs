@@ -1,0 +1,50 @@
+//! Links with which users without a password choose their first one.
+
+use serde::{Deserialize, Serialize};
+
+use super::invitation::MAX_A_DAY;
+use super::must_be_configured;
+use super::outbox::Content;
+use super::queue::{self, Recipient};
+use super::sent::{self, DAY};
+use crate::rows::tables;
+use crate::{Context, Rejection, Reply, Timestamp, UserId, user};
+
+/// The links that administrators of an account have sent in the 24 hours from `since`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DailyCount {
+    pub since: Timestamp,
+    pub sent: u64,
+}
+
+pub(crate) fn send(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
+    must_be_configured(context.rows)?;
+    let user = user::existing(context.rows, context.account, id)?;
+    if !user.is_active() || user::find_password(context.rows, context.account, id)?.is_some() {
+        return Err(Rejection::invalid("invite", "only an active user without a password can be invited"));
+    }
+    let rule = "an invited user must have an email address";
+    let email = user.email.as_ref().ok_or_else(|| Rejection::invalid("email", rule))?;
+    count(context)?;
+    let to = Recipient { user: Some(id), email, language: None };
+    queue::write(context, &to, Content::FirstPassword)?.ok_or_else(sent::too_much)?;
+    Ok(Reply::Done)
+}
+
+/// Counts a link against the daily limit, which protects the reputation of the mail server that all accounts share.
+fn count(context: &mut Context<'_>) -> Result<(), Rejection> {
+    let stored = tables::FIRST_PASSWORD_COUNT.get(context.rows, context.account, &[])?.map(|row| row.value);
+    let current = stored.filter(|count| context.at < count.since.plus(DAY));
+    let DailyCount { since, sent } = current.unwrap_or(DailyCount { since: context.at, sent: 0 });
+    let limit = MAX_A_DAY as u64;
+    if sent >= limit {
+        let what = "invited users of an account in a day: try again tomorrow".to_owned();
+        return Err(Rejection::LimitReached { what, limit });
+    }
+    tables::FIRST_PASSWORD_COUNT.put(
+        context.rows,
+        context.account,
+        &[],
+        &DailyCount { since, sent: sent + 1 },
+    )
+}
