@@ -92,7 +92,7 @@ pub(crate) fn check_new(context: &Context<'_>, name: Option<&UserName>) -> Resul
         return Err(Rejection::invalid("name", rule));
     }
     // An application would take such a name for the email address of somebody else.
-    let is_like_address = new.name.as_ref().is_some_and(|name| name.as_str().contains('@'));
+    let is_like_address = name.is_some_and(|name| name.as_str().contains('@'));
     if is_chosen && is_like_address && proxy::is_used(context.rows, context.account) {
         return Err(Rejection::invalid("name", "a username must not contain `@` in this account"));
     }
