@@ -1,5 +1,6 @@
 //! The console, as a browser without JavaScript sees it, each request at another node.
 
+mod application_access;
 mod applications;
 mod audit;
 mod bindings;

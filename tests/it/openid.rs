@@ -1,5 +1,6 @@
 //! Applications sign people in by OpenID Connect, each request at another node, as behind a balancer.
 
+mod access;
 mod account;
 mod api_access;
 mod expired;

@@ -3,6 +3,7 @@
 mod clients;
 mod factors;
 mod logouts;
+mod revocations;
 mod tokens;
 
 use uuid::Uuid;

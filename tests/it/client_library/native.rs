@@ -335,6 +335,8 @@ async fn programs(root: &Session) {
 }
 
 async fn applications(client: &Client, root: &Session) {
+async fn applications(root: &Session) {
+    super::application_options::call_all(&root.account()).await;
     let applications = root.account().applications();
     let new = NewApplication::named("Orders", &["https://orders.stories.test/callback"]);
     let made = applications.create(&new).await.unwrap().value;

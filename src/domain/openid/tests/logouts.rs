@@ -19,24 +19,24 @@ fn listening() -> World {
 }
 
 /// User 2 is signed in to `orders` with session 10, in browser 1.
-fn signed_in(scopes: &[&str]) -> World {
+pub(super) fn signed_in(scopes: &[&str]) -> World {
     let mut world = listening();
     world.sign_in(2, 1);
     world.redeem(&world.code(10, 1, scopes)).unwrap();
     world
 }
 
-fn target(browser: u128) -> TargetKey {
+pub(super) fn target(browser: u128) -> TargetKey {
     TargetKey { user: user(2), browser: session(browser), client: orders() }
 }
 
 impl World {
-    fn act(&mut self, action: Action) {
+    pub(super) fn act(&mut self, action: Action) {
         self.execute(Actor::System, action).unwrap();
     }
 
     /// Does what the leader does, and returns the tokens that it would send.
-    fn deliver(&mut self) -> Vec<TargetKey> {
+    pub(super) fn deliver(&mut self) -> Vec<TargetKey> {
         let mut sent = Vec::new();
         while !accounts_with(&self.rows, Work::Logouts).unwrap().is_empty() {
             let logouts = logout::due(&self.rows, account(), usize::MAX).unwrap();

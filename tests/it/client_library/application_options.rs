@@ -1,0 +1,34 @@
+//! The methods for the options of an application.
+
+use conclave_client::native::{Account, ApplicationOptions, NewApplication, SharedGroups};
+use serde_json::json;
+
+pub(super) async fn call_all(account: &Account) {
+    let applications = account.applications();
+    let all = json!({
+        "access": {"everyone": true, "groups": [], "roles": [], "users": [], "assurance": "aal2"},
+        "shared_groups": "all",
+        "launcher": {"hidden": false, "description": "Team notes"},
+        "proxy": {"origins": ["https://wiki.stories.test"], "public_paths": ["/health"], "session_seconds": 600},
+        "claims": [{"name": "team", "value": "blue", "list": false, "in": ["id_token"]}],
+        "api_access": {"service": false, "user": []},
+        "always_scopes": ["email"],
+        "refresh_idle_seconds": 3_600,
+        "allow_http": true,
+        "recipe": "gitea",
+    });
+    let options: ApplicationOptions = serde_json::from_value(all.clone()).unwrap();
+    assert_eq!((json!(options), &options.shared_groups), (all, &Some(SharedGroups::All)));
+    let new = NewApplication::named("Wiki", &["https://wiki.stories.test/callback"]);
+    let id = applications.create_with(&new, &options).await.unwrap().value.application.id;
+    assert_eq!(applications.options(&id).await.unwrap().value, options);
+    assert!(applications.test_access(&id, "me").await.unwrap().value.allowed);
+    assert_eq!(applications.launcher_of("me").await.unwrap().value.items[0].url, "https://wiki.stories.test");
+
+    let mut changes = ApplicationOptions::default();
+    changes.shared_groups = Some(SharedGroups::Only(Vec::new()));
+    let changed = applications.change_options(&id, &changes).await.unwrap().value;
+    assert_eq!((changed.shared_groups, changed.access), (changes.shared_groups, options.access));
+    assert_eq!(applications.remove_options(&id, &["claims"]).await.unwrap().value.claims, None);
+    applications.delete(&id).await.unwrap();
+}
