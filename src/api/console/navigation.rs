@@ -188,9 +188,7 @@ fn groups(view: &View, caller: &Caller) -> Result<Vec<(&'static str, Vec<&'stati
     for (heading, all) in GROUPS {
         let mut links = Vec::new();
         for link in all {
-            if managed.replaces_for_some(link.permission)
-                || caller.holds(view, link.permission)?
-            {
+            if managed.replaces_for_some(link.permission) || caller.holds(view, link.permission)? {
                 links.push(link);
             }
         }

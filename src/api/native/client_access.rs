@@ -86,7 +86,12 @@ impl From<Tile> for TileView {
 impl Decision {
     /// Decides for the user whom `login` names; 404 if there is none. The reason names a group only for a caller who may read
     /// groups.
-    pub(in crate::api) fn new(rows: &View, caller: &Caller, client: &Client, login: &str) -> Result<Self, Problem> {
+    pub(in crate::api) fn new(
+        rows: &View,
+        caller: &Caller,
+        client: &Client,
+        login: &str,
+    ) -> Result<Self, Problem> {
         let account = caller.account();
         let found = user::find(rows, account, find_user(rows, caller, login)?)?;
         let user = found.filter(|row| row.value.status != UserStatus::Deleted).ok_or_else(bad_id)?.value;
@@ -123,7 +128,8 @@ impl Decision {
 async fn test(_: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
     let Reader { signed, permit } = by;
     let AccessQuery { user } = call.query()?;
-    let client = client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?.value;
+    let client =
+        client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?.value;
     let decision = Decision::new(permit.rows(), &signed.caller, &client, user.as_deref().unwrap_or("me"))?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &decision))
 }
@@ -131,6 +137,7 @@ async fn test(_: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> A
 async fn list(_: &Api, _: &Call, by: &ReaderOf<ReadClients>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
     let Principal::User(user) = about else { return Err(bad_id()) };
-    let items = launcher::tiles(permit.rows(), permit.account(), *user)?.into_iter().map(TileView::from).collect();
+    let items =
+        launcher::tiles(permit.rows(), permit.account(), *user)?.into_iter().map(TileView::from).collect();
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
 }

@@ -215,7 +215,11 @@ impl Applications {
     }
 
     /// Restores the defaults of the options with these names, such as `access`.
-    pub fn remove_options(&self, id: impl Display, names: &[&str]) -> Call<Answer<ApplicationOptions>, Write> {
+    pub fn remove_options(
+        &self,
+        id: impl Display,
+        names: &[&str],
+    ) -> Call<Answer<ApplicationOptions>, Write> {
         let patch: Map<String, Value> = names.iter().map(|name| ((*name).to_owned(), Value::Null)).collect();
         self.0.write(Method::PATCH, self.0.below("clients").name(id)).json(&patch)
     }

@@ -114,7 +114,11 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
 }
 
 /// The enabled clients that admit a user, ordered by name.
-pub fn clients_admitting(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Stored<Client>>, Rejection> {
+pub fn clients_admitting(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Vec<Stored<Client>>, Rejection> {
     let mut admitting = Vec::new();
     for row in client::list(rows, account, None, usize::MAX)?.into_iter().filter(|row| row.value.is_enabled) {
         let rule = of(rows, account, &row.value.id)?.unwrap_or_else(Access::open);

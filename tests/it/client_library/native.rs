@@ -335,7 +335,6 @@ async fn programs(root: &Session) {
 }
 
 async fn applications(client: &Client, root: &Session) {
-async fn applications(root: &Session) {
     super::application_options::call_all(&root.account()).await;
     let applications = root.account().applications();
     let new = NewApplication::named("Orders", &["https://orders.stories.test/callback"]);

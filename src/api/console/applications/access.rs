@@ -118,7 +118,9 @@ fn test(
         Err(problem) if problem.code() == "not_found" => {
             Ok(("warn", "Not found", format!("There is no user {}.", quoted(user))))
         }
-        Err(problem) if problem.code() == "ambiguous_name" => Ok(("warn", "Ambiguous", problem.detail().to_owned())),
+        Err(problem) if problem.code() == "ambiguous_name" => {
+            Ok(("warn", "Ambiguous", problem.detail().to_owned()))
+        }
         Err(problem) => Err(problem),
     }
 }
@@ -142,8 +144,9 @@ fn warnings(
     if !rule.everyone && rule.groups.is_empty() && rule.roles.is_empty() && rule.users.is_empty() {
         warnings.push(("Nobody can use this application.", "Its access rule has no group, role or user."));
     }
-    let gets_groups =
-        client.groups_claim == GroupsClaim::Groups || options.proxy.is_some() || options.shared_groups.is_some();
+    let gets_groups = client.groups_claim == GroupsClaim::Groups
+        || options.proxy.is_some()
+        || options.shared_groups.is_some();
     if gets_groups && options::shared_groups(rows, account, &client.id)? == SharedGroups::All {
         warnings.push((
             "This application is told about all groups.",

@@ -11,7 +11,8 @@ use warp::http::header::{CONTENT_TYPE, HeaderValue};
 
 use crate::http::query::encode;
 
-const ROUTES: [&str; 2] = ["POST /console/{account}/branding/logo", "POST /console/{account}/applications/{client}/icon"];
+const ROUTES: [&str; 2] =
+    ["POST /console/{account}/branding/logo", "POST /console/{account}/applications/{client}/icon"];
 
 /// The body of a request to one of these routes. Other requests, and malformed uploads, stay as they are.
 pub(in crate::api) fn as_form(route: &str, headers: &mut HeaderMap, body: Bytes) -> Bytes {

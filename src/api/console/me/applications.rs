@@ -62,7 +62,13 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
     tiles.retain(|tile| {
         tile.description.iter().chain([&tile.name]).any(|text| text.as_str().to_lowercase().contains(&wanted))
     });
-    me.page.show(&ApplicationsPage { frame: Frame::new(me, Tab::Applications)?, has_tiles, q, tiles, applications })
+    me.page.show(&ApplicationsPage {
+        frame: Frame::new(me, Tab::Applications)?,
+        has_tiles,
+        q,
+        tiles,
+        applications,
+    })
 }
 
 /// The icon of a tile. For a user whom the application does not admit, it does not exist.

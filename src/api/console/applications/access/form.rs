@@ -46,7 +46,11 @@ pub(super) const FIELDS: [Field; 9] = [
     Field::new(
         "share",
         "Groups that it is told about",
-        Choice(&[("rule", "Those of the access rule"), ("only", "The shared groups below"), ("all", "All groups")]),
+        Choice(&[
+            ("rule", "Those of the access rule"),
+            ("only", "The shared groups below"),
+            ("all", "All groups"),
+        ]),
         "If the access rule has no groups, the first choice shares all groups.",
     ),
     Field::new("shared_groups", "Shared groups", Lines(""), "One name per line."),
@@ -105,7 +109,9 @@ impl Shown {
         };
         let (everyone, share) = (typed.text("everyone") == ON, typed.text("share"));
         if everyone && ["groups", "roles", "users"].into_iter().any(is_added) {
-            return Err(typed.invalid("everyone", "The lists below have no effect while all users are admitted."));
+            return Err(
+                typed.invalid("everyone", "The lists below have no effect while all users are admitted.")
+            );
         }
         if share != "only" && is_added("shared_groups") {
             return Err(typed.invalid("share", "The shared groups below have no effect with this choice."));
@@ -130,7 +136,8 @@ impl Shown {
             patch.insert("shared_groups".to_owned(), shared);
         }
         if is_changed("description") || is_changed("hidden") {
-            let launcher = json!({"hidden": typed.text("hidden") == ON, "description": typed.text("description")});
+            let launcher =
+                json!({"hidden": typed.text("hidden") == ON, "description": typed.text("description")});
             patch.insert("launcher".to_owned(), launcher);
         }
         Ok(patch)
@@ -182,7 +189,8 @@ pub(in crate::api::console::applications) async fn save(page: &Page<'_>) -> Answ
         Saved::Done(saved) => done(page, id, Tab::Access, &saved, &rows),
         Saved::Conflict(newest) => show(page, &newest, Tab::Access, Some(&typed.stale())).await,
         Saved::Failed(failure) => {
-            let rejected = at_field(&typed, &Problem::from(failure.clone())).or_else(|| typed.failed(&failure));
+            let rejected =
+                at_field(&typed, &Problem::from(failure.clone())).or_else(|| typed.failed(&failure));
             let Some(rejected) = rejected else { return Err(page.problem(failure)) };
             show(page, &rows, Tab::Access, Some(&rejected)).await
         }
