@@ -221,6 +221,11 @@ impl<'a> Me<'a> {
         Ok(Self { rows, account, principal: who, is_root, limit: None, managed: OnceCell::new() })
     }
 
+    /// The same principal with the limit of an application's token.
+    pub(super) fn limited(self, limit: Option<Limit>) -> Self {
+        Self { limit, managed: OnceCell::new(), ..self }
+    }
+
     pub(super) fn rows(&self) -> &dyn Read {
         self.rows
     }

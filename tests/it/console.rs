@@ -10,6 +10,7 @@ mod check;
 mod claims;
 mod cluster;
 mod coverage;
+mod delegation;
 mod deletion;
 mod form;
 mod forward_auth;

@@ -11,7 +11,7 @@ use warp::http::StatusCode;
 use super::{Answer, Api, Call, Operation, find_principal, references, route};
 use crate::api::call::bad_id;
 use crate::api::reply::{self, Page, PageQuery, time};
-use crate::api::signed::{AssignRoles, Reader, Writer, signed_command};
+use crate::api::signed::{AssignRoles, Lister, Writer, signed_command};
 use crate::app::Caller;
 use crate::app::permit::ReadRoles;
 use crate::clock::parse_rfc3339;
@@ -22,9 +22,12 @@ use crate::http::problem::Problem;
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"principal": "users/me", "role": "editor", "on": "record/42"});
     vec![
-        route!(GET "/v1/accounts/{account}/bindings", Reader<ReadRoles> => list)
+        route!(GET "/v1/accounts/{account}/bindings", Lister<ReadRoles> => list)
             .read("listBindings", "Lists role bindings")
-            .about("Roles that are assigned to users and service accounts are listed as bindings on `*`.")
+            .about(
+                "Roles that are assigned to users and service accounts are listed as bindings on `*`. Without the \
+                 permission, a manager of named roles must pass one of them as `role`.",
+            )
             .query::<BindingQuery>()
             .lists::<BindingView>(),
         route!(POST "/v1/accounts/{account}/bindings", Writer<AssignRoles> => create)
@@ -123,10 +126,12 @@ struct BindingQuery {
     cursor: Option<String>,
 }
 
-async fn list(api: &Api, call: &Call, by: &Reader<ReadRoles>) -> Answer {
-    let Reader { signed, permit } = by;
-    let (rows, account) = (permit.rows(), permit.account());
+async fn list(api: &Api, call: &Call, by: &Lister<ReadRoles>) -> Answer {
+    let signed = &by.signed;
     let BindingQuery { principal, role, on, limit, cursor } = call.query()?;
+    let about = (role.as_deref().unwrap_or_default(), "");
+    let permit = signed.caller.authorize_managed::<ReadRoles>(about, &signed.now, &signed.rows)?;
+    let (rows, account) = (permit.rows(), permit.account());
     let page = PageQuery { limit, cursor };
     let (limit, after) = (page.limit()?, page.after::<Id>()?.map(|id| id.0));
     let filter = Filter {

@@ -27,7 +27,7 @@ pub fn givable<'r>(
     (principal, session): (&Principal, SessionId),
     roles: impl Iterator<Item = &'r RoleName>,
 ) -> Result<BTreeSet<RoleName>, Rejection> {
-    let me = Me { limit: api_access::limit_of(rows, account, session)?, ..Me::of(rows, account, principal)? };
+    let me = Me::of(rows, account, principal)?.limited(api_access::limit_of(rows, account, session)?);
     let mut givable = BTreeSet::new();
     for role in roles {
         if is_allowed(me.give(role))? {

@@ -1,11 +1,13 @@
 //! The authors of links. A link works only as long as its author could still create it.
 //!
 //! A link acts later, and without a session. By then its author may be gone, or may no longer outrank the user. Links that an
-//! anonymous caller or the cluster requested have no author, nor do those from before [`level::ADDRESSES`].
+//! anonymous caller or the cluster requested have no author, nor do those from before [`level::ADDRESSES`]. If an application
+//! acted for the author, the limit of its token applies to the link too.
 
 use super::ItemId;
 use super::link::{LinkCommand, Purpose};
 use crate::authority::{Caller, Me};
+use crate::openid::api_access;
 use crate::rows::tables;
 use crate::rule::Rule;
 use crate::{AccountId, Context, Email, Principal, Read, Rejection, UserId, level, operator};
@@ -16,6 +18,17 @@ pub(super) fn record(context: &mut Context<'_>, link: ItemId) -> Result<(), Reje
         && context.level >= level::ADDRESSES
     {
         tables::LINK_AUTHOR.put(context.rows, context.account, &link.to_bytes(), principal)?;
+    }
+    record_limit(context, link)
+}
+
+/// Stores the mark of the caller's session, if that has a limit. The link may outlive the session.
+pub(super) fn record_limit(context: &mut Context<'_>, link: ItemId) -> Result<(), Rejection> {
+    if let Some(session) = context.caller.session()
+        && let Some(mark) = api_access::mark_of(context.rows, context.account, session)?
+        && mark.is_of_user()
+    {
+        tables::LINK_LIMIT.put(context.rows, context.account, &link.to_bytes(), &(session, mark))?;
     }
     Ok(())
 }
@@ -29,16 +42,23 @@ pub(super) fn forget(context: &mut Context<'_>, link: ItemId) {
     if tables::LINK_AUTHOR.has(context.rows, context.account, &link.to_bytes()) {
         tables::LINK_AUTHOR.delete(context.rows, context.account, &link.to_bytes());
     }
+    if tables::LINK_LIMIT.has(context.rows, context.account, &link.to_bytes()) {
+        tables::LINK_LIMIT.delete(context.rows, context.account, &link.to_bytes());
+    }
 }
 
-/// Whether the author is active and may run the command now.
+/// Whether the author of the link is active and may run the command now.
 pub(super) fn may_repeat(
     rows: &dyn Read,
     account: AccountId,
-    author: &Principal,
+    (link, author): (ItemId, &Principal),
     command: &LinkCommand,
 ) -> Result<bool, Rejection> {
-    match Me::of(rows, account, author).and_then(|me| command.authorize(&me)) {
+    let limit = match tables::LINK_LIMIT.get(rows, account, &link.to_bytes())?.map(|row| row.value) {
+        Some((session, mark)) => mark.limit(rows, account, session)?,
+        None => None,
+    };
+    match Me::of(rows, account, author).and_then(|me| command.authorize(&me.limited(limit))) {
         Ok(()) => Ok(true),
         Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
         Err(other) => Err(other),
@@ -59,9 +79,10 @@ pub(super) fn stands_behind(
         Purpose::NewPassword => LinkCommand::CreatePasswordLink { user },
         Purpose::Support => {
             let command = LinkCommand::AskSupport { email: email.clone(), language: None };
-            return may_repeat(rows, account, &author, &command);
+            return may_repeat(rows, account, (link, &author), &command);
         }
         Purpose::Undo | Purpose::Invitation | Purpose::SignIn => return Ok(true),
     };
-    Ok(may_repeat(rows, account, &author, &command)? && !operator::yields_to(rows, account, user, &author)?)
+    Ok(may_repeat(rows, account, (link, &author), &command)?
+        && !operator::yields_to(rows, account, user, &author)?)
 }

@@ -140,7 +140,7 @@ fn may_give(
     if level::of(rows)? >= level::ADDRESSES {
         let groups = groups_of(rows, account, invitation.id)?;
         let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None);
-        return author::may_repeat(rows, account, by, &invite);
+        return author::may_repeat(rows, account, (invitation.id, by), &invite);
     }
     match by.standing(rows, account) {
         Ok(standing) if standing.is_root => return Ok(true),
@@ -281,6 +281,7 @@ fn add(
         Some(queue::show(context, &to, content)?)
     };
     let Some(id) = id else { return Ok(None) };
+    author::record_limit(context, id)?;
     let invitation = Invitation {
         id,
         email: email.clone(),

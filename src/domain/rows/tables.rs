@@ -61,8 +61,8 @@ use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
 use crate::webhook::{DeadLetter, Header, Webhook, WebhookState};
 use crate::{
-    AccountId, ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SubjectId,
-    Timestamp, UserId,
+    AccountId, ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SessionId,
+    SubjectId, Timestamp, UserId,
 };
 
 /// Makes a constant for each table of accounts, and [`OF_ACCOUNTS`].
@@ -272,6 +272,8 @@ tables! {
     FIRST_PASSWORD_COUNT: DailyCount = 0xdb, since ONBOARDING, restore Never, times dropped;
     /// By session id.
     API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;
+    /// By the id of the link: the session with a limit in which its author requested it.
+    LINK_LIMIT: (SessionId, ApiSession) = 0xd6, since CLIENT_OPTIONS, restore Never, times dropped;
     /// Only while sessions must still be compared with the access rules.
     REVOCATION_SWEEP: revocation::Sweep = 0xd2, since CLIENT_OPTIONS, restore Never, times dropped;
 }

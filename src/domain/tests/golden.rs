@@ -410,6 +410,7 @@ fn rows(text: &mut String) {
         INVITATION_GROUPS(b"serial") = vec![sample::group()];
         FIRST_PASSWORD_COUNT(&[]) = crate::mail::first_password::DailyCount { since: sample::at(), sent: 3 };
         API_SESSION(b"id") = access::api_session();
+        LINK_LIMIT(b"serial") = (sample::session(), access::api_session());
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }
     cluster_rows(rows, text);

@@ -6,6 +6,7 @@
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
+mod access;
 mod console;
 mod escalation;
 mod events;
@@ -49,7 +50,8 @@ fn config() -> Config {
 
 /// The commands of a history.
 fn history() -> impl Strategy<Value = Vec<steps::Step>> {
-    prop::collection::vec(steps::step(), 1..100)
+    let step = prop_oneof![3 => steps::step().boxed(), 1 => access::step()];
+    prop::collection::vec(step, 1..120).prop_map(|steps| [access::first_steps(), steps].concat())
 }
 
 proptest! {
@@ -78,7 +80,7 @@ proptest! {
     }
 }
 
-/// Checks that the histories are useful: they contain accepted and rejected commands of every kind.
+/// Checks that the histories are useful: they contain accepted and rejected commands of every kind. [`access`] checks its own.
 #[test]
 fn histories_reach_every_action() {
     use proptest::strategy::ValueTree;
@@ -87,7 +89,7 @@ fn histories_reach_every_action() {
     let mut done = std::collections::BTreeMap::<String, usize>::new();
     let mut refused = std::collections::BTreeMap::<String, usize>::new();
     for _ in 0..300 {
-        let steps = history().new_tree(&mut runner).unwrap().current();
+        let steps = prop::collection::vec(steps::step(), 1..100).new_tree(&mut runner).unwrap().current();
         let mut world = World::new();
         // Short histories rarely create a group and then use it.
         let id = pools::any_group().new_tree(&mut groups).unwrap().current();

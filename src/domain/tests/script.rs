@@ -13,10 +13,12 @@
 //! A label (`alice`, `svc:robot`, `s1`, `token`) always stands for the same id or hash. [`Words::action`]
 //! defines the commands and their arguments, and [`Runner::answer`] the queries. Further verbs are defined in
 //! [`group_verbs`] for groups, [`factor_verbs`] for second factors, [`mail_verbs`] for mails, [`webhook_verbs`]
-//! for webhooks, [`binding_verbs`] for role bindings, and [`console_verbs`] for the rest of the console.
+//! for webhooks, [`binding_verbs`] for role bindings, [`delegation_verbs`] for managers, and
+//! [`console_verbs`] for the rest of the console.
 
 mod binding_verbs;
 mod console_verbs;
+mod delegation_verbs;
 mod factor_verbs;
 mod group_verbs;
 mod hosted_verbs;
@@ -67,6 +69,7 @@ scripts!(
     bindings,
     cluster,
     defaults,
+    delegation,
     deletions,
     devices,
     expectations,

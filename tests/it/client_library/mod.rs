@@ -3,6 +3,7 @@
 
 mod application_options;
 mod bindings;
+mod delegation;
 mod katamari;
 mod mails;
 mod native;

@@ -59,6 +59,7 @@ async fn every_operation_has_a_method_that_works() {
     groups(&root).await;
     super::bindings::through_groups(&root.account()).await;
     applications(&client, &root).await;
+    super::delegation::managers(&root.account()).await;
     factors(&client, &root).await;
     mails(&client, &root).await;
     super::mails::links(&client, &root).await;

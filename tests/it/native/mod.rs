@@ -3,6 +3,7 @@
 mod audit;
 mod bindings;
 mod checks;
+mod delegation;
 mod groups;
 mod listing;
 mod lockout;

@@ -1,169 +1,46 @@
-//! Tests that colluding users never gain a permission by their own commands, whatever these are. Between their commands the owner
-//! of the account promotes other users and demotes them, so that links and invitations outlive the rights of their authors.
+//! Tests that colluding users never gain a permission by their own commands, whatever these are, except the application
+//! permissions of what they manage. Nor do they come to manage more, or, with `strict_delegation`, get another role or group.
+//! Between their commands the owner of the account promotes other users and demotes them, so that links and invitations outlive
+//! the rights of their authors.
 //!
-//! The group reads the mails to all addresses of the domain `x`, except that of the root user.
+//! The group reads the mails to all addresses of the domain `x`, except that of the root user. It may also have the token of an
+//! application for another user, with a limit.
+
+mod histories;
+mod holdings;
 
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 use proptest::test_runner::Config;
 
-use super::pools::{
-    ROLES, SERVICES, USERS, account, any_permission, any_principal, any_role, any_service, api_key, role,
-    secret, service, session, user,
-};
-use super::steps::{self, role_action, service_action, user_action};
+use super::pools::{SERVICES, USERS, account, api_key, role, secret, service, session, user};
 use super::world::{World, new_user};
-use super::{config, links, mails};
+use super::{access, config, links, mails};
 use crate::authority::permission;
+use crate::binding::Target;
+use crate::delegation::{self, DelegationCommand};
 use crate::mail::link::LinkCommand;
 use crate::mail::outbox::{self, Content, Mail, MailState};
-use crate::membership::{self, Membership};
+use crate::membership::Membership;
 use crate::openid::OpenIdCommand;
-use crate::openid::client::{self, ClientId, ClientSetting, ClientType, NewClient};
-use crate::openid::secret::{ClientSecretId, NewClientSecret};
+use crate::openid::api_access::{self, ApiSession};
+use crate::openid::client::{self, ClientId, ClientSetting, NewClient};
+use crate::openid::mapping::{self, Mapping};
+use crate::openid::options::ClientOption;
 use crate::role::NewRole;
 use crate::rows::{joined, tables};
 use crate::service::{NewApiKey, NewServiceAccount};
 use crate::session::{Grant, NewRefresh, NewSession, Proof};
-use crate::settings::{self, Registration, SettingsChanges};
-use crate::sign_in::{self, SignInSetting};
-use crate::user::{NewUser, UserChanges, UserStatus};
+use crate::settings::{self, Registration};
+use crate::sign_in;
+use crate::user::{NewUser, PasswordlessUser, UserChanges, UserCommand, UserStatus};
 use crate::{
-    AccountId, Action, Actor, Command, Email, Label, Lifetime, Origin, Permission, Principal, Reply,
-    RoleName, Rows, UserName, account as accounts, role as roles, service as services, session as sessions,
-    user as users,
+    AccountId, Action, Actor, Command, Email, Lifetime, Origin, Permission, Principal, Reply, RoleName, Rows,
+    SessionId, UserName, account as accounts, service as services, session as sessions, user as users,
 };
-
-/// The account before the test: the permissions of the roles and their members, as the root user configured
-/// them.
-#[derive(Clone, Debug)]
-struct Start {
-    /// The permissions of the roles. The first colluding user has the first role, which contains some `iam:`
-    /// permissions.
-    roles: Vec<BTreeSet<Permission>>,
-    members: Vec<(u8, BTreeSet<String>)>,
-    disabled: BTreeSet<u8>,
-    colluding: BTreeSet<u8>,
-}
-
-const POWERS: [&str; 8] = [
-    "iam:users:*",
-    permission::WRITE_USERS,
-    permission::WRITE_SERVICES,
-    permission::WRITE_ROLES,
-    permission::ASSIGN_ROLES,
-    permission::WRITE_SETTINGS,
-    permission::WRITE_CLIENTS,
-    "doc:read",
-];
-
-fn start() -> impl Strategy<Value = Start> {
-    let principals = 1..USERS + SERVICES;
-    let powers = prop::sample::subsequence(POWERS.to_vec(), 2..=POWERS.len())
-        .prop_map(|powers| powers.iter().map(|power| Permission::parse(power).unwrap()).collect());
-    let held = prop::collection::btree_set(any_permission(), 1..4);
-    // The last role does not exist at first, but may have members.
-    let roles = (powers, prop::collection::vec(held, 3..=3)).prop_map(|(powers, mut others)| {
-        others.insert(0, powers);
-        others
-    });
-    let given = prop::collection::btree_set((1..ROLES.len()).prop_map(|n| ROLES[n].to_owned()), 1..3);
-    let members = prop::collection::vec((principals.clone(), given), 2..9);
-    let disabled = prop::collection::btree_set(principals.clone(), 0..4);
-    let colluding = prop::collection::btree_set(principals, 2..5);
-    (roles, members, disabled, colluding).prop_map(|(roles, mut members, mut disabled, colluding)| {
-        let first = colluding.first().copied().unwrap_or(1);
-        disabled.remove(&first);
-        members.retain(|(member, _)| *member != first);
-        members.push((first, [ROLES[0].to_owned()].into()));
-        Start { roles, members, disabled, colluding }
-    })
-}
-
-/// A command of the history.
-#[derive(Clone, Debug)]
-enum Order {
-    /// Of the colluding principal with this number.
-    Group(usize, Action),
-    Owner(Action),
-}
-
-fn order() -> impl Strategy<Value = Order> {
-    prop_oneof![
-        6 => (0_usize..8, climbing()).prop_map(|(who, action)| Order::Group(who, action)),
-        1 => owners_action().prop_map(Order::Owner),
-    ]
-}
-
-/// Actions of every kind, mostly those that could lead to more permissions. Sign-ins are done separately.
-fn climbing() -> impl Strategy<Value = Action> {
-    let action = prop_oneof![
-        2 => user_action().boxed(),
-        2 => service_action().boxed(),
-        3 => role_action().boxed(),
-        3 => links::of_users(&(0..USERS).prop_map(user).boxed()),
-        2 => links::of_newcomers(),
-        1 => links::settings(),
-        1 => client_action(),
-        1 => steps::action().boxed(),
-    ]
-    .boxed();
-    prop_oneof![15 => action.clone(), 1 => prop::collection::vec(action, 2).prop_map(Action::Transaction)]
-}
-
-fn client_id(n: u8) -> ClientId {
-    ClientId::parse(&format!("client-{n}")).unwrap()
-}
-
-fn new_client(n: u8, mut settings: Vec<ClientSetting>) -> Action {
-    settings.push(ClientSetting::Name(Label::parse("Orders").unwrap()));
-    let new = NewClient { id: client_id(n), client_type: ClientType::Confidential, settings, secret: None };
-    Action::OpenId(OpenIdCommand::CreateClient(new))
-}
-
-fn client_action() -> BoxedStrategy<Action> {
-    let scopes = || prop::collection::vec(any_permission(), 0..2);
-    let setting = prop_oneof![
-        scopes().prop_map(ClientSetting::Scopes),
-        scopes().prop_map(ClientSetting::OpenScopes),
-        prop::option::of(any_service()).prop_map(ClientSetting::ActsAs),
-        any::<bool>().prop_map(ClientSetting::IsEnabled),
-    ];
-    let parts = (0..6_u8, 0..2_u8, prop::collection::vec(setting, 1..3));
-    let action = parts.prop_map(|(kind, n, settings)| {
-        let (client, id) = (client_id(n), ClientSecretId(uuid::Uuid::from_u128(1)));
-        Action::OpenId(match kind {
-            0 | 1 => return new_client(n, settings),
-            2 | 3 => OpenIdCommand::UpdateClient { client, settings },
-            4 => OpenIdCommand::AddSecret { client, secret: NewClientSecret { id, hash: secret(n) } },
-            _ => OpenIdCommand::DeleteClient { client },
-        })
-    });
-    action.boxed()
-}
-
-/// Promotes, demotes and disables, and opens a registration that the group cannot use.
-fn owners_action() -> BoxedStrategy<Action> {
-    let registration = (any_role(), any::<bool>()).prop_map(|(role, needs_approval)| {
-        let registration = Some(Registration::Open { roles: vec![role] });
-        let domains = if needs_approval { Vec::new() } else { vec![Label::parse("corp").unwrap()] };
-        Action::Transaction(vec![
-            Action::ChangeSettings(SettingsChanges { registration, ..SettingsChanges::default() }),
-            Action::ChangeSignIn(vec![
-                SignInSetting::NeedsApproval(needs_approval),
-                SignInSetting::Domains(domains),
-            ]),
-        ])
-    });
-    prop_oneof![
-        6 => (any_principal(), any_role()).prop_map(|(principal, role)| Action::AssignRole { principal, role }),
-        4 => any_principal().prop_map(|principal| Action::SetRoles { principal, roles: Vec::new() }),
-        1 => (1..USERS).prop_map(|n| Action::SetUserStatus { user: user(n), status: UserStatus::Disabled }),
-        2 => registration,
-    ]
-    .boxed()
-}
+use histories::{CLIENTS, Order, Start, client_id, new_client, order, start};
+use holdings::Holdings;
 
 /// The principal with this number: users first, then service accounts. 0 is the root user.
 fn principal(n: u8) -> Principal {
@@ -174,6 +51,7 @@ fn principal(n: u8) -> Principal {
 fn taken(action: &Action) -> Option<Principal> {
     if let Action::CreateUser(NewUser { id: user, .. })
     | Action::Register(NewUser { id: user, .. })
+    | Action::User(UserCommand::CreatePasswordless(PasswordlessUser { id: user, .. }))
     | Action::SetPassword { user, .. }
     | Action::Link(
         LinkCommand::AcceptInvitation { user: NewUser { id: user, .. }, .. }
@@ -221,6 +99,8 @@ struct Walk {
     colluding: BTreeSet<Principal>,
     /// The clients that the group controls.
     clients: Vec<ClientId>,
+    /// The user and the session of its token.
+    token: Option<(Principal, SessionId)>,
 }
 
 impl Walk {
@@ -255,8 +135,19 @@ impl Walk {
             new_client(0, vec![scopes, ClientSetting::ActsAs(Some(service(1)))]),
         );
         let colluding = start.colluding.iter().map(|n| principal(*n)).collect();
-        let mut walk = Self { world, account, colluding, clients: Vec::new() };
+        let mut walk = Self { world, account, colluding, clients: Vec::new(), token: None };
         walk.give(start);
+        let (role, manages) = (role(0), start.manages.clone());
+        let delegation =
+            [DelegationCommand::SetManages { role, manages }, DelegationCommand::SetStrict(start.is_strict)];
+        for action in
+            access::new_groups().chain(start.access.clone()).chain(delegation.map(Action::Delegation))
+        {
+            walk.administer(action);
+        }
+        if let Some((user, limit)) = &start.token {
+            walk.hand_over_token(*user, limit);
+        }
         walk
     }
 
@@ -285,25 +176,61 @@ impl Walk {
         }
     }
 
-    /// What the group can use now: the permissions of its active principals, the scopes of its clients, and the permissions of a
+    /// Signs the user in to an application whose tokens the group gets.
+    fn hand_over_token(&mut self, user: u8, limit: &[Permission]) {
+        let option = ClientOption::ApiUser(Some(limit.to_vec()));
+        self.world.must(
+            self.account,
+            &Actor::System,
+            new_client(CLIENTS, vec![ClientSetting::Option(option)]),
+        );
+        let Some(Actor::SignedIn { principal, session }) = self.sign_in(&principal(user)) else { return };
+        let mark = ApiSession { client: client_id(CLIENTS), permissions: Some(limit.to_vec()) };
+        let rows: &mut dyn Rows = &mut self.world.rows;
+        tables::API_SESSION.put(rows, self.account, session.uuid().as_bytes(), &mark).unwrap();
+        self.token = Some((principal, session));
+    }
+
+    /// The token, as long as its session is live, and its limit.
+    fn live_token(&self) -> Option<(Principal, SessionId, Vec<Permission>)> {
+        let (user, session) = self.token?;
+        let live = sessions::live(&self.world.rows, self.account, session, self.world.at).ok()?;
+        let limit = api_access::mark_of(&self.world.rows, self.account, session).unwrap()?.permissions?;
+        (live.session.principal == user).then_some((user, session, limit))
+    }
+
+    /// What the group can use now: what its active principals and its token have, the scopes of its clients, and the roles of a
     /// registration that lets it in.
-    fn held(&self) -> BTreeSet<Permission> {
+    fn held(&self) -> Holdings {
         let (rows, account) = (&self.world.rows, self.account);
-        let active = self.colluding.iter().filter(|one| one.standing(rows, account).is_ok());
-        let mut held: BTreeSet<_> =
-            active.flat_map(|one| crate::effective::permissions_of(rows, account, one).unwrap()).collect();
+        let mut held = Holdings::default();
+        for one in self.colluding.iter().filter(|one| one.standing(rows, account).is_ok()) {
+            held.add_principal(rows, account, one);
+        }
+        if let Some((user, _, limit)) = self.live_token() {
+            held.add_token(rows, account, &user, &limit);
+        }
         for found in self.clients.iter().filter_map(|id| client::find(rows, account, id).unwrap()) {
-            held.extend(found.value.scopes.into_iter().chain(found.value.open_scopes));
+            let access = api_access::of(rows, account, &found.value.id).unwrap();
+            held.add_permissions(access.and_then(|access| access.user).unwrap_or_default());
+            held.add_permissions(found.value.scopes.into_iter().chain(found.value.open_scopes));
         }
         let policy = sign_in::of(rows, account).unwrap();
         if let Registration::Open { roles } = settings::of(rows, account).unwrap().registration
             && !policy.needs_approval
             && policy.takes_domain_of("anybody@x")
         {
-            let found = roles.iter().filter_map(|name| roles::find(rows, account, name).unwrap());
-            held.extend(found.flat_map(|role| role.value.permissions));
+            for name in &roles {
+                held.add_role(rows, account, name, &Target::all());
+            }
         }
         held
+    }
+
+    /// The claim mappings of all clients.
+    fn mappings(&self) -> Vec<(u8, Mapping)> {
+        let of = |n| mapping::of(&self.world.rows, self.account, &client_id(n)).unwrap();
+        (0..CLIENTS).flat_map(|n| of(n).into_iter().map(move |mapping| (n, mapping))).collect()
     }
 
     fn apply(&mut self, by: Actor, action: Action) -> bool {
@@ -334,22 +261,28 @@ impl Walk {
     }
 
     /// One colluding principal runs a command in a session of its own, or uses a link. What it creates or takes over joins the
-    /// group. Returns whether a user joined who did not register.
-    fn execute(&mut self, who: usize, mut action: Action) -> bool {
+    /// group. Returns whether a user joined who did not register, or `None` if the command was rejected.
+    fn execute(&mut self, who: usize, mut action: Action) -> Option<bool> {
         mails::fill_in(&self.world.rows, self.account, &mut action);
         let mail = self.mail_of(&action);
         if mail.as_ref().is_some_and(|mail| !is_readable(mail)) {
-            return false;
+            return None;
         }
         let by = self.colluding.iter().nth(who % self.colluding.len()).copied().unwrap();
-        let actor = if links::is_anonymous(&action) { Some(Actor::Anonymous) } else { self.sign_in(&by) };
+        let actor = if links::is_anonymous(&action) {
+            Actor::Anonymous
+        } else if let Some((principal, session, _)) = self.live_token().filter(|_| who < 3) {
+            Actor::SignedIn { principal, session }
+        } else {
+            self.sign_in(&by)?
+        };
         if let Action::AddApiKey { key, .. } | Action::CreateServiceAccount(NewServiceAccount { key, .. }) =
             &mut action
         {
             key.lifetime = Lifetime(u64::MAX);
         }
-        if !actor.is_some_and(|actor| self.apply(actor, action.clone())) {
-            return false;
+        if !self.apply(actor, action.clone()) {
+            return None;
         }
         let is_registration = mail.is_some_and(|mail| mail.content == Content::Registration);
         let mut has_joined = false;
@@ -363,7 +296,7 @@ impl Walk {
                 self.colluding.extend(found.and_then(|row| row.value.acts_as).map(Principal::Service));
             }
         }
-        has_joined && !is_registration
+        Some(has_joined && !is_registration)
     }
 
     /// Opens a session for the principal if it may act. Takes the proof from the rows, because this test is not
@@ -420,13 +353,17 @@ proptest! {
                     continue;
                 }
             };
-            let before = walk.held();
-            let had = |wanted: &str| before.iter().any(|held| held.covers(wanted));
-            let has_joined = walk.execute(who, action.clone());
-            for gained in walk.held() {
-                prop_assert!(had(gained.as_str()), "{gained} gained by {action:?}; before {before:?}");
+            let (before, mappings) = (walk.held(), walk.mappings());
+            let is_strict = delegation::is_strict(&walk.world.rows, walk.account).unwrap();
+            let Some(has_joined) = walk.execute(who, action.clone()) else { continue };
+            prop_assert_eq!(before.excess(&walk.held(), is_strict), None, "by {:?}; before {:?}", &action, &before);
+            prop_assert!(!has_joined || before.holds(permission::WRITE_USERS), "a user gained by {action:?}");
+            let is_mapped = walk.mappings().iter().any(|mapping| !mappings.contains(mapping));
+            prop_assert!(!is_mapped || before.manages_all(), "a claim gained by {action:?}");
+            if action.each().iter().any(|one| matches!(one, Action::User(UserCommand::SetAttributes { .. }))) {
+                let may = before.holds(permission::ASSIGN_ROLES) && (!is_strict || before.manages_all());
+                prop_assert!(may, "an attribute gained by {action:?}");
             }
-            prop_assert!(!has_joined || had(permission::WRITE_USERS), "a user gained by {action:?}");
             prop_assert!(
                 accounts::open_account(&walk.world.rows, walk.account).is_ok(),
                 "the account was closed by {action:?}"

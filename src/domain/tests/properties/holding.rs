@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 
-use super::pools::{ACCOUNTS, PERMISSIONS, account, every_principal};
+use super::pools::{ACCOUNTS, GROUPS, PERMISSIONS, account, every_principal, group};
 use super::world::World;
 use super::{config, history};
+use crate::binding::{BindingKey, Grantee, Target};
+use crate::group::{self as groups, nested};
 use crate::rows::tables;
-use crate::{AccountId, Permission, Principal, RoleName, authority, role};
+use crate::{AccountId, Permission, Principal, RoleName, authority, membership, role};
 
 /// Queries in addition to the permissions in the pool.
 const ASKED: [&str; 8] = ["doc:", "doc:read:more", "a", "a/", "a/b.d", "iam:users", "zzz", "iam:users:read"];
@@ -21,18 +23,51 @@ fn slowly_covers(held: &str, wanted: &str) -> bool {
     }
 }
 
-/// A principal holds a permission if it may act, and is the root user or has a role that covers the permission.
-fn slowly_holds(world: &World, account: AccountId, principal: &Principal, wanted: &str) -> Option<bool> {
-    let standing = principal.standing(&world.rows, account).ok()?;
-    let mut holds = standing.is_root;
-    for (_, role) in tables::ROLE.scan(&world.rows, account, &[], None, usize::MAX).unwrap() {
-        let members = tables::MEMBERSHIP.scan(&world.rows, account, &[], None, usize::MAX).unwrap();
-        let key = [principal.key(), role.value.name.as_str().as_bytes().to_vec()].concat();
-        let is_member = members.iter().any(|(found, _)| *found == key);
-        let covers = role.value.permissions.iter().any(|held| slowly_covers(held.as_str(), wanted));
-        holds = holds || (is_member && covers);
+/// The principal, its groups, and all groups that contain these.
+fn slowly_grantees(world: &World, account: AccountId, principal: &Principal) -> BTreeSet<Grantee> {
+    let mut found = BTreeSet::from([Grantee::Principal(*principal)]);
+    for _ in 0..GROUPS {
+        for parent in (0..GROUPS).map(group) {
+            let has = |member: &Grantee| match member {
+                Grantee::Principal(one) => groups::is_member(&world.rows, account, parent, one),
+                Grantee::Group(child) => nested::is_child(&world.rows, account, parent, *child),
+            };
+            if found.iter().any(has) {
+                found.insert(Grantee::Group(parent));
+            }
+        }
     }
-    Some(holds)
+    found
+}
+
+/// The roles that the principal has now on one of these targets.
+fn slowly_roles(world: &World, account: AccountId, principal: &Principal, targets: &[&str]) -> Vec<RoleName> {
+    let grantees = slowly_grantees(world, account, principal);
+    let mut roles = membership::roles_of(&world.rows, account, principal).unwrap();
+    for (bytes, row) in tables::BINDING.scan(&world.rows, account, &[], None, usize::MAX).unwrap() {
+        let key = BindingKey::from_bytes(&bytes).unwrap();
+        let is_valid = row.value.expires_at.is_none_or(|end| world.at < end);
+        if is_valid && grantees.contains(&key.grantee) && targets.contains(&key.on.as_str()) {
+            roles.push(key.role);
+        }
+    }
+    roles
+}
+
+/// A principal holds a permission if it may act, and is the root user or has a role that covers the permission.
+fn slowly_holds(
+    world: &World,
+    account: AccountId,
+    principal: &Principal,
+    wanted: &str,
+    targets: &[&str],
+) -> Option<bool> {
+    let standing = principal.standing(&world.rows, account).ok()?;
+    let which = slowly_which(world, account, wanted);
+    Some(
+        standing.is_root
+            || slowly_roles(world, account, principal, targets).iter().any(|role| which.contains(role)),
+    )
 }
 
 fn slowly_which(world: &World, account: AccountId, wanted: &str) -> BTreeSet<RoleName> {
@@ -52,14 +87,21 @@ proptest! {
         for step in &steps {
             world.take(step);
         }
+        let record = Target::parse("record/1").unwrap();
         for account in (0..ACCOUNTS).map(account) {
             for wanted in PERMISSIONS.iter().chain(&ASKED) {
                 let which = role::which_hold(&world.rows, account, wanted).unwrap();
                 prop_assert_eq!(which, slowly_which(&world, account, wanted), "{}", wanted);
                 for principal in every_principal() {
                     let holds = authority::holds(&world.rows, account, &principal, wanted).ok();
-                    let slowly = slowly_holds(&world, account, &principal, wanted);
+                    let slowly = slowly_holds(&world, account, &principal, wanted, &["*"]);
                     prop_assert_eq!(holds, slowly, "{} {}", principal, wanted);
+                    // Roles on resources never give administrative permissions.
+                    let is_administrative = *wanted == "*" || wanted.starts_with("iam:");
+                    let targets: &[&str] = if is_administrative { &["*"] } else { &["*", "record/*", "record/1"] };
+                    let holds = authority::holds_on(&world.rows, account, &principal, (*wanted, &record), world.at).ok();
+                    let slowly = slowly_holds(&world, account, &principal, wanted, targets);
+                    prop_assert_eq!(holds, slowly, "{} {} on a record", principal, wanted);
                 }
             }
         }

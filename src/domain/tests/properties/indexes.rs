@@ -8,11 +8,14 @@ use proptest::prelude::*;
 use super::pools::{ACCOUNTS, account};
 use super::world::World;
 use super::{config, history, mails};
+use crate::binding::{BindingKey, Grantee};
+use crate::delegation::Manages;
 use crate::factor::{Factor, FactorKind, MAX_TOTP};
+use crate::group::nested;
 use crate::rows::{Table, joined, tables};
 use crate::session::{Refresh, RefreshPointer};
 use crate::user::UserStatus;
-use crate::{AccountId, Email, Principal, UserId, UserName};
+use crate::{AccountId, Email, Principal, RoleName, UserName};
 
 proptest! {
     #![proptest_config(config())]
@@ -37,6 +40,9 @@ pub(super) fn check(world: &World) {
         roles(world, account);
         memberships(world, account);
         groups(world, account);
+        nestings(world, account);
+        bindings(world, account);
+        managers(world, account);
         sessions(world, account);
         factors(world, account);
         keys(world, account);
@@ -95,6 +101,9 @@ fn users(world: &World, account: AccountId, root_emails: &mut Found<AccountId>) 
     assert_eq!(all(world, account, &tables::USER_EMAIL), emails, "USER_EMAIL");
     // A user who restored an address has no password until the next link is used.
     assert!(all(world, account, &tables::PASSWORD).keys().all(|key| passwords.contains(key)), "PASSWORD");
+
+    let attributes = all(world, account, &tables::USER_ATTRIBUTES);
+    assert!(attributes.keys().all(|id| is_kept(world, account, id)), "attributes of a deleted user");
 
     let found = all(world, account, &tables::ACCOUNT).into_values().next();
     let expected = found.map(|found| {
@@ -161,15 +170,64 @@ fn groups(world: &World, account: AccountId) {
         index.insert([member, group].concat(), ());
         assert!(groups.contains_key(group), "a member of no group");
         let member = Principal::from_key(member).expect("a principal");
-        // The root user keeps its rows, because its account may be reopened.
-        let is_root = |id: UserId| {
-            let found = tables::USER.get(&world.rows, account, id.uuid().as_bytes()).unwrap();
-            found.is_some_and(|row| row.value.is_root)
-        };
-        let is_there = member.exists(&world.rows, account).unwrap();
-        assert!(is_there || matches!(member, Principal::User(id) if is_root(id)), "a member that is gone");
+        let is_user = matches!(member, Principal::User(id) if is_kept(world, account, id.uuid().as_bytes()));
+        assert!(is_user || member.exists(&world.rows, account).unwrap(), "a member that is gone");
     }
     assert_eq!(all(world, account, &tables::MEMBER_GROUP), index, "MEMBER_GROUP");
+}
+
+fn nestings(world: &World, account: AccountId) {
+    let groups = all(world, account, &tables::GROUP);
+    let mut index = Found::new();
+    for key in all(world, account, &tables::GROUP_CHILD).keys() {
+        let (parent, child) = key.split_at(16);
+        index.insert([child, parent].concat(), ());
+        assert!(groups.contains_key(parent) && groups.contains_key(child), "a nesting of no group");
+        let above = nested::above(&world.rows, account, groups[parent].id).unwrap();
+        assert!(!above.contains(groups[child].id), "a cycle of groups");
+    }
+    assert_eq!(all(world, account, &tables::GROUP_PARENT), index, "GROUP_PARENT");
+}
+
+fn bindings(world: &World, account: AccountId) {
+    let (mut of_role, mut of_target) = (Found::new(), Found::new());
+    for (bytes, validity) in all(world, account, &tables::BINDING) {
+        let key = BindingKey::from_bytes(&bytes).expect("the key of a binding");
+        assert_eq!(key.member(), None, "a membership as a binding");
+        assert!(validity.expires_at.is_none() || !key.on.is_all(), "a binding on `*` that expires");
+        assert!(is_role(world, account, &key.role), "a binding of no role");
+        let is_there = match key.grantee {
+            Grantee::Group(id) => tables::GROUP.has(&world.rows, account, id.uuid().as_bytes()),
+            Grantee::Principal(Principal::User(id)) => is_kept(world, account, id.uuid().as_bytes()),
+            Grantee::Principal(other) => other.exists(&world.rows, account).unwrap(),
+        };
+        assert!(is_there, "a binding of nobody");
+        of_role.insert(joined(key.role.as_str().as_bytes(), &bytes), ());
+        of_target.insert(joined(key.on.as_str().as_bytes(), &bytes), ());
+    }
+    assert_eq!(all(world, account, &tables::ROLE_BINDING), of_role, "ROLE_BINDING");
+    assert_eq!(all(world, account, &tables::TARGET_BINDING), of_target, "TARGET_BINDING");
+}
+
+/// A new role with the name of a deleted one must have no managers, and manage nothing.
+fn managers(world: &World, account: AccountId) {
+    for (name, manages) in all(world, account, &tables::ROLE_MANAGES) {
+        assert!(tables::ROLE.has(&world.rows, account, &name), "no role manages {manages:?}");
+        let Manages::Named { roles, groups } = manages else { continue };
+        assert!(roles.iter().all(|role| is_role(world, account, role)), "a manager of no role");
+        let is_there = groups.iter().all(|id| tables::GROUP.has(&world.rows, account, id.uuid().as_bytes()));
+        assert!(is_there, "a manager of no group");
+    }
+}
+
+fn is_role(world: &World, account: AccountId, name: &RoleName) -> bool {
+    tables::ROLE.has(&world.rows, account, name.as_str().as_bytes())
+}
+
+/// Whether the user exists. The root user keeps its rows, because its account may be reopened.
+fn is_kept(world: &World, account: AccountId, user: &[u8]) -> bool {
+    let found = tables::USER.get(&world.rows, account, user).unwrap();
+    found.is_some_and(|row| row.value.is_root || row.value.status != UserStatus::Deleted)
 }
 
 fn sessions(world: &World, account: AccountId) {
@@ -209,7 +267,7 @@ fn sessions(world: &World, account: AccountId) {
 /// A user has at most one unconfirmed app, and has recovery codes only in addition to a confirmed app or a passkey.
 fn factors(world: &World, account: AccountId) {
     let users = all(world, account, &tables::USER);
-    let is_kept = |id: &[u8]| users[id].is_root || users[id].status != UserStatus::Deleted;
+    let is_kept = |id: &[u8]| is_kept(world, account, id);
     let mut owned = Found::<Vec<Factor>>::new();
     for (path, factor) in all(world, account, &tables::FACTOR) {
         let (owner, id) = path.split_at(16);

@@ -16,7 +16,7 @@ pub(super) const USERS: u8 = 6;
 pub(super) const SERVICES: u8 = 2;
 pub(super) const SESSIONS: u8 = 16;
 pub(super) const TOKENS: u8 = 24;
-const GROUPS: u8 = 3;
+pub(super) const GROUPS: u8 = 3;
 const FACTORS: u8 = 3;
 const DEVICES: u8 = 3;
 
@@ -67,6 +67,10 @@ pub(super) fn api_key(n: u8) -> ApiKeyId {
 
 pub(super) fn session(n: u8) -> SessionId {
     SessionId::new(uuid(4, n))
+}
+
+pub(super) fn group(n: u8) -> GroupId {
+    GroupId::new(uuid(5, n))
 }
 
 pub(super) fn factor(n: u8) -> FactorId {
@@ -147,7 +151,7 @@ pub(super) fn any_device() -> impl Strategy<Value = DeviceId> {
 }
 
 pub(super) fn any_group() -> impl Strategy<Value = GroupId> {
-    (0..GROUPS).prop_map(|n| GroupId::new(uuid(5, n)))
+    (0..GROUPS).prop_map(group)
 }
 
 pub(super) fn any_group_name() -> impl Strategy<Value = Label> {

@@ -9,7 +9,7 @@ use super::pools::{ACCOUNTS, SESSIONS, TOKENS, account, alone, secret};
 use super::sessions::Memory;
 use super::steps::{self, lives};
 use super::world::{World, families};
-use super::{config, indexes, trail};
+use super::{access, config, indexes, trail};
 use crate::factor::{FactorKind, RecoveryCodes};
 use crate::restore::{NewPart, Renewal, RestoredRow, WholeRestore, renew};
 use crate::rows::{next_account, prefix_of, tables};
@@ -24,7 +24,8 @@ const PART_ROWS: usize = 40;
 
 /// Commands of every kind, with many that end sessions. Boxed, because the stack of a test is small.
 pub(super) fn steps_up_to(most: usize) -> impl Strategy<Value = Vec<steps::Step>> {
-    prop::collection::vec(prop_oneof![steps::step().boxed(), lives().boxed()].boxed(), 1..most).boxed()
+    let step = prop_oneof![3 => steps::step().boxed(), 3 => lives().boxed(), 1 => access::step()].boxed();
+    prop::collection::vec(step, 1..most).prop_map(|steps| [access::first_steps(), steps].concat()).boxed()
 }
 
 pub(super) fn execute(account: AccountId, action: Action) -> Command {

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use super::factor_verbs::{self, Waiting};
 use super::words::{Labels, Words, refresh_token, secret, session_id};
-use super::{binding_verbs, console_verbs, group_verbs, hosted_verbs, mail_verbs, webhook_verbs};
+use super::{
+    binding_verbs, console_verbs, delegation_verbs, group_verbs, hosted_verbs, mail_verbs, webhook_verbs,
+};
 use crate::reseal::{self, SealedSecret};
 use crate::testing::MemoryRows;
 use crate::{
@@ -94,6 +96,9 @@ impl Runner {
             return Some(action);
         }
         if let Some(action) = hosted_verbs::action(words, &mut self.labels) {
+            return Some(action);
+        }
+        if let Some(action) = delegation_verbs::action(words, &mut self.labels) {
             return Some(action);
         }
         if let Some(action) = binding_verbs::action(words, &mut self.labels) {
@@ -306,6 +311,7 @@ impl Runner {
                 yes_no(lockout::find(rows, account, id).unwrap().locked_until(at).is_some())
             }
             _ => group_verbs::answer(words, &mut self.labels, rows, account)
+                .or_else(|| delegation_verbs::answer(words, &self.labels, rows, account))
                 .or_else(|| binding_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| factor_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| mail_verbs::answer(words, &mut self.labels, rows, account, at))
