@@ -69,7 +69,9 @@ fn every_operation_parameter_and_field_is_described() {
             if let (Some(name), true) = (value["name"].as_str(), value["in"].is_string()) {
                 check(place, name, value);
             }
-            for (name, field) in value["properties"].as_object().into_iter().flatten() {
+            // A field may itself be named `properties`, and the keywords of its schema are no fields.
+            let fields = value["properties"].as_object().into_iter().flatten();
+            for (name, field) in fields.filter(|(_, field)| field.is_object()) {
                 check(place, name, field);
             }
         });

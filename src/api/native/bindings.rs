@@ -85,7 +85,7 @@ pub(super) struct NewBinding {
     /// Who gets the role: `users/{user}`, `service-accounts/{service}`, or `groups/` with a group's ID or name.
     principal: String,
     /// The name of an existing role.
-    pub(super) role: String,
+    role: String,
     /// Where the role applies: `*` for everywhere, a type such as `record/*`, or a resource such as `record/42`.
     on: String,
     /// When the binding expires (RFC 3339); by default never. Not allowed if `on` is `*`.

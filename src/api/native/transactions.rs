@@ -253,27 +253,7 @@ impl Step {
     /// The permissions that the rules require at least. Some actions need none if they are about the caller itself.
     fn needs(&self, rows: &View, caller: &Caller) -> AnyOf {
         let is_own = |who: Result<Principal, Problem>| who.is_ok_and(|who| who == caller.principal());
-        let manages_role = |text: &str| {
-            role_name(text).is_ok_and(|role| caller.managed(rows).is_ok_and(|all| all.roles.contains(&role)))
-        };
-        let manages_group = |text: &str| {
-            let group = references::group(rows, caller.account(), text, "group");
-            group.is_ok_and(|group| caller.managed(rows).is_ok_and(|all| all.groups.contains(&group)))
-        };
         match self {
-            Self::AssignRole { role, .. }
-            | Self::UnassignRole { role, .. }
-            | Self::CreateBinding(NewBinding { role, .. })
-            | Self::DeleteBinding { role, .. } => {
-                if manages_role(role) {
-                    &[]
-                } else {
-                    &[permission::ASSIGN_ROLES]
-                }
-            }
-            Self::AddGroupMember { group, .. } | Self::RemoveGroupMember { group, .. } => {
-                if manages_group(group) { &[] } else { &[permission::WRITE_GROUPS] }
-            }
             Self::UpdateUser { user, .. } | Self::EnableUser { user }
                 if is_own(find_principal(rows, caller, "users", user)) =>
             {
@@ -288,6 +268,11 @@ impl Step {
             Self::CreateRole(_) | Self::UpdateRole { .. } | Self::DeleteRole { .. } => {
                 &[permission::WRITE_ROLES]
             }
+            Self::AssignRole { .. }
+            | Self::UnassignRole { .. }
+            | Self::CreateBinding(_)
+            | Self::DeleteBinding { .. } => &[permission::ASSIGN_ROLES],
+            Self::AddGroupMember { .. } | Self::RemoveGroupMember { .. } => &[permission::WRITE_GROUPS],
             Self::EndSessions { .. } => &[permission::END_SESSIONS],
         }
     }

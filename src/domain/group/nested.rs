@@ -171,3 +171,46 @@ fn neighbors<V: Serialize + DeserializeOwned>(
 fn key(first: GroupId, second: GroupId) -> Vec<u8> {
     [*first.uuid().as_bytes(), *second.uuid().as_bytes()].concat()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::authority::Caller;
+    use crate::group::{self, NewGroup};
+    use crate::testing::MemoryRows;
+    use crate::{Label, Origin, Timestamp, level};
+
+    #[test]
+    fn a_walk_is_complete_up_to_the_limit_of_nestings() {
+        let (mut rows, account, at) = (MemoryRows::default(), AccountId::DEFAULT, Timestamp(1));
+        let id = |number: usize| GroupId::new(uuid::Uuid::from_u128(number as u128));
+        // One chain, with the group 0 outermost.
+        for outer in 0..MAX_NESTINGS {
+            let (group, child) = (id(outer), id(outer + 1));
+            tables::GROUP_CHILD
+                .put(&mut rows, account, &key(group, child), &Membership { since: at })
+                .unwrap();
+            tables::GROUP_PARENT.put(&mut rows, account, &key(child, group), &()).unwrap();
+        }
+        let (caller, origin) = (&Caller::System, &Origin::default());
+        let context = &mut Context {
+            rows: &mut rows,
+            level: level::BINDINGS,
+            account,
+            at,
+            revision: 1,
+            caller,
+            origin,
+        };
+        let (outermost, second, innermost) = (id(0), id(1), id(MAX_NESTINGS));
+        for id in [outermost, second, innermost] {
+            let name = Label::parse(&id.to_string()).unwrap();
+            group::create(context, &NewGroup { id, name, description: None }).unwrap();
+        }
+        assert_eq!(add(context, innermost, outermost), Err(Rejection::GroupCycle));
+        assert_eq!(add(context, outermost, second), Ok(Reply::Changed(false)));
+        assert!(matches!(add(context, outermost, innermost), Err(Rejection::LimitReached { .. })));
+        remove(context, outermost, second).unwrap();
+        assert_eq!(add(context, outermost, innermost), Ok(Reply::Changed(true)));
+    }
+}

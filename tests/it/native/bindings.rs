@@ -291,7 +291,7 @@ async fn a_role_through_a_group_requires_mfa() {
     account.send(&world, 0, "PATCH", "/settings", demand).await.is(200);
     account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
     admin.ask(0, "PUT", &format!("/{finance}/members/{team}")).await.is(200);
-    account.sign_in(&world, 2, "ann", PASSWORD).await.says(401, "second_factor_required");
+    account.sign_in(&world, 2, "ann", PASSWORD).await.says(401, "second_factor_missing");
 }
 
 #[tokio::test(flavor = "multi_thread")]
