@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# Runs real products on loopback, one at a time, with the configuration that the console shows for their recipes. Each signs a
+# user in and, as far as it can, maps a group to a role, sees the user leave the group, and signs out.
+#
+#   scripts/recipes.sh [RECIPE ...]    all tested recipes by default
+#
+# Needs Python 3 with venv, HAProxy and OpenSSL. Programs that are not on PATH are installed from conda-forge with micromamba,
+# and Python packages from PyPI, into target/recipes. BIN=FILE takes another binary, and VENV=DIRECTORY an existing environment.
+set -euo pipefail
+source "$(dirname "$0")/lib.sh"
+[ -x "$bin" ] || (cd "$here" && cargo build --release)
+tools=$here/target/recipes
+
+names=("$@")
+[ "$#" -gt 0 ] || mapfile -t names < <(grep -l '^tested = ' "$here"/src/api/recipes/*.toml | xargs -n 1 basename -s .toml)
+
+# need PROGRAM PACKAGE=VERSION
+need() {
+  command -v "$1" > /dev/null && return
+  [ -x "$tools/$2/bin/$1" ] || micromamba create -y -q -p "$tools/$2" --override-channels -c conda-forge "$2"
+  PATH=$PATH:$tools/$2/bin
+}
+for name in "${names[@]}"; do
+  case $name in
+    gitea) need gitea gitea=1.25.5 ;;
+    kubernetes) need etcd etcd=3.4.16; need kube-apiserver kubernetes-server=1.34.3; need kubectl kubernetes-client=1.34.3 ;;
+    minio) need minio minio-server=2025.01.20.14.49.07 ;;
+    oauth2-proxy) need oauth2-proxy oauth2-proxy=7.15.1 ;;
+    vault) need vault vault=2.0.1 ;;
+  esac
+done
+
+wanted=$here/scripts/recipes/requirements.txt
+site=${VENV:-$tools/$(cksum < "$wanted" | cut -d ' ' -f 1)}
+if [ -z "${VENV:-}" ] && [ ! -x "$site/bin/ready" ]; then
+  python3 -m venv "$site"
+  "$site/bin/pip" install --quiet --disable-pip-version-check -r "$wanted"
+  ln -s python3 "$site/bin/ready"
+fi
+
+BIN=$(realpath "$bin") PATH=$site/bin:$PATH PYTHONPATH=$here/scripts/clients PYTHONDONTWRITEBYTECODE=1 \
+  python3 "$here/scripts/recipes/main.py" "${names[@]}"
