@@ -38,5 +38,5 @@ if [ -z "${VENV:-}" ] && [ ! -x "$site/bin/ready" ]; then
   ln -s python3 "$site/bin/ready"
 fi
 
-BIN=$(realpath "$bin") PATH=$site/bin:$PATH PYTHONPATH=$here/scripts/clients PYTHONDONTWRITEBYTECODE=1 \
+BIN=$(realpath "$bin") PATH=$site/bin:$PATH PYTHONPATH=$here/scripts PYTHONDONTWRITEBYTECODE=1 \
   python3 "$here/scripts/recipes/main.py" "${names[@]}"

@@ -47,6 +47,12 @@ part_clients() { # all OIDC libraries, reverse proxies, browser walks and confor
   scripts/clients.sh
 }
 
+part_recipes() { # the products of the tested recipes, with the configuration that the console shows
+  use_dynamic_binary
+  install_packages haproxy openssl
+  scripts/recipes.sh
+}
+
 part_attacks() { # timing, floods, slow connections, races and generated requests; needs an idle machine
   use_dynamic_binary
   scripts/attacks.sh

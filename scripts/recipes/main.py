@@ -4,7 +4,7 @@ import sys
 import time
 import traceback
 
-from cluster import Cluster, expect
+from clients.cluster import Cluster, Failed, expect
 from products import CHECKS
 from rig import Rig
 
@@ -20,7 +20,7 @@ def main(names: list[str]) -> None:
             try:
                 with Rig(cluster, name) as rig:
                     CHECKS[name](rig)
-            except Exception:
+            except (Failed, KeyError, OSError):
                 traceback.print_exc()
                 failed.append(name)
             print(f"recipes: {name} {'FAILED' if name in failed else 'passed'}, {time.monotonic() - begun:.0f} s", flush=True)

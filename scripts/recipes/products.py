@@ -10,7 +10,7 @@ import secrets
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
 import requests
-from cluster import expect
+from clients.cluster import expect
 from rig import Rig, expect_status, find
 
 
@@ -120,21 +120,32 @@ def kubernetes(rig: Rig) -> None:
     rig.shell(bind)
 
     # The requests of kubelogin, with the arguments that the recipe gives it.
-    issuer, client_id, scope = (find(rf"--oidc-{name}=([^'\s]+)", add_context) for name in ("issuer-url", "client-id", "extra-scope"))
+    issuer, client_id, scope = (
+        find(rf"--oidc-{name}=([^'\s]+)", add_context) for name in ("issuer-url", "client-id", "extra-scope")
+    )
     metadata = requests.get(f"{issuer}/.well-known/openid-configuration", timeout=60).json()
     verifier, client = secrets.token_urlsafe(), {"client_id": client_id, "redirect_uri": "http://localhost:8000"}
     challenge = base64.urlsafe_b64encode(hashlib.sha256(verifier.encode()).digest()).decode().rstrip("=")
-    request = client | {"response_type": "code", "scope": f"openid {scope}", "code_challenge": challenge, "code_challenge_method": "S256"}
+    request = client | {
+        "response_type": "code",
+        "scope": f"openid {scope}",
+        "code_challenge": challenge,
+        "code_challenge_method": "S256",
+    }
 
     def redeem(**grant: str) -> requests.Response:
         return requests.post(metadata["token_endpoint"], client | grant, timeout=60)
 
     def list_secrets(tokens: dict[str, str]) -> int:
-        return requests.get(f"{rig.url}/api/v1/secrets", headers={"Authorization": f"Bearer {tokens['id_token']}"}, timeout=60).status_code
+        return requests.get(
+            f"{rig.url}/api/v1/secrets", headers={"Authorization": f"Bearer {tokens['id_token']}"}, timeout=60
+        ).status_code
 
     rig.join("kubernetes-admins")
     back = rig.browser.visit(f"{metadata['authorization_endpoint']}?{urlencode(request)}", until=client["redirect_uri"])
-    tokens = expect_status(redeem(grant_type="authorization_code", code=query_of(back)["code"], code_verifier=verifier), 200).json()
+    tokens = expect_status(
+        redeem(grant_type="authorization_code", code=query_of(back)["code"], code_verifier=verifier), 200
+    ).json()
     rig.until("the API server has loaded the issuer's keys", lambda: list_secrets(tokens) == 200)
     rig.leave("kubernetes-admins")
     refreshed = expect_status(redeem(grant_type="refresh_token", refresh_token=tokens["refresh_token"]), 200).json()
@@ -200,10 +211,12 @@ listeners:
     token = {"Authorization": f"Bearer {session['access_token']}"}
     expect_status(requests.get(f"{api}/account/whoami", headers=token, timeout=60), 200)
     rig.sign_out()
-    rig.until("the logout token arrives", lambda: requests.get(f"{api}/account/whoami", headers=token, timeout=60).status_code == 401)
+    rig.until(
+        "the logout token arrives", lambda: requests.get(f"{api}/account/whoami", headers=token, timeout=60).status_code == 401
+    )
     rig.leave("matrix-users")
     denied = sign_in()
-    expect("not authorised" in denied.text, denied.text)
+    expect("not allowed to log in" in denied.text, denied.text)
 
 
 def jupyterhub(rig: Rig) -> None:
@@ -266,4 +279,7 @@ urlpatterns += [path("", login_required(lambda request: HttpResponse(request.use
     expect(page.text == f"{rig.user}@example.com", page.text)
 
 
-CHECKS = {check.__name__.replace("_", "-"): check for check in (django, flask, gitea, jupyterhub, kubernetes, minio, oauth2_proxy, synapse, vault)}
+CHECKS = {
+    check.__name__.replace("_", "-"): check
+    for check in (django, flask, gitea, jupyterhub, kubernetes, minio, oauth2_proxy, synapse, vault)
+}

@@ -11,7 +11,7 @@ from contextlib import ExitStack, suppress
 from urllib.parse import urljoin
 
 import requests
-from cluster import Cluster, Failed, Person, expect
+from clients.cluster import Cluster, Failed, Person, expect
 
 PASSWORD = "KettleOnShelf9"
 

@@ -106,6 +106,10 @@ impl BaseUrl {
         let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"))?;
         (!rest.starts_with(['/', ':']) && rest.chars().all(is_inert)).then(|| Self(text.to_owned()))
     }
+
+    pub fn has_tls(&self) -> bool {
+        self.0.starts_with("https://")
+    }
 }
 
 fn is_inert(character: char) -> bool {
@@ -147,6 +151,11 @@ impl Recipe {
         BaseUrl(self.example_url.clone())
     }
 
+    /// Whether its client has no secret.
+    pub fn is_public(&self) -> bool {
+        self.client.get("type").is_some_and(|kind| kind == "public")
+    }
+
     /// Whether the recipe was tested, and how.
     pub fn status(&self) -> String {
         match &self.tested {
@@ -166,10 +175,6 @@ impl Recipe {
         let mut body: Map<String, Value> =
             common.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
         body.extend(self.client.iter().map(|(name, value)| (name.clone(), with_url(value, url))));
-        // Logout tokens are sent only with TLS.
-        if !url.starts_with("https://") {
-            body.remove("backchannel_logout_uri");
-        }
         body
     }
 

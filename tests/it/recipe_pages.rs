@@ -24,7 +24,7 @@ fn page(recipe: &Recipe) -> String {
         client_id: recipe.name,
         client_secret: None,
     });
-    let secret = if body.get("type").is_some_and(|kind| kind == "public") {
+    let secret = if recipe.is_public() {
         "The client has no secret.".to_owned()
     } else {
         format!(

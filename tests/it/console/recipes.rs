@@ -95,3 +95,19 @@ async fn text_from_users_cannot_break_out_of_a_configuration() {
         !ada.get("/applications/vault?tab=setup").await.says("Main settings").text.contains("tab=setup\"")
     );
 }
+
+#[tokio::test]
+async fn logout_tokens_are_sent_without_tls_only_if_http_is_allowed() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    for (id, url, allow_http) in
+        [("local", "http://localhost:8008", ""), ("private", "http://matrix.stories.test", "true")]
+    {
+        let form = ada.get("/new-application?type=synapse").await.form("synapse");
+        let form = form.with(&[("id", id), ("home_page", url), ("allow_http", allow_http)]);
+        form.submit(&mut ada).await.says("Application created");
+        let stored = account.ask(&world, 1, "GET", &format!("/clients/{id}")).await.is(200).json;
+        assert_eq!(stored["backchannel_logout_uri"].is_string(), id == "private", "{stored}");
+    }
+}

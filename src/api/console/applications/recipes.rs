@@ -3,13 +3,13 @@
 use askama::Template;
 use askama::filters::HtmlSafe;
 use conclave_cluster::state::View;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
-use super::fields::{HOME_PAGE, ID, NAME};
+use super::fields::{ALLOW_HTTP, HOME_PAGE, ID, NAME};
 use super::page_of;
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Controls, Field, Input, Rejected, Values, field_error};
+use crate::api::console::controls::{Controls, Field, Input, ON, Rejected, Values, field_error};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::page::Page;
 use crate::api::native::client_settings;
@@ -27,7 +27,10 @@ const URL: Field = Field::new(
     "Where the product runs. The redirect URIs follow from it.",
 )
 .required();
-const FIELDS: [Field; 3] = [URL, NAME, ID];
+
+fn fields(recipe: &Recipe) -> &'static [Field] {
+    if recipe.is_public() { &[URL, NAME, ID] } else { &[URL, NAME, ID, ALLOW_HTTP] }
+}
 
 #[derive(Template)]
 #[template(path = "recipe_form.html", config = "src/api/console/pages/askama.toml")]
@@ -116,7 +119,7 @@ pub(super) fn form(page: &Page<'_>, recipe: &'static Recipe, rejected: Option<&R
     let template = RecipeForm {
         frame: Frame::new(page, Section::Applications, format!("Connect {}", recipe.label))?,
         recipe,
-        controls: Controls::new(&FIELDS, &initial, rejected, &[]),
+        controls: Controls::new(fields(recipe), &initial, rejected, &[]),
         notes: Notes { recipe },
         example: format!("{:#}", Value::Object(recipe.client(&recipe.example()))),
     };
@@ -125,7 +128,7 @@ pub(super) fn form(page: &Page<'_>, recipe: &'static Recipe, rejected: Option<&R
 
 pub(super) async fn create(page: &Page<'_>, recipe: &'static Recipe) -> Answer {
     let (request, rows) = (page.request()?, page.rows()?);
-    let typed = Values::typed(&FIELDS, page.call.form_text()?);
+    let typed = Values::typed(fields(recipe), page.call.form_text()?);
     let drawn = ClientId::parse(&page.app.draw_id(&request.step(2))?.simple().to_string())?;
     let new = match new_client(page, &rows, recipe, &typed, drawn) {
         Ok(new) => new,
@@ -167,9 +170,9 @@ fn new_client(
         pattern::check_settings(&settings, None)?;
         Ok(settings)
     };
-    let (id, name) = typed.parse_changes(&FIELDS, &Values::default(), |mut patch| {
+    let (id, name) = typed.parse_changes(fields(recipe), &Values::default(), |mut patch| {
         let id = patch.remove(ID.name).as_ref().and_then(Value::as_str).map(ClientId::parse).transpose()?;
-        patch.remove(URL.name);
+        patch.retain(|name, _| name == NAME.name);
         Ok((id, parse(patch)?))
     })?;
     let rule =
@@ -177,9 +180,15 @@ fn new_client(
     let url = BaseUrl::parse(typed.text(URL.name)).ok_or_else(|| typed.invalid(URL.name, rule))?;
     let mut body = recipe.client(&url);
     body.remove(NAME.name);
-    let is_public = body.remove("type") == Some(json!("public"));
+    body.remove("type");
+    if typed.text(ALLOW_HTTP.name) == ON {
+        body.insert(ALLOW_HTTP.name.to_owned(), true.into());
+    } else if !url.has_tls() {
+        // A loopback URL is valid for redirects, but not for logout tokens.
+        body.remove("backchannel_logout_uri");
+    }
     let mut settings = parse(body).map_err(|problem| typed.invalid(URL.name, field_error(&problem)))?;
     settings.extend(name);
-    let client_type = if is_public { ClientType::Public } else { ClientType::Confidential };
+    let client_type = if recipe.is_public() { ClientType::Public } else { ClientType::Confidential };
     Ok(NewClient { id: id.unwrap_or(drawn), client_type, settings, secret: None })
 }
