@@ -14,7 +14,7 @@ pub(super) const MAYA: Employee = Employee(0);
 /// The second administrator, who makes the [`CHANGES`].
 pub(super) const BEN: Employee = Employee(1);
 
-/// Has the role [`HELP_DESK`].
+/// Works at the help desk.
 pub(super) const FARID: Employee = Employee(6);
 
 /// An employee's MFA.
@@ -96,27 +96,10 @@ pub(super) const BINDINGS: [(&str, &str, &str); 4] = [
     ("Support", "editor", "space/help-center"),
 ];
 
-/// The role that manages all roles and groups.
-pub(super) const HELP_DESK: &str = "help-desk";
-
-/// Name, description and permissions.
-pub(super) const ROLES: [(&str, &str, &[&str]); 11] = [
+/// Name, description and permissions. Setup has already created the roles of the templates, such as `auditor`.
+pub(super) const ROLES: [(&str, &str, &[&str]); 9] = [
     ("employee", "Reads the wiki and submits expenses", &["wiki:read", "expenses:submit"]),
     ("code-reader", "Reads all repositories", &["repos:read"]),
-    (
-        HELP_DESK,
-        "Resets passwords and MFA, and manages group members",
-        &[
-            "iam:users:read",
-            "iam:users:write",
-            "iam:groups:read",
-            "iam:groups:write",
-            "iam:roles:read",
-            "iam:roles:assign",
-            "iam:sessions:read",
-            "iam:sessions:end",
-        ],
-    ),
     (
         "engineer",
         "Writes code and deploys to staging",
@@ -128,7 +111,6 @@ pub(super) const ROLES: [(&str, &str, &[&str]); 11] = [
     ("sales", "Works with customers and deals", &["crm:read", "crm:write"]),
     ("support", "Answers tickets", &["crm:read", "tickets:write"]),
     ("editor", "Edits the wiki", &["wiki:write"]),
-    ("auditor", "Reads the audit log", &["iam:audit:read", "iam:users:read", "iam:roles:read"]),
 ];
 
 /// Web applications: client ID, name, description and callback path.

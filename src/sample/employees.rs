@@ -11,8 +11,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::company::{
-    BEN, BINDINGS, CIRCLES, Change, DIVISIONS, EMPLOYEES, Employee, FARID, HELP_DESK, MAYA, Mfa, TEAMS,
-    redirect_uri,
+    BEN, BINDINGS, CIRCLES, Change, DIVISIONS, EMPLOYEES, Employee, FARID, MAYA, Mfa, TEAMS, redirect_uri,
 };
 use super::{DAY_MINUTES, DAYS, MINUTE_MS, Slot};
 use crate::app::{App, Request};
@@ -20,7 +19,7 @@ use crate::auth::mint::Mint;
 use crate::auth::token;
 use crate::cli::Failure;
 use crate::domain::binding::{BindingKey, Grantee, Target};
-use crate::domain::delegation::{DelegationCommand, Manages};
+use crate::domain::delegation::Template;
 use crate::domain::factor::{self, FactorCommand, FactorKind, Passkey, TOTP_STEP};
 use crate::domain::group::{GroupCommand, NewGroup};
 use crate::domain::lockout::{Lockout, RefusedSignIn, Why};
@@ -99,9 +98,8 @@ impl<'a> Staff<'a> {
             let key = BindingKey { grantee, on: Target::parse(on)?, role: RoleName::parse(role)? };
             self.act(by, key.create(None)?).await?;
         }
-        let (principal, role) = (Principal::User(self.id(FARID)?), RoleName::parse(HELP_DESK)?);
-        let manages = DelegationCommand::SetManages { role: role.clone(), manages: Some(Manages::All) };
-        self.act(by, Action::Delegation(manages)).await?;
+        let (principal, role) =
+            (Principal::User(self.id(FARID)?), RoleName::parse(Template::HelpDesk.name())?);
         self.act(by, Action::AssignRole { principal, role }).await
     }
 

@@ -10,6 +10,7 @@ use crate::api::console::forms::{Change, Errors, rule, undo_of};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::called;
 use crate::api::console::page::Page;
+use crate::api::native::user_attributes;
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
 use crate::domain::{Action, Read, Reply, UserId};
@@ -84,10 +85,12 @@ fn parse(text: &str) -> Result<Attributes, String> {
     if text.trim().is_empty() {
         return Ok(Attributes::default());
     }
-    let mut value: Value =
+    let value: Value =
         serde_json::from_str(text).map_err(|error| format!("This is not valid JSON: {error}."))?;
-    value.sort_all_objects();
-    Attributes::new(value.to_string()).map_err(rule)
+    let Value::Object(object) = value else {
+        return Err(r#"The attributes must be a JSON object, such as {"department": "Sales"}."#.to_owned());
+    };
+    user_attributes::parse(object).map_err(rule)
 }
 
 pub(super) async fn show_form(page: &Page<'_>) -> Answer {
