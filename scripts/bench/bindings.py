@@ -12,10 +12,11 @@ from typing import Any
 
 import checks
 import seed
-from cluster import Cluster, expect
 from load import Ask, Saw, bearer, ratio, rounds, together, wrk
 from processes import Failed, rss_mb, say
 from table import Table, version
+
+from cluster import Cluster, expect
 
 DEPTH = 5
 FEW, MANY = 1_000, int(os.environ.get("BINDINGS", "1000000"))
