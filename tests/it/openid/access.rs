@@ -85,7 +85,8 @@ async fn a_denied_user_gets_a_page_and_can_use_another_account() {
     let mut browser = Browser::new(world);
     denied(company.sign_in(&mut browser, "ben").await, NO_ACCESS);
     company.silent_error(&mut browser, "access_denied").await;
-    let page = denied(browser.send("GET", &orders.request(&[("prompt", "consent")]), &[]).await, NO_ACCESS);
+    denied(browser.send("GET", &orders.request(&[("prompt", "consent")]), &[]).await, NO_ACCESS);
+    let page = denied(browser.send("GET", &orders.request(&[]), &[]).await, NO_ACCESS);
 
     let form = browser.go("GET", &way_on(&page), &[]).await.unwrap();
     let back =
