@@ -10,6 +10,7 @@ use crate::client::{Client, Reply};
 use crate::clock::Forward;
 use crate::harness::{Account, Own, PASSWORD, World, eventually};
 use crate::keystone::claims;
+use crate::passkeys::set_address;
 
 /// The root user of an account.
 struct Admin<'a>(&'a Client, &'a Account);
@@ -287,6 +288,7 @@ async fn a_role_through_a_group_requires_mfa() {
     let team = admin.group("Team", &["users/ann"]).await;
     let finance = admin.group("Finance", &[]).await;
     admin.bind(&finance, "payer", "*").await.is(201);
+    set_address(&world, &account).await;
     let demand = json!({"second_factor": {"required": true, "roles": ["payer"]}});
     account.send(&world, 0, "PATCH", "/settings", demand).await.is(200);
     account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
