@@ -17,9 +17,10 @@ async fn mappings_are_added_ordered_edited_previewed_and_removed() {
     let stored = async || account.ask(&world, 1, "GET", "/clients/wiki").await.is(200).json["claims"].take();
 
     let form = ada.get(TAB).await.form("/claims").with(&[("name", "sub"), ("value", "10")]);
-    let page = form.submit(&mut ada).await.answers(422, "is reserved");
+    let page = form.submit(&mut ada).await.answers(422, "<code>sub</code> is reserved");
     let page = page.form("/claims").with(&[("name", "quota")]).submit(&mut ada).await.says("was saved");
-    form.submit(&mut ada).await.answers(422, "Someone else has changed");
+    let stale = ada.post("/applications/wiki/claims/arrange", &[("revision", "1"), ("remove", "0")]).await;
+    stale.answers(422, "Someone else has changed");
     let second = [("name", "team"), ("from", "attribute"), ("value", "team"), ("if_group", "Staff")];
     let page = page.form("/claims").with(&second).submit(&mut ada).await.says("Group: Staff");
     let revision = page.field("revision");

@@ -106,3 +106,29 @@ async fn an_id_token_has_a_whole_list_or_none() {
     assert_eq!([&id["groups_omitted"], &access["groups_omitted"]], [true; 2]);
     assert_eq!(info["groups"].as_array().unwrap().len(), 17);
 }
+
+#[tokio::test]
+async fn an_application_is_told_only_the_shared_ones_of_the_nested_groups() {
+    let world = World::new();
+    let account = world.account().await;
+    account.user(&world, "gus", &[]).await;
+    join(&world, &account, "gus", "design").await;
+    let design =
+        account.ask(&world, 0, "GET", "/users/gus/groups").await.is(200).json["items"][0]["id"].take();
+    let staff = account.send(&world, 0, "POST", "/groups", json!({"name": "staff"})).await.is(201).text("id");
+    let nesting = format!("/groups/{staff}/members/groups/{}", design.as_str().unwrap());
+    account.ask(&world, 0, "PUT", &nesting).await.is(200);
+    let application = Application::make(&world, &account).await;
+    let mut browser = Browser::new(&world);
+    application.sign_in(&mut browser, "gus").await;
+    for (change, groups) in [
+        (json!({"groups_claim": "groups"}), json!(["design", "staff"])),
+        (json!({"access": {"groups": ["staff"]}}), json!(["staff"])),
+        (json!({"shared_groups": ["design"]}), json!(["design"])),
+    ] {
+        account.send(&world, 0, "PATCH", &format!("/clients/{}", application.id), change).await.is(200);
+        for told in sign_in(&application, &mut browser, "openid groups").await.1 {
+            assert_eq!(told["groups"], groups, "{told}");
+        }
+    }
+}
