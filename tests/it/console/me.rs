@@ -72,7 +72,7 @@ async fn every_tab_notice_and_error_is_in_the_chosen_language() {
         ("/edit", "Speichern"),
         ("/security", "Zuletzt geändert"),
         ("/sessions", "Überall sonst abmelden"),
-        ("/applications", "Verbundene Apps"),
+        ("/applications", "Meine Apps"),
         ("/activity", "durch einen Administrator"),
         ("/data", "als eine Datei"),
         ("/signed-in", "Angemeldet"),
