@@ -173,7 +173,7 @@ fn check_body(document: &Value, place: &str, operation: &Value) {
     // Clients of the token service may say more than it reads, and so may those of RFC 7662 and RFC 7009.
     let is_of_oauth =
         ["/tokens/introspect", "/tokens/revoke", "/tokens/validate"].iter().any(|end| place.ends_with(end));
-    let takes_more = place.contains(" /api/v1/") || is_of_oauth;
+    let takes_more = place.contains(" /api/v1/") || is_of_oauth || place.ends_with("/attributes");
     assert_eq!(fits(document, &content["schema"], &more).is_ok(), takes_more, "{place}: unknown members");
 }
 

@@ -34,7 +34,7 @@ pub(super) fn operations() -> Vec<Operation> {
 /// The attributes of a user: any JSON object of at most 8 KiB, not counting whitespace.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(value_type = Object)]
-pub(super) struct UserAttributes(Map<String, Value>);
+pub(super) struct UserAttributes(Value);
 
 impl UserAttributes {
     pub(super) fn new(attributes: &Attributes) -> Result<Self, Rejection> {
@@ -57,7 +57,8 @@ async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 async fn replace(api: &Api, call: &Call, by: &Writer<AssignRoles>, text: &str) -> Answer {
     let Writer { caller, request, .. } = by;
     let body: UserAttributes = call.json()?;
-    let attributes = parse(body.0.clone())?;
+    // A `Map` would read `null` as an empty object, and so remove all attributes.
+    let attributes = Attributes::new(body.0.to_string())?;
     let user = named(api, call, caller, text).await?;
     let action = Action::User(UserCommand::SetAttributes { user, attributes });
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;

@@ -151,9 +151,10 @@ async fn texts_that_are_too_long_are_refused_and_never_cut() {
                 members.insert(member.clone(), json!(text));
                 let ask = world.ask(index, sample.method, &sample.path).by(proofs.of(route, &sample));
                 let reply = ask.json(&Value::Object(members)).await;
-                // A password may be of any characters.
+                // A password or an attribute may be of any characters.
                 let is_answered = ANSWERED.iter().any(|end| route.pattern.contains(end))
-                    || (text.len() == 1 && member.to_lowercase().contains("password"));
+                    || (text.len() == 1 && member.to_lowercase().contains("password"))
+                    || (text.len() < 8_000 && route.pattern.ends_with("/attributes"));
                 if !is_answered || reply.status >= 400 {
                     is_refused(&format!("{} {member}", sample.name), &reply);
                 }
