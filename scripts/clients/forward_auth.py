@@ -18,6 +18,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from socketserver import DatagramRequestHandler, UDPServer
 from urllib.parse import urljoin
 
 import requests
@@ -62,6 +63,9 @@ tls:
 HAPROXY = """
 global
     httpclient.ssl.ca-file {ca}
+    httpclient.resolvers.prefer ipv4
+resolvers default
+    nameserver mock 127.0.0.1:{port}
 defaults
     mode http
     timeout connect 5s
@@ -92,6 +96,16 @@ class Echo(BaseHTTPRequestHandler):
 
     def log_message(self, format: str, *args: object) -> None:
         """Logs nothing."""
+
+
+class Resolver(DatagramRequestHandler):
+    """A DNS server that resolves every name to 127.0.0.1. The HTTP client of HAProxy does not read /etc/hosts."""
+
+    def handle(self) -> None:
+        query = self.rfile.read()
+        question = query[12 : query.index(0, 12) + 5]
+        header, record = bytes.fromhex("8180 0001 0001 0000 0000"), bytes.fromhex("c00c 0001 0001 0000003c 0004 7f000001")
+        self.wfile.write(query[:2] + header + question + record)
 
 
 @dataclass
@@ -126,15 +140,14 @@ def traefik(setup: Setup) -> list[str]:
     binary = shutil.which("traefik") or str(HERE / "target/traefik/bin/traefik")
     if not Path(binary).exists():
         run("micromamba", "create", "-y", "-q", "-p", str(HERE / "target/traefik"), "-c", "conda-forge", "traefik")
-    file = setup.write("traefik.yaml", setup.shown[0] + TRAEFIK_TLS.format(certificate=setup.certificate))
+    file = setup.write("dynamic.yaml", setup.shown[0] + TRAEFIK_TLS.format(certificate=setup.certificate))
     listener = [f"--entryPoints.site.address=127.0.0.1:{setup.port}", "--entryPoints.site.http.tls=true"]
     return [binary, *listener, f"--providers.file.filename={file}", "--global.checkNewVersion=false"]
 
 
 def haproxy(setup: Setup) -> list[str]:
     shown = setup.shown[0].replace("/etc/haproxy/conclave.lua", setup.write("conclave.lua", setup.shown[1]))
-    # Its HTTP client resolves names only by DNS, which does not know localhost.
-    shown = shown.replace("//localhost:", "//127.0.0.1:")
+    threading.Thread(target=UDPServer(("127.0.0.1", setup.port), Resolver).serve_forever, daemon=True).start()
     text = HAPROXY.format(ca=setup.cluster.ca, port=setup.port, certificate=setup.certificate, shown=shown)
     return ["haproxy", "-db", "-f", setup.write("haproxy.cfg", text)]
 

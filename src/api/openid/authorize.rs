@@ -354,7 +354,8 @@ pub(super) fn open(
     let Some(client) = visit.api.app.find_client(&visit.view, visit.account, &authorization.client)? else {
         return Ok(Err(InvalidRequest::Faulty(Fault::UnknownClient)));
     };
-    visit.application = Application::of(&client, Some(&authorization.to.uri));
+    let application = Application::of(&client, Some(&authorization.to.uri));
+    visit.application = application.map(|found| found.or_at_proxy(visit)).transpose()?;
     if !is_in_time {
         return Ok(Err(InvalidRequest::Faulty(Fault::TooOld(Box::new(client)))));
     }

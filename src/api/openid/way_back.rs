@@ -15,6 +15,7 @@ use crate::app::openid::IssuerUrls;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::Return;
 use crate::domain::hosted::WayBack;
+use crate::domain::openid::proxy;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{AccountId, Label};
 use crate::http::problem::Problem;
@@ -69,7 +70,16 @@ impl Application {
     ) -> Result<Option<Self>, Problem> {
         let Some(id) = id else { return Ok(None) };
         let client = visit.api.app.find_client(&visit.view, visit.account, id)?;
-        Ok(client.and_then(|client| Self::of(&client, site)))
+        client.and_then(|client| Self::of(&client, site)).map(|found| found.or_at_proxy(visit)).transpose()
+    }
+
+    /// An application without another URL is at the first origin of its reverse proxy.
+    pub(super) fn or_at_proxy(mut self, visit: &Visit<'_>) -> Result<Self, Problem> {
+        if self.url.is_none() {
+            let proxy = proxy::of(&visit.view, visit.account, &self.way_back.client)?;
+            self.url = proxy.and_then(|proxy| proxy.origins.first().map(|origin| format!("{origin}/")));
+        }
+        Ok(self)
     }
 }
 

@@ -5,6 +5,8 @@ use std::fs;
 
 use serde_json::{Value, json};
 
+use super::factors::{enrol, text, way_on};
+use super::pages::filled;
 use super::{Application, Browser, hidden, posted};
 use crate::client::{Ask, Reply};
 use crate::harness::{Account, OPENID_BASE, PASSWORD, World};
@@ -190,6 +192,29 @@ async fn leaving_the_group_denies_at_once_and_leads_to_a_page_instead_of_a_loop(
     wiki.is_on_all_nodes(401).await;
     let page = browser.send("GET", hosted_path(&wiki.open("/").await), &[]).await.is(403);
     assert_eq!(page.header("location"), None);
+}
+
+#[tokio::test]
+async fn required_mfa_is_enrolled_and_a_recovery_code_continues_the_sign_in() {
+    let setup = Setup::new().await;
+    let issuer = format!("/oidc/{}", setup.account.id);
+    let (mut browser, mut wiki) = setup.signed_in().await;
+    setup.send("PATCH", "/clients/wiki", json!({"access": {"assurance": "aal2"}})).await.is(200);
+    let start = wiki.open("/page").await.is(302);
+    let denied = text(&browser.send("GET", hosted_path(&start), &[]).await.is(403));
+    let factors = browser.go("GET", &way_on(&denied), &[]).await.unwrap();
+    assert!(factors.contains(&format!("href=\"{WIKI}/\"")), "{factors}");
+    let (_, codes) = enrol(&mut browser, &format!("{issuer}/factors")).await;
+
+    let mut laptop = Browser::new(&setup.world);
+    let fields = hidden(&laptop.go("GET", hosted_path(&start), &[]).await.unwrap());
+    let form = filled(&fields, &[("login", "ann"), ("password", PASSWORD)]);
+    let fields = hidden(&laptop.go("POST", &format!("{issuer}/sign-in"), &form).await.unwrap());
+    let form = filled(&fields, &[("recovery_code", &codes[0])]);
+    let codes_left = laptop.go("POST", &format!("{issuer}/factor"), &form).await.unwrap();
+    let callback = laptop.go("GET", &way_on(&codes_left), &[]).await.unwrap_err();
+    assert_eq!(location(&wiki.open(&callback).await), format!("{WIKI}/page"));
+    wiki.is_on_all_nodes(200).await;
 }
 
 #[tokio::test]
