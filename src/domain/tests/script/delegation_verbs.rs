@@ -1,9 +1,12 @@
 //! Script verbs for delegated administration.
 
 use super::runner::listed;
-use super::words::{Labels, Words};
+use super::words::{Labels, Words, session_id};
 use crate::delegation::{self, DelegationCommand, Manages, Template};
-use crate::{AccountId, Action, Read};
+use crate::openid::api_access::{ApiAccess, ApiSession};
+use crate::openid::client::ClientId;
+use crate::rows::tables;
+use crate::{AccountId, Action, Permission, Read, Rows};
 
 /// `manage lead roles=a,b groups=team` sets what a role manages, as do `manage lead all` and `manage lead nothing`.
 pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
@@ -28,6 +31,16 @@ pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
         _ => return None,
     };
     Some(Action::Delegation(command))
+}
+
+/// `limit s1 iam:users:*` makes the session that of an application with this `api_access.user`.
+pub(super) fn limit(words: &Words<'_>, rows: &mut dyn Rows, account: AccountId) {
+    let (client, permissions) =
+        (ClientId::parse("portal").unwrap(), Some(vec![Permission::parse(words.at(2)).unwrap()]));
+    let access = ApiAccess { service: false, user: permissions.clone() };
+    tables::CLIENT_API_ACCESS.put(rows, account, client.as_str().as_bytes(), &access).unwrap();
+    let mark = ApiSession { client, permissions };
+    tables::API_SESSION.put(rows, account, session_id(words.at(1)).uuid().as_bytes(), &mark).unwrap();
 }
 
 /// The reply to a query, if it is about delegation.

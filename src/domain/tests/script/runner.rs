@@ -72,6 +72,10 @@ impl Runner {
                 self.notes.insert(words.at(1).to_owned(), Expectation { resource, revision });
                 None
             }
+            "limit" => {
+                delegation_verbs::limit(&words, &mut self.rows, self.account);
+                None
+            }
             "begin" => {
                 self.begun.push(Vec::new());
                 None
