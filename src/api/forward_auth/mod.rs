@@ -119,7 +119,8 @@ impl Check<'_> {
             return response::allow(&site.identity(&self.view, &principal)?);
         }
         let path = self.request.path();
-        if site.settings.is_public(path) && is_canonical(path) {
+        // An application may cut the path at `#`, and so read `/public/..#` as `/`.
+        if site.settings.is_public(path) && is_canonical(path) && !path.contains('#') {
             return response::allow(&Identity::default());
         }
         if self.request.is_navigation {

@@ -17,10 +17,12 @@ const IDENTITY_HEADERS: [&str; 5] =
 const MAX_IDENTITY_BYTES: usize = 3 * 1_024;
 
 /// Rejects a request that brings an identity header along. CGI and many frameworks read `Remote_User` as `Remote-User`, and proxies
-/// overwrite only the latter.
+/// overwrite only the latter. Some CGI servers treat any punctuation that way.
 pub(super) fn reject_forged_headers(headers: &HeaderMap) -> Result<(), Problem> {
     let is_ours = |name: &&str| {
-        name.starts_with("remote") && IDENTITY_HEADERS.contains(&name.replace(['_', '.'], "-").as_str())
+        name.starts_with("remote")
+            && IDENTITY_HEADERS
+                .contains(&name.replace(|one: char| !one.is_ascii_alphanumeric(), "-").as_str())
     };
     match headers.keys().map(HeaderName::as_str).find(is_ours) {
         Some(name) => {

@@ -330,6 +330,7 @@ async fn only_navigations_are_redirected_and_only_plain_paths_are_public() {
         "/public/%2e%2E/a",
         "/public/..%2fa",
         "/public/..;/a",
+        "/public/..#",
         "/?/public",
     ] {
         wiki.fetch(path).await.is(401);
@@ -349,7 +350,7 @@ async fn a_wrong_configuration_or_a_forged_header_never_passes() {
     Site { client: "other", ..wiki.clone() }.open("/").await.says(403, "unknown_client");
     Site { origin: "https://evil.test", ..wiki.clone() }.open("/").await.says(403, "unknown_origin");
     Site { origin: "https://WIKI.stories.test:443", ..wiki.clone() }.open("/").await.is(200);
-    for name in ["remote-user", "remote_groups", "remote.email"] {
+    for name in ["remote-user", "remote_groups", "remote.email", "remote~user"] {
         wiki.fetch("/public").header(name, "root").await.says(403, "forged_header");
     }
     wiki.fetch("/").header("x-large", &"x".repeat(60_000)).await.is(200);

@@ -135,6 +135,28 @@ async fn an_access_token_has_only_the_claims_that_an_administrator_mapped_for_it
 }
 
 #[tokio::test]
+async fn an_address_that_a_user_has_merely_typed_is_not_mapped() {
+    let world = World::new();
+    let account = world.account().await;
+    let gus = account.user(&world, "gus", &[]).await;
+    let application = Application::make(&world, &account).await;
+    let mappings = json!([{"name": "email", "from": "email"}, {"name": "upn", "from": "login"}]);
+    patch(&world, &account, &application.id, json!({"claims": mappings})).await.is(200);
+    let typed = json!({"email": "boss@stories.test"});
+    let id = world.patch(0, account.at("/users/me")).by(&gus.token).json(&typed).await.is(200).text("id");
+    account.send(&world, 0, "PATCH", &format!("/users/{id}"), json!({"name": null})).await.is(200);
+    let path = format!("/clients/{}/preview", application.id);
+    let request = json!({"user": id, "scope": "openid email"});
+    let preview = account.send(&world, 0, "POST", &path, request.clone()).await.is(200).json;
+    assert_eq!((preview["id_token"].get("email"), &preview["id_token"]["upn"]), (None, &json!(id)));
+
+    let assigned = json!({"email": "gus@corp.stories.test"});
+    account.send(&world, 0, "PATCH", &format!("/users/{id}"), assigned).await.is(200);
+    let preview = account.send(&world, 0, "POST", &path, request).await.is(200).json;
+    assert_eq!([&preview["id_token"]["email"], &preview["id_token"]["upn"]], ["gus@corp.stories.test"; 2]);
+}
+
+#[tokio::test]
 async fn invalid_mappings_and_previews_name_their_field() {
     let world = World::new();
     let account = world.account().await;

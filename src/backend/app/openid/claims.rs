@@ -45,8 +45,18 @@ pub(super) fn of(
     Ok(claims)
 }
 
+/// The address for an application that trusts it: none if the user has merely typed it, because it may be another person's.
+pub(super) fn unclaimed_email(
+    view: &View,
+    account: AccountId,
+    user: &User,
+) -> Result<Option<String>, Rejection> {
+    let is_claimed = email::is_claimed(view, account, user)?;
+    Ok(user.email.as_ref().filter(|_| !is_claimed).map(ToString::to_string))
+}
+
 /// The username, else the email address.
-pub(super) fn login(user: &User) -> Option<String> {
+fn login(user: &User) -> Option<String> {
     user.name.as_ref().map(ToString::to_string).or_else(|| user.email.as_ref().map(ToString::to_string))
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use conclave_cluster::state::View;
 use serde_json::{Map, Value};
 
-use super::claims::{display_name, login};
+use super::claims::{display_name, unclaimed_email};
 use super::lists::{json_bytes, room_beside, shared_group_names};
 use super::token::{AccessClaims, Audience};
 use crate::app::Failure;
@@ -100,8 +100,11 @@ impl Subject<'_> {
                 parse(attributes::of(view, account, *id)?.as_str())?.get(key.as_str()).cloned()
             }
             Source::Id => Some(principal.id().into()),
-            Source::Login => Some(self.of_user(login)?.unwrap_or_else(|| principal.id().into())),
-            Source::Email => self.of_user(|user| user.email.as_ref().map(ToString::to_string))?,
+            Source::Login => {
+                let name = self.of_user(|user| user.name.as_ref().map(ToString::to_string))?;
+                Some(name.or(self.email()?).unwrap_or_else(|| principal.id().into()))
+            }
+            Source::Email => self.email()?,
             Source::Name => self.of_user(display_name)?,
             Source::GivenName => self.of_user(|user| user.first_name.as_ref().map(ToString::to_string))?,
             Source::FamilyName => self.of_user(|user| user.last_name.as_ref().map(ToString::to_string))?,
@@ -115,8 +118,18 @@ impl Subject<'_> {
 
     /// A field of the user. A service account has none.
     fn of_user(&self, field: fn(&User) -> Option<String>) -> Result<Option<Value>, Rejection> {
+        Ok(self.user()?.as_ref().and_then(field).map(Value::from))
+    }
+
+    /// A mapped claim has no `email_verified` beside it to warn the application.
+    fn email(&self) -> Result<Option<Value>, Rejection> {
+        let Some(user) = self.user()? else { return Ok(None) };
+        Ok(unclaimed_email(self.view, self.account, &user)?.map(Value::from))
+    }
+
+    fn user(&self) -> Result<Option<User>, Rejection> {
         let Principal::User(id) = self.principal else { return Ok(None) };
-        Ok(user::find(self.view, self.account, *id)?.and_then(|row| field(&row.value)).map(Value::from))
+        Ok(user::find(self.view, self.account, *id)?.map(|row| row.value))
     }
 }
 

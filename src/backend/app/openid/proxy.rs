@@ -10,6 +10,7 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 
 use super::authorize::Code;
+use super::claims::unclaimed_email;
 use super::clients::KnownClient;
 use super::request::{AuthorizationRequest, Fault, ResponseMode, Return};
 use super::token::s256;
@@ -23,7 +24,7 @@ use crate::domain::openid::options::{self, SharedGroups};
 use crate::domain::openid::proxy::{self, CALLBACK, Proxy};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
-use crate::domain::openid::{OpenIdCommand, access, email};
+use crate::domain::openid::{OpenIdCommand, access};
 use crate::domain::session::{self, NewRefresh, Session};
 use crate::domain::{AccountId, Action, Label, Principal, Rejection, SessionId, user};
 
@@ -112,9 +113,7 @@ impl Site {
             return Ok(Identity { login: id.clone(), id, groups, ..Identity::default() });
         };
         let user = user::find(view, self.account, *user)?.ok_or(Rejection::Unauthenticated)?.value;
-        // Applications trust the address, so one that a user has merely typed is not passed on.
-        let is_claimed = email::is_claimed(view, self.account, &user)?;
-        let email = user.email.as_ref().filter(|_| !is_claimed).map(ToString::to_string);
+        let email = unclaimed_email(view, self.account, &user)?;
         let login = user.name.as_ref().map(ToString::to_string).or_else(|| email.clone());
         let names: Vec<&str> = user.first_name.iter().chain(&user.last_name).map(Label::as_str).collect();
         Ok(Identity {
