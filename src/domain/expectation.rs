@@ -37,6 +37,8 @@ pub enum Resource {
     /// Which applications may register themselves, and the design of the hosted pages.
     OpenIdSettings,
     Webhook(WebhookId),
+    /// The attributes of a user. They do not exist until they are first set.
+    Attributes(UserId),
 }
 
 impl Expectation {
@@ -85,6 +87,7 @@ impl Resource {
             Self::Client(id) => client::find(rows, account, id)?.map(|row| row.revision),
             Self::OpenIdSettings => tables::OPENID_SETTINGS.revision(rows, account, &[]),
             Self::Webhook(id) => webhook::find(rows, account, *id)?.map(|row| row.revision),
+            Self::Attributes(id) => user::attributes::find(rows, account, *id)?.map(|row| row.revision),
         }
         .unwrap_or_default())
     }
@@ -105,6 +108,7 @@ impl std::fmt::Display for Resource {
             Self::Client(id) => write!(f, "client/{id}"),
             Self::OpenIdSettings => f.write_str("openid-settings"),
             Self::Webhook(id) => write!(f, "webhook/{id}"),
+            Self::Attributes(id) => write!(f, "attributes/{id}"),
         }
     }
 }

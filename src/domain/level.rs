@@ -169,6 +169,7 @@ impl Resource {
             Self::Group(_) => GROUPS,
             Self::Client(_) | Self::OpenIdSettings => OPENID,
             Self::Webhook(_) => CONSOLE,
+            Self::Attributes(_) => ATTRIBUTES,
         }
     }
 }

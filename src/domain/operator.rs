@@ -117,14 +117,16 @@ pub fn rights(rows: &dyn Read, account: AccountId, of: &Principal) -> Result<Opt
 }
 
 /// Whether the user has more rights than `by`. Such a user loses them when `by` takes the user over: by setting a new password or
-/// address, by removing a second factor, or by enabling the user again.
+/// address, by removing a second factor, or by enabling the user again. `by` is `None` for an application, which never has the
+/// rights of the operator for whom it acts.
 pub fn yields_to(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,
-    by: &Principal,
+    by: Option<&Principal>,
 ) -> Result<bool, Rejection> {
-    Ok(rights(rows, account, &Principal::User(user))? > rights(rows, account, by)?)
+    let own = by.map(|by| rights(rows, account, by)).transpose()?.flatten();
+    Ok(rights(rows, account, &Principal::User(user))? > own)
 }
 
 /// The operator whom an action takes over, if the caller has fewer rights. Call it before the action is applied.
@@ -151,13 +153,9 @@ pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Optio
         return Ok(None);
     };
     let (rows, account) = (&*context.rows, context.account);
-    // An application never has the rights of the operator for whom it acts.
-    let yields = if crate::openid::api_access::limit_of(rows, account, session)?.is_some() {
-        rights(rows, account, &Principal::User(user))?.is_some()
-    } else {
-        yields_to(rows, account, user, &principal)?
-    };
-    Ok(yields.then_some(user))
+    let in_person =
+        crate::openid::api_access::limit_of(rows, account, session)?.is_none().then_some(&principal);
+    Ok(yields_to(rows, account, user, in_person)?.then_some(user))
 }
 
 /// Removes the rights of an operator whom the caller has taken over, and records that in the audit log.

@@ -286,7 +286,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         login: email_or_login(&about.user),
         status: Status::of(page.view, page.account, &about.user, about.now)?,
         tab,
-        is_operator: operator::yields_to(page.view, page.account, user, &page.caller.principal())?,
+        is_operator: operator::yields_to(page.view, page.account, user, Some(&page.caller.principal()))?,
         actions: Actions::new(&about, why.as_ref())?,
         leaving,
         why,

@@ -16,7 +16,7 @@ use crate::app::Caller;
 use crate::app::permit::ReadRoles;
 use crate::clock::parse_rfc3339;
 use crate::domain::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
-use crate::domain::{Action, Noun, Principal, Rejection, Reply, Timestamp};
+use crate::domain::{Action, Noun, Principal, Rejection, Reply, Timestamp, role};
 use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -94,16 +94,24 @@ pub(super) struct NewBinding {
 }
 
 impl NewBinding {
+    /// `earlier` are the preceding actions of a transaction.
     pub(super) fn parse(
         &self,
         api: &Api,
         rows: &View,
         caller: &Caller,
+        earlier: &[Action],
     ) -> Result<(BindingKey, Action), Problem> {
         let rule = "must be an RFC 3339 timestamp, such as 2030-01-31T12:00:00Z";
         let date = |text| parse_rfc3339(text).ok_or_else(|| Rejection::invalid("expires_at", rule));
         let end = self.expires_at.as_deref().map(date).transpose()?;
         let key = parse_key(rows, caller, &self.principal, &self.role, &self.on)?;
+        // A binding on `*` may be a membership, and the root user may assign a role that does not exist.
+        let creates_role =
+            |action: &Action| matches!(action, Action::CreateRole(new) if new.name == key.role);
+        if caller.is_root() && !earlier.iter().any(creates_role) {
+            role::find(rows, caller.account(), &key.role)?.ok_or(Rejection::NotFound(Noun::Role))?;
+        }
         let action = key.clone().create(end.map(|date| api.app.time_of(rows, Timestamp(date.0))))?;
         Ok((key, action))
     }
@@ -153,7 +161,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<AssignRoles>) -> Answer {
     let Writer { caller, request, .. } = by;
     let body: NewBinding = call.json()?;
     let rows = api.app.rows_for(request).await?;
-    let (key, action) = body.parse(api, &rows, caller)?;
+    let (key, action) = body.parse(api, &rows, caller, &[])?;
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
     let existed =
         done.reply == Reply::Changed(false) || binding::find(&rows, caller.account(), &key)?.is_some();

@@ -328,7 +328,7 @@ impl Step {
             Self::EndSessions { principal } => {
                 Action::EndSessions { principal: named(rows, caller, &principal)?, except: None }
             }
-            Self::CreateBinding(new) => new.parse(api, rows, caller)?.1,
+            Self::CreateBinding(new) => new.parse(api, rows, caller, before)?.1,
             Self::DeleteBinding { principal, role, on } => {
                 bindings::parse_key(rows, caller, &principal, &role, &on)?.delete()
             }

@@ -13,21 +13,22 @@ use crate::api::signed::{AssignRoles, ReaderOf, Writer, signed_command};
 use crate::app::permit::ReadUsers;
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
-use crate::domain::{Action, Principal, Rejection};
+use crate::domain::{Action, Principal, Rejection, Resource};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/accounts/{account}/users/{user}/attributes", ReaderOf<ReadUsers> => show)
             .read("getUserAttributes", "Shows the attributes of a user")
-            .gives::<UserAttributes>(),
+            .gives_tagged::<UserAttributes>(),
         route!(PUT "/v1/accounts/{account}/users/{user}/attributes", Writer<AssignRoles> => replace, user)
             .write("setUserAttributes", "Replaces the attributes of a user")
             .about(
                 "Applications base decisions on attributes, so this also requires `iam:users:write` and all \
                  permissions of the user. Changing your own requires `*`. `{}` removes all attributes.",
             )
+            .guarded()
             .takes::<UserAttributes>(json!({"department": "Finance", "cost_center": 4200}))
-            .gives::<UserAttributes>(),
+            .gives_tagged::<UserAttributes>(),
     ]
 }
 
@@ -51,7 +52,8 @@ async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
     let Principal::User(user) = about else { return Err(bad_id()) };
     let stored = attributes::of(permit.rows(), permit.account(), *user)?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &UserAttributes::new(&stored)?))
+    let tag = Resource::Attributes(*user).revision(permit.rows(), permit.account())?;
+    Ok(reply::tagged(signed.rows.revision(), tag, StatusCode::OK, &UserAttributes::new(&stored)?))
 }
 
 async fn replace(api: &Api, call: &Call, by: &Writer<AssignRoles>, text: &str) -> Answer {
@@ -61,6 +63,9 @@ async fn replace(api: &Api, call: &Call, by: &Writer<AssignRoles>, text: &str) -
     let attributes = Attributes::new(body.0.to_string())?;
     let user = named(api, call, caller, text).await?;
     let action = Action::User(UserCommand::SetAttributes { user, attributes });
-    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
-    Ok(reply::at(done.revision, StatusCode::OK, &body))
+    let resource = Resource::Attributes(user);
+    let command = signed_command(call, caller, request, Some(resource.clone()), action)?;
+    let done = api.app.execute(&command, request).await?;
+    let tag = resource.revision(&done.view, caller.account())?;
+    Ok(reply::tagged(done.revision, tag, StatusCode::OK, &body))
 }

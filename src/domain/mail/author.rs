@@ -83,6 +83,8 @@ pub(super) fn stands_behind(
         }
         Purpose::Undo | Purpose::Invitation | Purpose::SignIn => return Ok(true),
     };
+    let is_of_application = tables::LINK_LIMIT.has(rows, account, &link.to_bytes());
+    let in_person = (!is_of_application).then_some(&author);
     Ok(may_repeat(rows, account, (link, &author), &command)?
-        && !operator::yields_to(rows, account, user, &author)?)
+        && !operator::yields_to(rows, account, user, in_person)?)
 }

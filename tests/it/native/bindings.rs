@@ -199,6 +199,7 @@ async fn cycles_unknown_names_and_bad_values_change_nothing() {
     let unknown = format!("/{outer}/members/groups/00000000-0000-4000-8000-000000000000");
     admin.ask(2, "PUT", &unknown).await.says(404, "not_found");
     admin.bind(&outer, "nothing", "record/1").await.says(404, "not_found");
+    admin.bind("users/me", "nothing", "*").await.says(404, "not_found");
     let long = format!("record/{}", "x".repeat(257));
     for (field, value) in [
         ("principal", "users/nobody"),

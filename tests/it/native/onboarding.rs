@@ -62,7 +62,10 @@ async fn users_read_their_attributes_and_only_others_write_them() {
     for bad in [json!([]), json!("a"), Value::Null, json!({"a": "x".repeat(8_192)})] {
         put("bob", &bad).await.is(400);
     }
-    put("bob", &json!({})).await.is(200);
+    put("bob", &json!({})).header("if-match", "\"0\"").await.is(412);
+    let seen = get("me").await.is(200);
+    put("bob", &json!({})).header("if-match", seen.header("etag").unwrap()).await.is(200);
+    put("bob", &attributes).header("if-match", seen.header("etag").unwrap()).await.is(412);
     assert_eq!(get("me").await.is(200).json, json!({}));
 }
 

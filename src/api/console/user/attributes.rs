@@ -9,11 +9,11 @@ use crate::api::Answer;
 use crate::api::console::forms::{Change, Errors, rule, undo_of};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::called;
-use crate::api::console::page::Page;
+use crate::api::console::page::{Page, Saved};
 use crate::api::native::user_attributes;
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
-use crate::domain::{Action, Read, Reply, UserId};
+use crate::domain::{Action, Read, Reply, Resource, UserId};
 use crate::http::problem::Problem;
 
 pub(super) struct AttributeList {
@@ -104,12 +104,16 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
     let Some(attributes) = form.errors.check("attributes", parse(&form.input.attributes)) else {
         return page.invalid(&form);
     };
-    let stored = AttributesInput::stored(&about, &page.rows()?)?;
-    if stored.revision != form.input.revision {
-        (form.input.revision, form.theirs) = (stored.revision, Some(stored.attributes));
-        return page.conflict(&form);
-    }
-    let done = page.execute(set(&about, attributes)).await?;
+    let resource = Resource::Attributes(about.user.id);
+    let done = match page.save(resource, form.input.revision, set(&about, attributes)).await? {
+        Saved::Done(done) => done,
+        Saved::Conflict(rows) => {
+            let stored = AttributesInput::stored(&about, &rows)?;
+            (form.input.revision, form.theirs) = (stored.revision, Some(stored.attributes));
+            return page.conflict(&form);
+        }
+        Saved::Failed(failure) => return Err(page.problem(failure)),
+    };
     if done.reply == Reply::Changed(false) {
         return page.done(&about.path, "Nothing was changed.", None);
     }
@@ -121,10 +125,12 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
 pub(super) async fn restore(page: &Page<'_>) -> Answer {
     let about = About::new(page)?;
     let change: Change = page.form()?;
-    if AttributesInput::stored(&about, &page.rows()?)?.revision != change.revision {
-        return Err(Problem::precondition_failed("The attributes were changed again in the meantime."));
-    }
     let before = attributes::of(&change.before(page)?, page.account, about.user.id)?;
-    page.execute(set(&about, before)).await?;
-    page.done(&about.path, "The change was undone.", None)
+    match page.save(Resource::Attributes(about.user.id), change.revision, set(&about, before)).await? {
+        Saved::Done(_) => page.done(&about.path, "The change was undone.", None),
+        Saved::Conflict(_) => {
+            Err(Problem::precondition_failed("The attributes were changed again in the meantime."))
+        }
+        Saved::Failed(failure) => Err(page.problem(failure)),
+    }
 }

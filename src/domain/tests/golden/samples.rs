@@ -413,6 +413,7 @@ pub(super) fn resources() -> Vec<Resource> {
         Resource::Client(super::openid::client_id()),
         Resource::OpenIdSettings,
         Resource::Webhook(super::webhooks::webhook()),
+        Resource::Attributes(user()),
     ]
 }
 
