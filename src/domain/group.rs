@@ -107,7 +107,8 @@ impl Rule for GroupCommand {
                 me.write_group(*group)?;
                 me.remove_from_group(*group)
             }
-            Self::AddMember { group, .. } | Self::AddGroup { group, .. } => me.add_to_group(*group),
+            Self::AddMember { group, .. } => me.add_to_group(*group),
+            Self::AddGroup { group, member } => me.nest(*group, *member),
             Self::RemoveMember { group, member } => may_remove(me, *group, slice::from_ref(member)),
             Self::RemoveGroup { group, .. } => me.remove_from_group(*group),
             Self::SetMembers { group, members } => may_set_members(me, *group, members),

@@ -216,7 +216,8 @@ impl From<Rejection> for Problem {
             Rejection::Unauthenticated => Self::unauthenticated(
                 "invalid_token",
                 "The access token is invalid, expired or revoked, or it is for another API. `/v1` and `/iam/v1` accept \
-                 tokens from their own sign-in, not those from OpenID Connect (`/oidc`) or `/api/v1`.",
+                 tokens from their own sign-in, not those from `/api/v1`. `/v1` accepts a token from OpenID Connect (`/oidc`) only \
+                 with the scope `conclave`, from a client with `api_access`.",
             ),
             Rejection::BadCredentials => Self::unauthenticated(code, "The credentials are wrong."),
             Rejection::BadRefreshToken => {

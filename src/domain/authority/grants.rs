@@ -160,6 +160,12 @@ impl Me<'_> {
         self.give_group(group)
     }
 
+    /// Nesting affects the inner group too: the managers of the outer one see its members, and changing them may require more.
+    pub(crate) fn nest(&self, group: GroupId, inner: GroupId) -> Result<(), Rejection> {
+        self.add_to_group(group)?;
+        if self.managed()?.groups.contains(&inner) { Ok(()) } else { self.need(permission::WRITE_GROUPS) }
+    }
+
     /// Removing a principal or a group from a group.
     pub(crate) fn remove_from_group(&self, group: GroupId) -> Result<(), Rejection> {
         if self.managed()?.groups.contains(&group) && is_allowed(self.give_group(group))? {

@@ -100,6 +100,13 @@ async fn anothers_ids_in_ones_own_account_are_none() {
             }
             let foreign = foreign.ask(&world, index).by(sample.proof(&other.token)).await;
             let random = random.ask(&world, index).by(sample.proof(&other.token)).await;
+            // An unknown ID in a field of the body is an invalid value, whose message repeats it.
+            if foreign.status == 400 && foreign.json["field"].is_string() {
+                let detail = foreign.json["detail"].as_str().unwrap();
+                assert!(detail.contains(to.as_str()), "{}: {detail}", route.name);
+                assert_eq!(detail.replace(to.as_str(), NO_ID), random.json["detail"], "{}", route.name);
+                continue;
+            }
             assert!(matches!(foreign.status, 404 | 200), "{}: {}", route.name, foreign.json);
             // Only a check is answered: that it is not allowed.
             assert!(foreign.status == 404 || route.pattern.contains("/check"), "{}", route.name);
