@@ -4,7 +4,7 @@ use conclave_cluster::state::View;
 
 use crate::app::Caller;
 use crate::domain::mail::invitation::MAX_GROUPS;
-use crate::domain::{AccountId, GroupId, Rejection, RoleName, UserId, group};
+use crate::domain::{AccountId, GroupId, Principal, Rejection, RoleName, UserId, group};
 use crate::http::problem::Problem;
 
 /// A group by its ID or name.
@@ -45,8 +45,11 @@ pub(in crate::api) fn role(text: &str, field: &str) -> Result<RoleName, Problem>
 
 /// A user by ID, username or email address.
 pub(in crate::api) fn user(rows: &View, caller: &Caller, text: &str, field: &str) -> Result<UserId, Problem> {
-    super::find_user(rows, caller, text)
-        .map_err(|problem| if problem.code() == "not_found" { unknown("user", text, field) } else { problem })
+    match super::find_user(rows, caller, text) {
+        Ok(id) if Principal::User(id).exists(rows, caller.account())? => Ok(id),
+        Err(problem) if problem.code() != "not_found" => Err(problem),
+        Ok(_) | Err(_) => Err(unknown("user", text, field)),
+    }
 }
 
 fn unknown(noun: &str, text: &str, field: &str) -> Problem {
