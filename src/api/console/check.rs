@@ -250,7 +250,7 @@ fn may_do(
     };
     match on {
         Some(on) => {
-            page.audit("check.resource", format!("{} {requested} for {who}", on.escaped()), is_allowed)
+            page.audit("check.resource", format!("{} {requested} for {who}", on.escaped()), is_allowed);
         }
         None => page.audit("check.permission", format!("{requested} for {who}"), is_allowed),
     }

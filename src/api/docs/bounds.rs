@@ -180,7 +180,6 @@ fn count(schema: &str, member: &str) -> Option<(u64, u64)> {
         ("Transaction", "actions") | ("NewInvitations", "emails") => Some((1, 100)),
         ("CheckBatch", "checks") => Some((0, 200)),
         ("GroupMembers", "members") => Some((0, 1_000)),
-        ("NewUser" | "NewInvitations", "groups") => Some((0, 50)),
         ("PasswordQuestion", "names") => Some((0, 8)),
         ("SecondFactorRule", "roles")
         | ("SettingsPatch", "registration_domains")
@@ -190,6 +189,7 @@ fn count(schema: &str, member: &str) -> Option<(u64, u64)> {
             "redirect_uris" | "logout_uris" | "scopes" | "default_scopes" | "open_scopes" | "resources"
             | "exchange_to",
         )
+        | ("NewUser" | "NewInvitations", "groups")
         | ("NewWebhook" | "WebhookPatch", "types") => Some((0, 50)),
         _ => None,
     }

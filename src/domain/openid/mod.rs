@@ -237,10 +237,7 @@ impl Rule for OpenIdCommand {
             Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
                 Spec::new(level::CLIENT_SESSIONS, Callers::System).standalone(UNAUDITED).unaudited()
             }
-            Self::ContinueRevocation => {
-                Spec::new(level::CLIENT_OPTIONS, Callers::System).standalone(UNAUDITED).unaudited()
-            }
-            Self::KeepAlive { .. } => {
+            Self::ContinueRevocation | Self::KeepAlive { .. } => {
                 Spec::new(level::CLIENT_OPTIONS, Callers::System).standalone(UNAUDITED).unaudited()
             }
             Self::SignInBrowser { new, .. } => {

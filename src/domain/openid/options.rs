@@ -111,9 +111,14 @@ impl Options {
         access.is_wider_than(&access_before)
             || self.proxy.as_ref().is_some_and(|proxy| proxy.is_wider_than(&proxy_before))
             || self.shared_groups != before.shared_groups
+            || (self.shares_all_by_default() && !before.shares_all_by_default())
             || self.claims != before.claims
             || (self.api_access.is_some() && self.api_access != before.api_access)
             || (self.integration.allows_http && !before.integration.allows_http)
+    }
+
+    fn shares_all_by_default(&self) -> bool {
+        self.shared_groups.is_none() && self.access.as_ref().is_none_or(|access| access.groups.is_empty())
     }
 
     pub(super) fn may_replace(&self, before: &Self, me: &Me<'_>) -> Result<(), Rejection> {
@@ -315,4 +320,20 @@ fn store(context: &mut Context<'_>, client: &ClientId, options: &Options) -> Res
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_rule_without_groups_is_wider_if_it_reveals_all_groups() {
+        let rule =
+            |groups| Options { access: Some(Access { groups, ..Access::default() }), ..Options::default() };
+        let (named, empty) = (rule(vec![GroupId::new(uuid::Uuid::from_u128(1))]), rule(Vec::new()));
+        assert!(empty.is_wider_than(&named));
+        let sharing_none =
+            |options| Options { shared_groups: Some(SharedGroups::Only(Vec::new())), ..options };
+        assert!(!sharing_none(empty).is_wider_than(&sharing_none(named)));
+    }
 }

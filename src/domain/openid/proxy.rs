@@ -102,7 +102,7 @@ pub fn parse_origin(text: &str) -> Option<Label> {
         !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
     };
     let is_host = match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
-        Some(address) => address.parse::<std::net::Ipv6Addr>().is_ok(),
+        Some(address) => address.parse::<core::net::Ipv6Addr>().is_ok(),
         None => host.split('.').all(is_name),
     };
     let is_port = !port.starts_with(['0', '+']) && port.parse::<u16>().is_ok();

@@ -89,7 +89,7 @@ impl Review {
     fn add(&mut self, rows: &dyn Read, account: AccountId, action: &Action) -> Result<(), Rejection> {
         match action {
             Action::OpenId(OpenIdCommand::CreateClient(new)) => {
-                self.losses.is_wide |= sets_rule(&new.settings)
+                self.losses.is_wide |= sets_rule(&new.settings);
             }
             Action::OpenId(OpenIdCommand::UpdateClient { client, settings }) => {
                 self.add_client(rows, account, client, settings)?;

@@ -16,9 +16,16 @@ pub(super) fn is_needed(
     }
     let found = client::find(context.rows, context.account, client)?;
     let counts = |client: &Client, setting: &ClientSetting| {
-        widens(client, setting) || (context.level >= level::STEP_UP && loosens(client, setting))
+        widens(client, setting)
+            || (context.level >= level::STEP_UP && loosens(client, setting))
+            || (before.access.is_some() && releases_resource(client, setting))
     };
     Ok(found.is_some_and(|row| settings.iter().any(|setting| counts(&row.value, setting))))
+}
+
+/// The access rule of a client no longer protects a resource that the client gives up.
+fn releases_resource(client: &Client, setting: &ClientSetting) -> bool {
+    matches!(setting, ClientSetting::Resources(kept) if has_new(&client.resources, kept))
 }
 
 fn widens(client: &Client, setting: &ClientSetting) -> bool {

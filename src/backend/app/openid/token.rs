@@ -41,6 +41,7 @@ pub struct OpenIdTokens {
 
 /// The claims of an access token for applications. They contain dates, not times of the log.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a claim of its own")]
 pub struct AccessClaims {
     pub iss: String,
     pub sub: String,
