@@ -8,7 +8,7 @@
 //!
 //! Roles on a type or a resource never reach tokens: the editor of one record is no `editor`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use crate::binding::{self, Binding, Filter, Grantee, Target};
 use crate::group::nested;
@@ -119,23 +119,25 @@ pub fn grants_of(
     Ok(grants)
 }
 
-/// At most `limit` principals that have the role on `*`, each with the group that has the binding; `None` for direct members.
+/// At most `limit` principals that have the role on `*`, each with the group that has the binding. Direct members come first,
+/// in the order that earlier releases list them in.
 pub fn holders_of(
     rows: &dyn Read,
     account: AccountId,
     role: &RoleName,
     limit: usize,
-) -> Result<BTreeMap<Principal, Option<GroupId>>, Rejection> {
+) -> Result<Vec<(Principal, Option<GroupId>)>, Rejection> {
     let direct = membership::members_of(rows, account, role, None, limit)?;
-    let mut holders: BTreeMap<_, _> = direct.into_iter().map(|member| (member, None)).collect();
+    let mut seen: BTreeSet<_> = direct.iter().copied().collect();
+    let mut holders: Vec<_> = direct.into_iter().map(|member| (member, None)).collect();
     for group in binding::groups_with(rows, account, role)? {
-        for member in nested::all_members_of(rows, account, group, None, limit)? {
-            if holders.len() >= limit {
-                return Ok(holders);
-            }
-            holders.entry(member).or_insert(Some(group));
+        if holders.len() >= limit {
+            break;
         }
+        let members = nested::all_members_of(rows, account, group, None, limit)?;
+        holders.extend(members.into_iter().filter(|one| seen.insert(*one)).map(|one| (one, Some(group))));
     }
+    holders.truncate(limit);
     Ok(holders)
 }
 

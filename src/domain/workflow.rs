@@ -137,7 +137,7 @@ fn holders(
 ) -> Result<BTreeSet<Principal>, Rejection> {
     let mut found = BTreeSet::new();
     for role in role::which_hold(rows, account, step.as_str())? {
-        for principal in effective::holders_of(rows, account, &role, most)?.into_keys() {
+        for (principal, _) in effective::holders_of(rows, account, &role, most)? {
             if found.len() == most {
                 return Ok(found);
             }

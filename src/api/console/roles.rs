@@ -26,8 +26,8 @@ use crate::domain::mail::invitation;
 use crate::domain::openid::options;
 use crate::domain::role::Role;
 use crate::domain::{
-    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, binding, delegation, level, membership,
-    settings, sign_in,
+    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, binding, delegation, level,
+    membership, settings, sign_in,
 };
 use crate::http::problem::Problem;
 use manages::ManagesPanel;

@@ -106,7 +106,12 @@ fn check_access(
     admission.check(visit, browser, || Ok(PendingRequest::device_step_up(typed).through(visit, "sign-in")))
 }
 
-fn ask_if_admitted(visit: &Visit<'_>, browser: &Browser, typed: &str, device: (&DeviceRequest, &SecretHash)) -> Answer {
+fn ask_if_admitted(
+    visit: &Visit<'_>,
+    browser: &Browser,
+    typed: &str,
+    device: (&DeviceRequest, &SecretHash),
+) -> Answer {
     match check_access(visit, browser, typed, device.0)? {
         Some(denied) => Ok(denied),
         None => question_page(visit, browser, typed, device, None),

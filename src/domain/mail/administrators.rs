@@ -14,7 +14,7 @@ pub(crate) fn notify(context: &mut Context<'_>, permission: &str, notice: &Notic
     let root = account::find(rows, id)?.and_then(|row| row.value.root());
     let mut found: BTreeSet<UserId> = root.into_iter().collect();
     for role in role::which_hold(rows, id, permission)? {
-        for member in effective::holders_of(rows, id, &role, MAX_ADMINISTRATORS)?.into_keys() {
+        for (member, _) in effective::holders_of(rows, id, &role, MAX_ADMINISTRATORS)? {
             if let Principal::User(user) = member
                 && found.len() < MAX_ADMINISTRATORS
             {

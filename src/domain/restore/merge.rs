@@ -260,7 +260,13 @@ impl Merge<'_> {
                 ..saved
             })?,
             OPENID_CLIENT => {
-                current_if(decode::<Client>(current.as_deref())?.is_some_and(|known| known.id.is_self_made()))
+                match decode::<Client>(current.as_deref())?.filter(|known| known.id.is_self_made()) {
+                    // Its access rule is not in the backup, and without one it would admit everyone.
+                    Some(known) if tables::CLIENT_ACCESS.has(self.now, self.account, rest) => {
+                        Some(encode(&Client { is_enabled: false, ..known })?)
+                    }
+                    known => current_if(known.is_some()),
+                }
             }
             SUBJECT => match decode(saved.as_deref())? {
                 Some(subject) if is_needed(self.now, self.account, &subject)? => saved.clone(),

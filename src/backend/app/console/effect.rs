@@ -69,7 +69,7 @@ pub fn of_role(
     let lost: Vec<&Permission> = before.difference(&after).collect();
     let gained: Vec<&Permission> = after.difference(&before).collect();
     let mut members: Vec<Principal> =
-        effective::holders_of(rows, account, role, MOST + 1)?.into_keys().collect();
+        effective::holders_of(rows, account, role, MOST + 1)?.into_iter().map(|(holder, _)| holder).collect();
     let is_cut = members.len() > MOST;
     members.truncate(MOST);
     let asked = members.len().min(MOST / (lost.len() + gained.len()).max(1));

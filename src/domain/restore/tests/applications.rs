@@ -32,6 +32,17 @@ fn a_restore_lets_no_application_in_that_was_shut_out_since() {
 }
 
 #[test]
+fn a_registered_client_that_loses_its_access_rule_is_disabled() {
+    let id = account(1);
+    let backup = backup_of(rows_of(id, Owner::KeyHolder));
+    let mut now = rows_of(id, Owner::KeyHolder);
+    put_client(&mut now, id, "reg_k.x", "", true);
+    tables::CLIENT_ACCESS.put(&mut now, id, b"reg_k.x", &crate::openid::access::Access::default()).unwrap();
+    let merged = Merge { now: &now, at: AT, account: id, backup: &backup }.merged().unwrap();
+    assert!(!tables::OPENID_CLIENT.get(&merged, id, b"reg_k.x").unwrap().unwrap().value.is_enabled);
+}
+
+#[test]
 fn the_secret_of_a_key_for_applications_is_found_by_its_name() {
     let sealed = Sealed::new(vec![9]);
     let key = Key {
