@@ -42,14 +42,14 @@ pub(super) enum Obstacle {
 
 #[derive(Template)]
 #[template(path = "denied.html", config = "src/api/openid/pages/askama.toml")]
-struct Denied<'p> {
-    frame: Frame,
-    title: String,
-    text: Option<&'p str>,
+pub(super) struct Denied<'p> {
+    pub(super) frame: Frame,
+    pub(super) title: String,
+    pub(super) text: Option<&'p str>,
     /// The URL and the text of the button that solves the problem.
-    remedy: Option<(String, &'p str)>,
-    signed_in_as: String,
-    other_account: &'p str,
+    pub(super) remedy: Option<(String, &'p str)>,
+    pub(super) signed_in_as: String,
+    pub(super) other_account: &'p str,
 }
 
 impl Admission<'_> {

@@ -9,6 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use http_body_util::BodyExt;
 
 use super::*;
+use crate::api::openid::admission::Denied;
 use crate::api::openid::brand::style_of;
 use crate::api::ui::encoding::gzip;
 
@@ -343,7 +344,16 @@ impl Reader {
         let fields = [("code", self.hidden[0].1.as_str())];
         let title = fill(t.going_on, &[("app", "Orders")]);
         let form_post = FormPost { frame: frame(), title, to: "https://orders.example.com", fields: &fields };
+        let denied = Denied {
+            frame: frame(),
+            title: fill(t.needs_factor, &[("app", "Orders")]),
+            text: Some(t.must_add_factor),
+            remedy: Some((self.address.clone(), t.proceed)),
+            signed_in_as: signed_in_as(),
+            other_account: &self.address,
+        };
         vec![
+            made("denied", &denied),
             made("consent", &consent),
             made("factors", &factors),
             without_picture(made("new_authenticator", &new_authenticator)),
