@@ -160,7 +160,7 @@ impl Recipe {
     pub fn status(&self) -> String {
         match &self.tested {
             Some(how) => format!("Tested with {how}."),
-            None => format!("Untested: this recipe follows the documentation of {}.", self.label),
+            None => format!("Untested: check this recipe against the documentation of {}.", self.label),
         }
     }
 
