@@ -1,7 +1,8 @@
-# One static binary and an empty folder for data. Built by scripts/image.sh, which puts both beside this file;
+# One static binary, its licenses and an empty directory for data. scripts/image.sh puts them beside this file and builds it;
 # nothing is pulled. To build everything inside Docker instead: Dockerfile.build, which ends in the same lines.
 FROM scratch
 COPY conclave /conclave
+COPY licenses /licenses
 COPY --chown=10001:10001 data /var/lib/conclave
 # The key file lies beside the data unless a setting says otherwise: both are in this one volume then.
 ENV CONCLAVE_DATA_DIR=/var/lib/conclave/data \

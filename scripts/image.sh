@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Builds the container image: one static binary, nothing pulled. Needs Docker, the Rust toolchain and a C compiler.
+# Builds the container image: one static binary, nothing pulled. Needs Docker, the Rust toolchain, a C compiler and Python 3.
 #
 #   scripts/image.sh [NAME]     builds the image NAME [conclave], tagged with the version and `latest`
 #   scripts/image.sh binary     only the binary, target/release/conclave
 #   BIN=FILE scripts/image.sh   puts a static binary that is there already into the image
+#   NOTICES=FILE                with BIN, the output of `scripts/supply.sh notices`: then only Docker is needed
 #
 # It is built as a whole (profile `shipped`), by a record of what a busy node does, which scripts/profile.sh made for
 # this version and this compiler: two thirds of the processor time of `cargo build --release`, see docs/internals/performance.md.
@@ -12,7 +13,7 @@ cd "$(dirname "$0")/.."
 
 die() { printf 'image.sh: %s\n' "$*" >&2; exit 1; }
 
-# Sets host, near and record. Not needed with BIN, which therefore works without the Rust toolchain.
+# Sets host, near and record. Not needed with BIN.
 find_record() {
   host=$(rustc --print host-tuple)
   # The record that fits: names of functions differ between versions of the program, of the compiler and of all crates that
@@ -57,7 +58,7 @@ if [ -z "${BIN:-}" ]; then
 fi
 [ -x "$BIN" ] || die "$BIN is no program"
 # An image from scratch has no loader: such a binary would answer "no such file or directory" there.
-ldd "$BIN" 2>&1 | grep -q -e 'statically linked' -e 'not a dynamic executable' ||
+[[ $(LC_ALL=C ldd "$BIN" 2>&1) =~ statically\ linked|not\ a\ dynamic ]] ||
   die "$BIN is not static: build it with 'scripts/image.sh binary'"
 
 version=$("$BIN" --version | awk '{ print $2 }')
@@ -65,7 +66,11 @@ stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 cp "$BIN" "$stage/conclave"
 cp Dockerfile "$stage"
-mkdir "$stage/data"
+mkdir "$stage/data" "$stage/licenses"
+cp LICENSE "$stage/licenses"
+if [ -n "${NOTICES:-}" ]; then cat "$NOTICES"; else scripts/supply.sh notices; fi > "$stage/licenses/THIRD-PARTY-NOTICES"
+# The image's user is not the owner, whatever the umask is here.
+chmod -R a+rX "$stage/conclave" "$stage/licenses"
 labels=(--label "org.opencontainers.image.title=conclave" --label "org.opencontainers.image.version=$version"
         --label "org.opencontainers.image.licenses=MIT")
 if revision=$(git rev-parse HEAD 2> /dev/null); then labels+=(--label "org.opencontainers.image.revision=$revision"); fi

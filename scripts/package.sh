@@ -6,12 +6,13 @@
 #
 #   OUT=DIR            where they go [target/packages/VERSION]
 #   BIN=FILE           an existing static binary, instead of the one that scripts/image.sh builds
+#   NOTICES=FILE       the output of `scripts/supply.sh notices` for that binary, on a machine without Rust
 #   COMPRESSION=1..9   the level of gzip [9]
 #   MAINTAINER=TEXT    of the Debian package, as `Name <email>`
 #
 # `deb` needs dpkg-deb, `image` Docker, `wheel` pip, `npm` apt, and `chart` Helm or micromamba.
 set -euo pipefail
-case ${1:-} in -h | --help) sed -n '2,12s/^# \{0,1\}//p' "$0"; exit ;; esac
+case ${1:-} in -h | --help) sed -n '2,13s/^# \{0,1\}//p' "$0"; exit ;; esac
 source "$(dirname "$0")/lib.sh"
 source "$here/scripts/deploy/helm/tools.sh"
 umask 022
@@ -27,6 +28,7 @@ built=$work/built
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git -C "$here" log -1 --format=%ct 2> /dev/null || date +%s)}
 export SOURCE_DATE_EPOCH
 
+# Sets BIN and NOTICES to absolute paths.
 need_binary() {
   [ -n "${BIN:-}" ] || "$here/scripts/image.sh" binary
   [[ -f $bin && -x $bin ]] || die "$bin is not an executable file"
@@ -34,6 +36,11 @@ need_binary() {
   [[ $(LC_ALL=C ldd "$BIN" 2>&1) =~ statically\ linked|not\ a\ dynamic ]] ||
     die "$BIN is not static: build it with 'scripts/image.sh binary'"
   [ "$("$BIN" --version)" = "conclave $version" ] || die "$BIN is not Conclave $version"
+  if [ -z "${NOTICES:-}" ]; then
+    NOTICES=$work/notices
+    "$here/scripts/supply.sh" notices > "$NOTICES"
+  fi
+  NOTICES=$(realpath -e "$NOTICES")
 }
 
 # stage DIR PREFIX ZSH_DIR: fills DIR with the files that will be installed below PREFIX.
@@ -51,7 +58,8 @@ stage() {
   "$BIN" man "$share/man/man1" > /dev/null
   gzip -9n "$share"/man/man1/*.1
   cp -r --no-preserve=mode "$here/docs" "$share/doc/conclave"
-  install -m 644 "$here/LICENSE" "$share/doc/conclave/copyright"
+  # One file, because minimal Debian and Ubuntu systems install only `copyright` of a package's documentation.
+  { cat "$here/LICENSE"; echo; cat "$NOTICES"; } > "$share/doc/conclave/copyright"
 }
 
 package_tarball() {
@@ -80,7 +88,7 @@ package_deb() {
 
 package_image() {
   need_binary
-  BIN=$BIN "$here/scripts/image.sh" > /dev/null
+  BIN=$BIN NOTICES=$NOTICES "$here/scripts/image.sh" > /dev/null
   docker save "conclave:$version" | gzip "-${level}n" > "$built/conclave-image-$version-$architecture.tar.gz"
 }
 

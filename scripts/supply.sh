@@ -4,6 +4,7 @@
 #   scripts/supply.sh             licences, bans and sources with cargo-deny, and advisories
 #   scripts/supply.sh advisories  known holes only
 #   scripts/supply.sh sbom        a bill of materials (CycloneDX 1.5, JSON) on standard output
+#   scripts/supply.sh notices     the license notices that the packages carry, on standard output
 #
 # Rules are in .deny.toml. Installs cargo-deny where it is missing, which takes minutes: so this is not a part of
 # .ci/run, where tests/it/supply.rs checks the short of it.
@@ -41,6 +42,6 @@ advisories() {
 case ${1:-all} in
   all) rules && advisories ;;
   advisories) advisories ;;
-  sbom) python3 scripts/supply/sbom.py ;;
-  *) sed -n '2,17s/^# \{0,1\}//p' "$0"; exit 2 ;;
+  sbom | notices) python3 -B "scripts/supply/$1.py" ;;
+  *) sed -n '2,15s/^# \{0,1\}//p' "$0"; exit 2 ;;
 esac

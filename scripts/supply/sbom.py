@@ -4,36 +4,19 @@
 The same lock file gives the same text: there is no time and no number of chance in it.
 """
 import json
-import pathlib
-import subprocess
 import tomllib
 import uuid
+
+import crates
 
 TARGET = "x86_64-unknown-linux-gnu"
 
 
 def main():
-    root = pathlib.Path(__file__).resolve().parents[2]
-    command = ["cargo", "metadata", "--format-version", "1", "--locked", "--filter-platform", TARGET]
-    metadata = json.loads(subprocess.run(command, cwd=root, check=True, capture_output=True).stdout)
-    lock = (root / "Cargo.lock").read_bytes()
+    graph = crates.load(TARGET)
+    ours, packages, edges = graph.root, graph.packages, graph.dependencies
+    lock = (crates.ROOT / "Cargo.lock").read_bytes()
     sums = {(one["name"], one["version"]): one.get("checksum") for one in tomllib.loads(lock.decode())["package"]}
-    packages = {package["id"]: package for package in metadata["packages"]}
-    nodes = {node["id"]: node for node in metadata["resolve"]["nodes"]}
-    ours = next(id for id, package in packages.items() if package["name"] == "conclave")
-
-    # What only tests ask for is not in the program.
-    built, waiting, edges = set(), [ours], {}
-    while waiting:
-        id = waiting.pop()
-        if id in built:
-            continue
-        built.add(id)
-        edges[id] = [
-            dep["pkg"] for dep in nodes[id]["deps"]
-            if any(kind["kind"] in (None, "build") for kind in dep["dep_kinds"]) and dep["pkg"] != id
-        ]
-        waiting += edges[id]
 
     def reference(id):
         return f"pkg:cargo/{packages[id]['name']}@{packages[id]['version']}"
@@ -54,7 +37,7 @@ def main():
             found["hashes"] = [{"alg": "SHA-256", "content": checksum}]
         return found
 
-    order = sorted(built, key=reference)
+    order = sorted(packages, key=reference)
     print(json.dumps({
         "bomFormat": "CycloneDX",
         "specVersion": "1.5",

@@ -29,6 +29,7 @@ test_deb() {
   [ "$(pid) $(systemctl is-enabled conclave)" = '0 disabled' ] || die "the package started a node"
   [ -z "$(dpkg --verify conclave)" ] || die "wrong md5sums"
   has_help
+  has_notices /usr/share/doc/conclave/copyright
   apt_get purge conclave
   [ ! -e /etc/conclave ] || die "/etc/conclave is left"
 
@@ -69,6 +70,7 @@ test_tarball() {
   tar -xf /test/packages/conclave-*-linux-*.tar.gz -C /usr/local --strip-components=1
   install -D -m 644 /usr/local/share/conclave/conclave.toml /etc/conclave/conclave.toml
   has_help
+  has_notices /usr/local/share/doc/conclave/copyright
   configure
   start_node conclave 8180
   conclave token create --config "$work/node.toml" 2> /dev/null | conclave join - --no-start

@@ -60,6 +60,8 @@ load_image() { docker load --quiet --input "$packages"/conclave-image-*.tar.gz |
 test_image() {
   container=$(docker create --pull never --read-only --cap-drop ALL -v /var/lib/conclave -p "127.0.0.1:$port:8080" "$(load_image)")
   trap 'docker rm --force --volumes "$container" > /dev/null; down' EXIT
+  docker cp "$container:/licenses" licenses > /dev/null
+  has_notices licenses/THIRD-PARTY-NOTICES
   docker start "$container" > /dev/null
   set_up docker exec -i "$container" /conclave
   story "http://127.0.0.1:$port"

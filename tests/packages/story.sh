@@ -21,6 +21,14 @@ story() {
   expect 401 GET "$1$api/users/me" "$token" > /dev/null
 }
 
+# has_notices FILE: it has the licenses of a crate, of a C library in one, of Swagger UI, of Rust and of glibc.
+has_notices() {
+  local text
+  for text in 'Tokio Contributors' 'Jason Evans' 'SmartBear' 'Rust Standard Library' 'GNU C Library'; do
+    grep -qF "$text" "$1" || die "$1 does not name $text"
+  done
+}
+
 has_data() { expect 200 GET "$1$api/roles/deployer" "$(sign_in "$1")" > /dev/null; }
 
 # start_node BINARY PORT: a new cluster in $work, which the next call of `down` stops. Sets $url.

@@ -85,11 +85,37 @@ class Chart(unittest.TestCase):
             (REQUIRED | {"url": "https://example.com/auth"}, "without a path"),
             (REQUIRED | {"settings": {"jwt_secret": "hunter2", "data_dir": "/"}}, "(?s)data_dir is managed.*is a secret"),
             (REQUIRED | {"ingress": {"enabled": True}}, "(?s)trusted_proxies.*networkPolicy.from"),
+            (REQUIRED | {"service": {"type": "LoadBalancer"}}, "networkPolicy.from must have an ipBlock"),
+            (EXAMPLE | {"url": "https://10.0.0.5:8443"}, "not an IP address"),
+            (EXAMPLE | {"url": "https://id..example.com"}, "must be an https URL"),
+            (REQUIRED | {"fullnameOverride": "1id.prod"}, "fullnameOverride"),
+            (REQUIRED | {"extraEnv": [{"name": "CONCLAVE_PUBLIC_URL", "value": "hunter2"}]}, "repeats CONCLAVE_PUBLIC_URL"),
+            (REQUIRED | {"extraEnv": [{"name": "CONCLAVE_LOG_FORMAT", "value": "text"}]}, "repeats CONCLAVE_LOG_FORMAT"),
+            (REQUIRED | {"extraEnv": [{"name": "TZ", "value": "UTC"}] * 2}, "repeats TZ"),
         ]:
             with self.subTest(message):
                 with self.assertRaisesRegex(CommandError, message) as raised:
                     render(values)
                 self.assertNotIn("hunter2", str(raised.exception))
+
+    def test_a_tag_may_be_all_digits(self):
+        by_flag = parse(helm("template", "conclave", CHART, "--set", "image.tag=1234567", values=REQUIRED))
+        by_file = render(REQUIRED | {"image": REQUIRED["image"] | {"tag": 1234567}})
+        for objects in (by_flag, by_file):
+            self.assertEqual(pod(objects)["containers"][0]["image"], REQUIRED["image"]["repository"] + ":1234567")
+
+    def test_any_release_name_gives_valid_names(self):
+        for release in ("1id.prod", "id.prod", "1conclave", "a" * 50 + "--b"):
+            for each in render(EXAMPLE, release).values():
+                self.assertRegex(each["metadata"]["name"], r"^[a-z][a-z0-9-]{0,61}[a-z0-9]$")
+
+    def test_an_ip_address_works_without_an_ingress(self):
+        self.assertIn("Service/conclave", render(REQUIRED | {"url": "https://10.0.0.5"}))
+
+    def test_a_variable_may_replace_a_removed_setting(self):
+        variable = {"name": "CONCLAVE_LOG_FORMAT", "value": "text"}
+        objects = render(REQUIRED | {"settings": {"log_format": None}, "extraEnv": [variable]})
+        self.assertEqual([each for each in pod(objects)["containers"][0]["env"] if each["name"] == variable["name"]], [variable])
 
     def test_the_platform_may_assign_user_ids(self):
         ids = dict.fromkeys(["runAsUser", "runAsGroup", "fsGroup"])

@@ -1,16 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Puts Helm and Kubernetes on PATH. Sourced after scripts/lib.sh.
-
-# use_conda COMMAND PACKAGE=VERSION: installs the package from conda-forge into target/, unless the command exists.
-use_conda() {
-  ! command -v "$1" > /dev/null || return 0
-  local prefix=$here/target/${2/=/-}
-  if [ ! -x "$prefix/bin/$1" ]; then
-    command -v micromamba > /dev/null || die "install $1, or micromamba"
-    micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "$2" >&2
-  fi
-  PATH=$prefix/bin:$PATH
-}
+# Puts Helm on PATH. Sourced after scripts/lib.sh.
 
 # Helm and kubectl must never reach the user's own cluster. They know only the API server of tests/packages/run.sh.
 use_helm() {

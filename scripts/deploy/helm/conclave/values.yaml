@@ -3,7 +3,7 @@
 image:
   # Required: where you pushed the image.
   repository: ""
-  # Default: the chart's appVersion.
+  # Default: the chart's appVersion. Quote a tag such as "1.0" or "0123456", which YAML would change.
   tag: ""
   # sha256:..., which takes precedence over the tag.
   digest: ""
@@ -53,7 +53,7 @@ service:
   port: 8080
   annotations: {}
 
-# Routes the host of `url`. Requires settings.trusted_proxies and networkPolicy.from.
+# Routes the host of `url`, which must be a DNS name. Requires settings.trusted_proxies and networkPolicy.from.
 ingress:
   enabled: false
   className: ""
@@ -125,7 +125,7 @@ podAnnotations:
   prometheus.io/port: "8080"
   prometheus.io/path: /metrics
 
-# For secret settings, such as CONCLAVE_JWT_SECRET with a secretKeyRef.
+# For secret settings, such as CONCLAVE_JWT_SECRET with a secretKeyRef. A variable that the chart sets is rejected.
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []

@@ -1,7 +1,11 @@
-{{/* At most 52 characters: Kubernetes appends 11 to a StatefulSet's name for a label of its pods. */}}
+{{/*
+At most 52 characters: Kubernetes appends 11 to a StatefulSet's name for a label of its pods. Unlike the name of a release,
+that of a Service has no dots and begins with a letter.
+*/}}
 {{- define "conclave.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-conclave" .Release.Name) (contains "conclave" .Release.Name) -}}
-{{- .Values.fullnameOverride | default $name | trunc 52 | trimSuffix "-" -}}
+{{- if regexMatch "^[0-9]" $name }}{{ $name = printf "conclave-%s" .Release.Name }}{{ end -}}
+{{- .Values.fullnameOverride | default $name | replace "." "-" | trunc 52 | trimAll "-" -}}
 {{- end }}
 
 {{/* No version here: selectors and volume claim templates are immutable, so every upgrade would fail. */}}
@@ -23,6 +27,10 @@ labels:
 {{- .Values.url | trim | trimSuffix "/" | lower -}}
 {{- end }}
 
+{{- define "conclave.host" -}}
+{{- regexReplaceAll "^https?://|:[0-9]+$" (include "conclave.url" .) "" -}}
+{{- end }}
+
 {{/* A value as an environment variable. Helm would print 268435456 as 2.68435456e+08, and Kubernetes expands $(NAME). */}}
 {{- define "conclave.value" -}}
 {{- $text := toJson . -}}
@@ -30,4 +38,51 @@ labels:
 {{- /* YAML reads a bare `off` as false, which is no rate limit or log level. */ -}}
 {{- if kindIs "bool" . }}{{ $text = ternary "on" "off" . }}{{ end -}}
 {{- $text | replace "$" "$$" | quote -}}
+{{- end }}
+
+{{/* The variables that the chart sets. */}}
+{{- define "conclave.env" -}}
+{{- $name := include "conclave.name" . -}}
+- name: POD_NAME
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.name
+- name: POD_NAMESPACE
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.namespace
+- name: CONCLAVE_DISCOVER
+  value: {{ $name }}-peers.$(POD_NAMESPACE).svc:9080
+- name: CONCLAVE_BOOTSTRAP_EXPECT
+  value: {{ quote .Values.replicas }}
+- name: CONCLAVE_ADVERTISE_ADDRESS
+  value: $(POD_NAME).{{ $name }}-peers.$(POD_NAMESPACE).svc:9080
+- name: CONCLAVE_AUTHORITY_FILE
+  value: /run/secrets/conclave/authority.pem
+- name: CONCLAVE_KEY_FILE
+  value: /run/secrets/conclave/conclave.kek
+- name: CONCLAVE_PUBLIC_URL
+  value: {{ include "conclave.url" . | quote }}
+{{- if .Values.bootstrap.enabled }}
+- name: CONCLAVE_BOOTSTRAP_ORGANIZATION
+  value: {{ include "conclave.value" .Values.bootstrap.organization }}
+{{- range list "username" "password" "email" }}
+- name: CONCLAVE_BOOTSTRAP_ADMIN_{{ upper . }}
+  valueFrom:
+    secretKeyRef:
+      name: {{ quote $.Values.bootstrap.existingSecret }}
+      key: {{ . }}
+      optional: {{ eq . "email" }}
+{{- end }}
+{{- end }}
+{{- range $setting, $value := .Values.settings }}
+{{- if not (kindIs "invalid" $value) }}
+- name: CONCLAVE_{{ upper $setting }}
+  value: {{ include "conclave.value" $value }}
+{{- end }}
+{{- end }}
+{{- if .Values.caBundle.configMap }}
+- name: SSL_CERT_FILE
+  value: /run/ca-bundle/ca-certificates.crt
+{{- end }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- if .Values.ingress.enabled }}
-{{- $host := (urlParse (include "conclave.url" .)).host | splitList ":" | first }}
+{{- $host := include "conclave.host" . }}
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

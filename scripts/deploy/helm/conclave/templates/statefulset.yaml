@@ -46,53 +46,14 @@ spec:
       containers:
         - name: conclave
           {{- with .Values.image }}
-          image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}"
+          {{- /* A commit hash can be all digits, and Helm would print 1234567 as 1.234567e+06. */}}
+          {{- $tag := ternary (toJson .tag) .tag (has (kindOf .tag) (list "int64" "float64")) }}
+          image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ $tag | default $.Chart.AppVersion }}{{ end }}"
           imagePullPolicy: {{ .pullPolicy }}
           {{- end }}
           args: [start]
           env:
-            - name: POD_NAME
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.name
-            - name: POD_NAMESPACE
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.namespace
-            - name: CONCLAVE_DISCOVER
-              value: {{ $name }}-peers.$(POD_NAMESPACE).svc:9080
-            - name: CONCLAVE_BOOTSTRAP_EXPECT
-              value: {{ quote .Values.replicas }}
-            - name: CONCLAVE_ADVERTISE_ADDRESS
-              value: $(POD_NAME).{{ $name }}-peers.$(POD_NAMESPACE).svc:9080
-            - name: CONCLAVE_AUTHORITY_FILE
-              value: /run/secrets/conclave/authority.pem
-            - name: CONCLAVE_KEY_FILE
-              value: /run/secrets/conclave/conclave.kek
-            - name: CONCLAVE_PUBLIC_URL
-              value: {{ include "conclave.url" . | quote }}
-            {{- if .Values.bootstrap.enabled }}
-            - name: CONCLAVE_BOOTSTRAP_ORGANIZATION
-              value: {{ include "conclave.value" .Values.bootstrap.organization }}
-            {{- range list "username" "password" "email" }}
-            - name: CONCLAVE_BOOTSTRAP_ADMIN_{{ upper . }}
-              valueFrom:
-                secretKeyRef:
-                  name: {{ quote $.Values.bootstrap.existingSecret }}
-                  key: {{ . }}
-                  optional: {{ eq . "email" }}
-            {{- end }}
-            {{- end }}
-            {{- range $setting, $value := .Values.settings }}
-            {{- if not (kindIs "invalid" $value) }}
-            - name: CONCLAVE_{{ upper $setting }}
-              value: {{ include "conclave.value" $value }}
-            {{- end }}
-            {{- end }}
-            {{- if .Values.caBundle.configMap }}
-            - name: SSL_CERT_FILE
-              value: /run/ca-bundle/ca-certificates.crt
-            {{- end }}
+            {{- include "conclave.env" . | nindent 12 }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -3,7 +3,7 @@
 {{- if not .Values.image.repository }}
   {{- $errors = append $errors "image.repository is required: push the image to your registry" }}
 {{- end }}
-{{- if not (regexMatch `^(https://[a-z0-9.-]+|http://localhost)(:[0-9]+)?$` (include "conclave.url" .)) }}
+{{- if not (regexMatch `^(https://[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*|http://localhost)(:[0-9]+)?$` (include "conclave.url" .)) }}
   {{- $errors = append $errors "url must be an https URL without a path, such as https://id.example.com" }}
 {{- end }}
 {{- if not .Values.existingSecret }}
@@ -26,13 +26,31 @@
   {{- end }}
 {{- end }}
 
+{{- $variables := dict }}
+{{- range include "conclave.env" . | fromYamlArray }}
+  {{- $_ := set $variables .name "the chart sets it from its values, such as url or settings" }}
+{{- end }}
+{{- range .Values.extraEnv }}
+  {{- if hasKey $variables .name }}
+    {{- $errors = append $errors (printf "extraEnv repeats %s: %s" .name (get $variables .name)) }}
+  {{- end }}
+  {{- $_ := set $variables .name "remove one of its entries" }}
+{{- end }}
+
 {{- if .Values.ingress.enabled }}
+  {{- if regexMatch `^[0-9.]+$` (include "conclave.host" .) }}
+    {{- $errors = append $errors "an Ingress requires a DNS name in url, not an IP address: use one, or disable ingress" }}
+  {{- end }}
   {{- if not .Values.settings.trusted_proxies }}
     {{- $errors = append $errors "settings.trusted_proxies must list the ingress controller's network, or all users share one rate limit" }}
   {{- end }}
   {{- if and .Values.networkPolicy.enabled (not .Values.networkPolicy.from) }}
     {{- $errors = append $errors "networkPolicy.from must select the ingress controller, or its requests are dropped" }}
   {{- end }}
+{{- end }}
+
+{{- if and (ne .Values.service.type "ClusterIP") .Values.networkPolicy.enabled (not .Values.networkPolicy.from) }}
+  {{- $errors = append $errors (printf "networkPolicy.from must have an ipBlock for the clients of a %s Service, or their requests are dropped" .Values.service.type) }}
 {{- end }}
 
 {{- /* `lookup` finds nothing under `helm template`, so it only validates, and nothing rendered depends on it. */ -}}
