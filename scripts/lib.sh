@@ -42,6 +42,19 @@ until_ok() {
   done
 }
 
+# from_conda PACKAGE=VERSION: installs the package from conda-forge into target/, once, and puts it first on PATH.
+from_conda() {
+  local prefix=$here/target/${1/=/-}
+  if [ ! -d "$prefix/bin" ]; then
+    command -v micromamba > /dev/null || die "micromamba is required to install $1"
+    micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "$1" >&2
+  fi
+  PATH=$prefix/bin:$PATH
+}
+
+# use_conda COMMAND PACKAGE=VERSION: the same, unless the command exists.
+use_conda() { command -v "$1" > /dev/null || from_conda "$2"; }
+
 now_ms() { date +%s%3N; }
 
 # up PORT [NODES]: starts a cluster under $work; its URLs are in $urls.

@@ -19,6 +19,7 @@ part_rustdoc() { # the Rust documentation builds without warnings
 part_supply() { # licences, sources and advisories of dependencies; needs ADVISORY_DB, or NO_ADVISORIES=ok
   scripts/supply.sh
   scripts/supply.sh sbom > target/sbom.json
+  python3 -B scripts/supply/test_notices.py
 }
 
 part_properties() { # the property tests of the domain, with PROPTEST_CASES [256] cases

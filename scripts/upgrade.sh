@@ -192,10 +192,12 @@ if is_before_openid; then
 fi
 # Until all run the new program, it decides these as the old one does: a changed role, a deleted user, an account that is put
 # back to a backup.
-carol='{"email":"carol@example.com","password":"SecurePass123"}'
-other=$(expect 201 POST "${urls[0]}/iam/v1/SignUpAsRootUser" '' "$carol" | member accountId)
-carol=$(expect 200 POST "${urls[1]}/iam/v1/SignInAsRootUser" '' "$carol" | member access_token)
+carol_login='{"email":"carol@example.com","password":"SecurePass123"}'
+other=$(expect 201 POST "${urls[0]}/iam/v1/SignUpAsRootUser" '' "$carol_login" | member accountId)
+carol=$(expect 200 POST "${urls[1]}/iam/v1/SignInAsRootUser" '' "$carol_login" | member access_token)
 there=/v1/accounts/$other
+gateway='{"kind":"http","url":"https://sms.example.com","prefixes":["+44"]}'
+config='{"config":{"version":1,"settings":{"status_lists":true},"sms":'$gateway'}}'
 # back_up save|restore: only the new program reads its backups.
 back_up() {
   (cd "$work" && "$NEW" backup "$1" other.backup --account "$other" --config "dev/node-${order[0]}.toml") > /dev/null
@@ -211,6 +213,9 @@ if ! is_before_openid; then
     at_new=${urls[order[0] - 1]}$there
     expect 503 POST "$at_new/bindings" "$carol" "{\"principal\":\"groups/$team\",\"role\":\"ops\",\"on\":\"*\"}" > /dev/null
     expect 503 PATCH "$at_new/clients/wiki" "$carol" '{"access":{"groups":["Team"]}}' > /dev/null
+    expect 503 POST "$at_new/config/apply" "$carol" "$config" > /dev/null
+    expect 503 PATCH "$at_new/settings" "$carol" '{"status_lists":true}' > /dev/null
+    expect 503 PUT "$at_new/sms" "$carol" "$gateway" > /dev/null
   fi
   expect 204 DELETE "${urls[0]}$there/groups/$team" "$carol" > /dev/null
   expect 204 DELETE "${urls[1]}$there/clients/wiki" "$carol" > /dev/null
@@ -232,6 +237,11 @@ if [ -z "${SAME_LEVEL:-}" ]; then
 fi
 sign_ins 'with the new program'
 sign_ins 'at the new level'
+carol=$(expect 200 POST "${urls[0]}/iam/v1/SignInAsRootUser" '' "$carol_login" | member access_token)
+expect 200 POST "${urls[1]}$there/config/apply" "$carol" "$config" > /dev/null
+exported=$(expect 200 GET "${urls[2]}$there/config" "$carol")
+said=$(expect 200 POST "${urls[0]}$there/config/plan" "$carol" "{\"config\":$exported}")
+grep -q '"changes":\[\]' <<< "$said" || die "the export of an upgraded account differs from it: $said"
 if is_before_openid; then
   reopen "$first"
   expect 200 POST "${urls[0]}/iam/v1/SignInAsRootUser" '' \

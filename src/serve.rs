@@ -13,6 +13,7 @@ pub fn run() -> ExitCode {
     cli::run(
         |config, stop| Box::pin(serve(config, stop)),
         |config, password| Box::pin(crate::sample::fill(config, password)),
+        crate::api::native::config_schema,
     )
 }
 

@@ -73,6 +73,18 @@ FIGURES = {
     "history": {
         "memory with 10,000,000 audit records": ("memory", VALUE),
         "disk per audit record": ("disk for each record", VALUE)},
+    "cli": {
+        "`user list` of 100 users": ("conclave user list, 100 users", VALUE),
+        "the same over TLS": ("the same over TLS", VALUE)},
+    "config": {
+        "`config diff` of 500 new objects": ("diff, all new", VALUE),
+        "`config apply` of them": ("apply, all new", VALUE),
+        "`config apply` that changes all": ("apply, all changed", VALUE)},
+    "status_list": {
+        "until an SDK rejects a token of `/v1`, among 10,000": ("/v1: until rejected, p99", "p99 " + VALUE),
+        "the same for OIDC": ("OIDC: until rejected, p99", "p99 " + VALUE),
+        "checks meanwhile, `/v1`": ("/v1: checks during polling", "{ratio} × those without polling"),
+        "checks meanwhile, OIDC": ("OIDC: checks during polling", "{ratio} × those without polling")},
     "console": {
         "search among 1,000,000 users": ("slowest search: p99", "p99 " + VALUE),
         "memory per event feed": ("memory of each feed, with its connection", VALUE)},

@@ -15,6 +15,7 @@ import bindings
 import burst
 import checks
 import cli
+import configuration
 import console
 import credentials
 import docs
@@ -83,6 +84,7 @@ RUNS = {
     "scim": (scim.scim, "new users by SCIM; adding a member to a group of MEMBERS (100000) against a small group"),
     "gap": (faults.gap, "the time without writes after kill -9 of the leader, TIMES (10) times"),
     "handover": (faults.handover, "writes while the leader steps down, TIMES times"),
+    "config": (configuration.configuration, "`conclave config diff` and `apply` of 500 objects"),
     "rolling": (faults.rolling, "writes while each node is started again"),
     "large": (faults.large, "starts, a new node and a backup with USERS (100000) users"),
     "training": (training.training, "nothing: the work for scripts/profile.sh"),

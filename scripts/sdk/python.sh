@@ -7,8 +7,8 @@
 #                                  libraries that pyproject.toml allows
 #   scripts/sdk/python.sh format   formats the sources
 #
-# Needs Python 3 with pip, and micromamba for `oldest`. BIN=FILE selects the binary. PORT [18880] to PORT + 29, and the ports
-# 1000 above, must be free.
+# Needs Python 3 with pip, OpenSSL, and micromamba for `oldest`. BIN=FILE selects the binary. PORT [18880] to PORT + 29, and
+# the ports 1000 above, must be free.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "$0")/../lib.sh"
@@ -37,9 +37,8 @@ check() {
 }
 
 oldest() {
-  local python=$here/target/python-3.10 minimums
-  [ -d "$python/bin" ] || micromamba create -y -q -p "$python" -c conda-forge python=3.10
-  "$python/bin/python" -m venv "$work/oldest"
+  local minimums
+  (from_conda python=3.10 && python3 -m venv "$work/oldest")
   mapfile -t minimums < <(grep -v '^requires' pyproject.toml | grep -oE '[][a-z-]+>=[0-9.]+' | sed 's/>=/==/')
   "$work/oldest/bin/pip" install --quiet --no-compile "git+file://$here#subdirectory=src/sdk/python" \
     "${minimums[@]}" pytest uvicorn gunicorn

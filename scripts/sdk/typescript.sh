@@ -7,7 +7,7 @@
 #   scripts/sdk/typescript.sh format     formats the sources
 #   scripts/sdk/typescript.sh modules    prints the directory with TypeScript, jose and ws
 #
-# Needs apt. It unpacks Debian's TypeScript, jose and ws into target/, and gets Biome (not for `pack`) and a missing
+# Needs apt and OpenSSL. It unpacks Debian's TypeScript, jose and ws into target/, and gets Biome (not for `pack`) and a missing
 # Node 20 with micromamba. BIN=FILE selects the binary. PORT [18780] to PORT + 2, and the ports 1000 above, must be free.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -15,13 +15,6 @@ source "$(dirname "$0")/../lib.sh"
 sdk=$here/src/sdk/typescript
 modules=$here/target/typescript-modules
 app=$work/app
-
-# use_conda PACKAGE VERSION
-use_conda() {
-  local prefix=$here/target/$1-$2
-  [ -d "$prefix/bin" ] || micromamba create -y -q -p "$prefix" -c conda-forge "$1=$2" >&2
-  PATH=$prefix/bin:$PATH
-}
 
 # Installing these packages could replace the system's Node with Debian's.
 unpack_modules() (
@@ -37,13 +30,13 @@ unpack_modules() (
 tsc() { node "$modules/typescript/bin/tsc" "$@"; }
 
 run_biome() {
-  use_conda biome 2.4.10
+  from_conda biome=2.4.10
   (cd "$sdk" && biome check --error-on-warnings "$@")
 }
 
 # pack DIR: sets $tarball.
 pack() {
-  node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2> /dev/null || use_conda nodejs 20
+  node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2> /dev/null || from_conda nodejs=20
   unpack_modules
   local version
   version=$(sed -n 's/^version = "\(.*\)"/\1/p' "$here/Cargo.toml" | head -n 1)
@@ -73,7 +66,8 @@ run_tests() { node --no-warnings --experimental-vm-modules --test --test-reporte
 on_cluster() {
   command -v chromium-headless-shell > /dev/null ||
     { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends chromium-headless-shell; }
-  BIN=$bin PORT=${PORT:-18780} run_tests --test-concurrency 1 tests/cluster/*.test.js
+  BIN=$bin PORT=${PORT:-18780} CERTIFICATES=$here/scripts/sdk/certificates.sh \
+    run_tests --test-concurrency 1 tests/cluster/*.test.js
 }
 
 case ${1:-all} in

@@ -74,6 +74,11 @@ impl Call {
         }
     }
 
+    /// Sets the body, once a handler has read an upload.
+    pub(super) fn set_body(&mut self, body: Bytes) {
+        self.body = body;
+    }
+
     /// The headers.
     pub const fn headers(&self) -> &HeaderMap {
         &self.headers

@@ -87,6 +87,9 @@ fn roster(rows: &dyn Read) -> Result<Roster, Rejection> {
     Ok(roster)
 }
 
+/// The longest encoded command that the log accepts.
+pub const MAX_COMMAND_BYTES: usize = conclave_cluster::Proposal::MAX_COMMAND_BYTES;
+
 /// Encodes a command for the log.
 ///
 /// # Errors

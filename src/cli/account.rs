@@ -1,14 +1,12 @@
 //! `conclave account`: creates and lists accounts, sets their slugs, reopens a closed one, and helps a root user who has lost
 //! the password or the MFA factors.
 
-use std::io;
-
 use clap::{ArgGroup, Subcommand};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::admin::{first_line, made_up};
-use super::{Failure, PlaceArgs, operator, say};
+use super::terminal::printable;
+use super::{Failure, PlaceArgs, operator, say, secret_input};
 use crate::config::Config;
 use crate::domain::AccountId;
 use crate::domain::slug::{self, Slug};
@@ -134,7 +132,7 @@ const PATH: &str = "/v1/cluster/accounts";
 pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(), Failure> {
     match command {
         AccountCommand::Create { email, slug, password_stdin, .. } => {
-            let password = if *password_stdin { first_line(&mut io::stdin().lock())? } else { made_up()? };
+            let password = secret_input::password(*password_stdin)?;
             let body =
                 Secret::new(json!({"email": email, "slug": slug, "password": password.expose()}).to_string());
             let Created { account } =
@@ -156,7 +154,7 @@ pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(),
         }
         AccountCommand::Reopen { account, email, password_stdin, .. } => {
             let path = path_of(account, "/reopen")?;
-            let password = password_stdin.then(|| first_line(&mut io::stdin().lock())).transpose()?;
+            let password = password_stdin.then(|| secret_input::from_stdin("password")).transpose()?;
             let body = json!({"email": email, "password": password.as_ref().map(Secret::expose)});
             let body = Secret::new(body.to_string());
             let response = operator::send(config, "POST", &path, Some(body.expose())).await?;
@@ -197,7 +195,7 @@ fn print_table(accounts: &[Account]) {
         accounts.iter().filter_map(|account| account.slug.as_ref()).map(String::len).fold(4, usize::max);
     say(&format!("{:12}  {:width$}  {:10}  {:6}  {:4}  NAME", "ID", "SLUG", "OWNER", "STATE", "MAIN"));
     for Account { id, slug, name, main, owner, state } in accounts {
-        let (slug, name) = (slug.as_deref().unwrap_or("-"), name.as_deref().unwrap_or("-"));
+        let (slug, name) = (slug.as_deref().unwrap_or("-"), printable(name.as_deref().unwrap_or("-")));
         let main = if *main { "yes" } else { "-" };
         say(&format!("{id:12}  {slug:width$}  {owner:10}  {state:6}  {main:4}  {name}"));
     }

@@ -11,6 +11,7 @@ mod admin;
 pub mod ask;
 mod audit;
 mod backup;
+mod configuration;
 pub mod dev;
 mod doctor;
 mod export;
@@ -30,6 +31,7 @@ mod passwords;
 mod pinned;
 mod recover;
 mod remote;
+mod secret_input;
 mod secrets;
 mod settings;
 mod setup;
@@ -60,6 +62,7 @@ use crate::config::{Config, ConfigError, Flags};
 use crate::telemetry::Telemetry;
 use backup::BackupCommand;
 
+pub use configuration::ConfigSchema;
 pub use openid::set_issuers;
 pub use stop::{Stop, end_in_time};
 
@@ -150,6 +153,9 @@ enum Command {
     Import(import::ImportArgs),
     /// Export the users, groups, roles and clients of an account to a file. This works from any machine.
     Export(export::ExportArgs),
+    /// Manage the roles, groups, applications and settings of an account as code. This works from any machine.
+    #[command(subcommand)]
+    Config(configuration::ConfigCommand),
     /// Export an audit log, or verify an exported one.
     #[command(subcommand)]
     Audit(audit::AuditCommand),
@@ -300,7 +306,7 @@ pub fn command() -> clap::Command {
 }
 
 /// Runs the command of the process's arguments.
-pub fn run(serve: Serve, fill_sample: dev::FillSample) -> ExitCode {
+pub fn run(serve: Serve, fill_sample: dev::FillSample, config_schema: ConfigSchema) -> ExitCode {
     // For invalid arguments, this prints an error and exits with code 2.
     let cli = Cli::parse();
     allow_open_files();
@@ -321,13 +327,14 @@ pub fn run(serve: Serve, fill_sample: dev::FillSample) -> ExitCode {
     } else if let Command::Join(args) = &cli.command {
         join(args, &runtime, serve)
     } else {
-        runtime.block_on(execute(cli.command, fill_sample))
+        runtime.block_on(execute(cli.command, fill_sample, config_schema))
     };
     // Tasks that still run have had their time to finish.
     runtime.shutdown_timeout(Duration::from_secs(1));
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<manage::ClosedPipe>() => ExitCode::SUCCESS,
+        Err(error) if error.is::<configuration::Drift>() => ExitCode::from(3),
         Err(error) => failed(&*error, exit_code(&*error)),
     }
 }
@@ -386,7 +393,11 @@ fn join(args: &JoinArgs, runtime: &Runtime, serve: Serve) -> Result<(), Failure>
 }
 
 /// Runs a command that does not run a node itself.
-async fn execute(command: Command, fill_sample: dev::FillSample) -> Result<(), Failure> {
+async fn execute(
+    command: Command,
+    fill_sample: dev::FillSample,
+    config_schema: ConfigSchema,
+) -> Result<(), Failure> {
     let settings = load_of_running;
     match command {
         Command::Start(_) | Command::Join(_) => Err("this command runs a node".into()),
@@ -430,6 +441,7 @@ async fn execute(command: Command, fill_sample: dev::FillSample) -> Result<(), F
         }
         Command::Import(args) => import::run(&args).await,
         Command::Export(args) => export::run(&args).await,
+        Command::Config(command) => configuration::run(&command, config_schema).await,
         Command::Audit(command) => {
             let config = audit::place(&command).map(settings).transpose()?;
             audit::run(command, config.as_ref()).await

@@ -11,7 +11,7 @@ use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Failure, PlaceArgs, admin, operator, say};
+use super::{Failure, PlaceArgs, operator, say, secret_input};
 use crate::config::Config;
 use crate::secret::Secret;
 
@@ -133,7 +133,7 @@ pub(super) async fn run(config: &Config, command: &MailCliCommand) -> Result<(),
 async fn set(config: &Config, args: &SetArgs) -> Result<String, Failure> {
     let password = match &args.password_file {
         Some(path) => Some(first_line(path)?),
-        None if args.password_stdin => Some(admin::first_line(&mut io::stdin().lock())?),
+        None if args.password_stdin => Some(secret_input::from_stdin("password")?),
         None => None,
     };
     let client_secret = oauth_secret(args.oauth_client_secret_file.as_deref())?;
@@ -162,7 +162,7 @@ fn first_line(path: &Path) -> Result<Secret<String>, Failure> {
     let unreadable = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
     let file = File::open(path).map_err(|error| unreadable(&error))?;
     let unfit = "its first line is not a password";
-    Ok(admin::first_line(&mut BufReader::new(file)).map_err(|_| unreadable(&unfit))?)
+    Ok(secret_input::first_line(&mut BufReader::new(file), "password").map_err(|_| unreadable(&unfit))?)
 }
 
 /// The content of a file with an OAuth secret, which can be longer than a password.

@@ -4,6 +4,7 @@ use clap::Subcommand;
 use serde::Deserialize;
 use serde_json::json;
 
+use super::terminal::printable;
 use super::{Failure, PlaceArgs, operator, say};
 use crate::config::Config;
 use crate::http::query::encode;
@@ -78,7 +79,7 @@ pub(super) async fn run(config: &Config, command: &OperatorCliCommand) -> Result
             }
             let Operators { operators } = operator::read(&answer)?;
             for Operator { id, login, rights } in operators {
-                say(&format!("{rights:<8} {login} ({id})"));
+                say(&format!("{rights:<8} {} ({id})", printable(&login)));
             }
         }
         OperatorCliCommand::Remove { name, .. } => {

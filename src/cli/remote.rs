@@ -4,49 +4,30 @@
 //! Credentials and URLs always come from the same source, a context or the environment. So a token never reaches another
 //! cluster because a variable was left over.
 
+mod args;
 pub(super) mod cluster;
 pub(super) mod contexts;
 pub(super) mod environment;
+mod errors;
 pub(super) mod session;
 pub(super) mod sign_in;
 
-use std::path::PathBuf;
-
-use clap::Args;
 use conclave_client::Error;
 use conclave_client::native::Account;
 use tokio::time::Instant;
 
-use super::terminal::{Prompt, printable};
-use super::{BadInput, Failure, TOKEN_VARIABLE};
+use super::terminal::Prompt;
+use super::{BadInput, Failure};
+use crate::domain::slug::MAIN;
 use crate::secret::Secret;
+pub(super) use args::RemoteArgs;
 use cluster::Cluster;
-use contexts::{Context, Contexts};
+use contexts::Context;
 pub(super) use environment::VARIABLES;
-use environment::{ACCOUNT, API_KEY, CLIENT_ID, CLIENT_SECRET, CONTEXT, Credentials, URL, setting};
+use environment::{ACCOUNT, Credentials, URL, setting};
+use errors::describe;
 use session::Method;
 use sign_in::SignIn;
-
-/// Where the account is. Credentials come from a context or from the environment.
-#[derive(Debug, Args)]
-#[command(next_help_heading = "Connection", after_help = CREDENTIALS)]
-pub(super) struct RemoteArgs {
-    /// Context to use. Environment variable: `CONCLAVE_CONTEXT` [default: the current one].
-    #[arg(long, global = true, value_name = "NAME")]
-    context: Option<String>,
-    /// URL of the cluster, or those of several nodes, separated by commas. Environment variable: `CONCLAVE_URL`.
-    #[arg(long, global = true, value_name = "URL")]
-    url: Option<String>,
-    /// Account ID or slug. Environment variable: `CONCLAVE_ACCOUNT` [default: that of the context, or main].
-    #[arg(long, global = true, value_name = "ACCOUNT")]
-    account: Option<String>,
-    /// Trust only the certificate authorities in this PEM file [default: those of the operating system].
-    #[arg(long, global = true, value_name = "FILE")]
-    ca_file: Option<PathBuf>,
-    /// Allow plain HTTP to other machines. Credentials and data are then sent unencrypted.
-    #[arg(long, global = true)]
-    allow_http: bool,
-}
 
 /// An account, with the caller signed in.
 pub(super) struct Remote {
@@ -70,9 +51,6 @@ enum Source {
     },
 }
 
-const CREDENTIALS: &str = "Sign in with `conclave login`. Scripts set CONCLAVE_URL and one of: CONCLAVE_TOKEN (an access \
-                           token),\nCONCLAVE_API_KEY (of a service account), or CONCLAVE_CLIENT_ID with CONCLAVE_CLIENT_SECRET.";
-
 const STEP_UP: &str = "insufficient_user_authentication";
 
 impl Remote {
@@ -82,16 +60,16 @@ impl Remote {
             let no_url =
                 || format!("no cluster URL for {}: pass --url, or set {URL}", credentials.variable());
             let urls = setting(args.url.as_deref(), URL)?.ok_or_else(|| BadInput(no_url()))?;
-            let cluster = Cluster::parse(&urls)?.trusting(args.ca_file.as_deref(), args.allow_http);
-            let name = setting(args.account.as_deref(), ACCOUNT)?.unwrap_or_else(|| "main".to_owned());
+            let cluster = Cluster::parse(&urls)?.trusting(&args.trust);
+            let name = setting(args.account.as_deref(), ACCOUNT)?.unwrap_or_else(|| MAIN.to_owned());
             let source = Source::Environment { credentials, token: None };
             Self { account: cluster.client()?.account(&name), name, source }
         } else {
-            let (name, context) = args.select_context()?;
-            let cluster = context.cluster.clone().trusting(args.ca_file.as_deref(), args.allow_http);
+            let (name, mut context) = args.select_context()?;
+            context.cluster = context.cluster.trusting(&args.trust);
             Self {
                 name: context.account.clone(),
-                account: cluster.client()?.account(&context.account_id),
+                account: context.cluster.client()?.account(&context.account_id),
                 source: Source::Context { name, context: Box::new(context) },
             }
         };
@@ -215,73 +193,10 @@ impl Remote {
         let new = sign_in.run(context.cluster.clone(), &context.account_id).await?;
         if new.session.as_ref().is_none_or(|new| new.user_id != old.user_id) {
             session::revoke(&new).await?;
-            return Err(format!("canceled: a user other than {} has signed in", printable(&old.user)).into());
+            return Err(format!("canceled: a user other than {} has signed in", old.user).into());
         }
         context.session = new.session;
         session::store(name, context, false).await?;
         Ok(true)
     }
-}
-
-impl RemoteArgs {
-    /// The named or current context. A URL or an account selects the context that has them.
-    fn select_context(&self) -> Result<(String, Context), Failure> {
-        let contexts = Contexts::read()?;
-        let (urls, account) = if self.context.is_some() {
-            (self.url.clone(), self.account.clone())
-        } else {
-            (setting(self.url.as_deref(), URL)?, setting(self.account.as_deref(), ACCOUNT)?)
-        };
-        let cluster = urls.as_deref().map(Cluster::parse).transpose()?;
-        let named = setting(self.context.as_deref(), CONTEXT)?;
-        let first = named.as_ref().or(contexts.current.as_ref());
-        let first = first.map(|name| contexts.get(name).map(|context| (name, context))).transpose()?;
-        // An account alone must not lead to another cluster, which may have the same slug.
-        let wanted = cluster.as_ref().or(first.map(|(_, context)| &context.cluster));
-        let fits = |(_, context): &(&String, &Context)| {
-            wanted.is_some_and(|wanted| context.cluster.includes(wanted))
-                && account.as_ref().is_none_or(|account| context.is_account(account))
-        };
-        let found: Vec<_> = match first.filter(fits) {
-            None if named.is_none() => contexts.all.iter().filter(fits).collect(),
-            first => first.into_iter().collect(),
-        };
-        let problem = match found.as_slice() {
-            &[(name, context)] => return Ok((name.clone(), context.clone())),
-            [] if contexts.all.is_empty() => format!(
-                "no credentials: run `conclave login URL`, or set {URL} and one of {TOKEN_VARIABLE}, {API_KEY}, or {CLIENT_ID} \
-                 with {CLIENT_SECRET}"
-            ),
-            [] if wanted.is_none() => {
-                "there is no current context: run `conclave context use NAME`".to_owned()
-            }
-            [] => "no credentials for this URL and account: run `conclave login URL --account ACCOUNT`"
-                .to_owned(),
-            _ => "several contexts have this URL and account: pass --context".to_owned(),
-        };
-        Err(BadInput(problem).into())
-    }
-}
-
-/// An error of the client library, for people.
-fn describe(account: &Account, error: &Error) -> String {
-    let url = account.client().current_node();
-    let text = match error {
-        Error::Invalid(problem) => problem.clone(),
-        Error::Refused(refusal) => match (refusal.status, refusal.code.as_str()) {
-            (401, "invalid_token") => {
-                format!("the access token has expired, or is not valid for the account {}", account.id())
-            }
-            (404, "http_404" | "route_not_found") => format!("{url} is not the URL of a Conclave cluster"),
-            _ => refusal.detail.clone(),
-        },
-        Error::NotNow { reason, .. } => reason.detail.clone(),
-        Error::Fault(refusal) => {
-            let id = refusal.request_id.as_deref().unwrap_or("unknown");
-            format!("{url} has failed: {} (request ID: {id})", refusal.detail)
-        }
-        Error::Transport { reason, .. } => format!("no response from {url}: {reason}"),
-        Error::BadAnswer { .. } => format!("{error}; is {url} the URL of a Conclave cluster?"),
-    };
-    printable(&text)
 }

@@ -1,13 +1,10 @@
 //! `conclave setup`: prints a link to the setup page, or sets the cluster up for an organization without a browser.
 
-use std::io;
-
 use clap::Args;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::admin::{first_line, made_up};
-use super::{Failure, PlaceArgs, operator, say};
+use super::{Failure, PlaceArgs, operator, say, secret_input};
 use crate::config::Config;
 use crate::secret::Secret;
 
@@ -70,7 +67,7 @@ pub(super) async fn run(config: &Config, args: &SetupArgs) -> Result<(), Failure
 }
 
 async fn set_up(config: &Config, name: &str, args: &SetupArgs) -> Result<(), Failure> {
-    let password = if args.password_stdin { first_line(&mut io::stdin().lock())? } else { made_up()? };
+    let password = secret_input::password(args.password_stdin)?;
     let offer: Offer = operator::read(&operator::send(config, "POST", OFFER, None).await?)?;
     let body = json!({
         "secret": offer.url.split_once('#').unwrap_or_default().1,

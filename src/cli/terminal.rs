@@ -4,8 +4,8 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
-use std::process::Command;
 
+use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 use zeroize::Zeroizing;
@@ -61,7 +61,12 @@ impl Prompt {
     /// `None` in a script. If standard input carries a file, the answer still comes from the terminal.
     pub(super) fn open(is_stdin_used: bool) -> Option<Self> {
         let is_interactive = io::stderr().is_terminal() && (is_stdin_used || io::stdin().is_terminal());
-        is_interactive.then(|| File::open("/dev/tty").ok()).flatten().map(Self)
+        is_interactive.then(Self::of_terminal).flatten()
+    }
+
+    /// The controlling terminal, wherever the standard streams lead.
+    pub(super) fn of_terminal() -> Option<Self> {
+        File::options().read(true).write(true).open("/dev/tty").ok().map(Self)
     }
 
     /// Asks a question whose default answer is no.
@@ -81,25 +86,21 @@ impl Prompt {
 
     /// Asks for a line without showing it.
     pub(super) fn secret(mut self, question: &str) -> Result<Secret<String>, Failure> {
-        let before = self.stty(&["-g"])?;
+        let before = tcgetattr(&self.0)?;
+        let mut hidden = before.clone();
+        hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ECHONL | LocalModes::ISIG);
+        hidden.local_modes.insert(LocalModes::ICANON);
         // Ctrl-C ends the line instead of the process, which would leave the terminal without echo.
-        self.stty(&["-echo", "-isig", "icanon", "eol", "^C"])?;
-        let _ = write!(io::stderr(), "{question}: ");
+        hidden.special_codes[SpecialCodeIndex::VEOL] = before.special_codes[SpecialCodeIndex::VINTR];
+        tcsetattr(&self.0, OptionalActions::Now, &hidden)?;
+        let _ = write!(self.0, "{}: ", printable(question));
         let mut line = Zeroizing::new(vec![0; MAX_LINE_BYTES]);
         let length = self.0.read(&mut line);
-        self.stty(&[before.trim()])?;
-        note("");
+        tcsetattr(&self.0, OptionalActions::Now, &before)?;
+        let _ = writeln!(self.0);
         line.truncate(length?);
         let typed = line.strip_suffix(b"\n").ok_or(Interrupted)?;
         Ok(Secret::new(str::from_utf8(typed).map_err(|_| "the terminal does not send UTF-8")?.to_owned()))
-    }
-
-    fn stty(&self, arguments: &[&str]) -> Result<String, Failure> {
-        let output = Command::new("stty").args(arguments).stdin(self.0.try_clone()?).output();
-        let output = output.ok().filter(|output| output.status.success());
-        Ok(String::from_utf8(
-            output.ok_or("cannot hide the input without `stty`: pass --password-stdin")?.stdout,
-        )?)
     }
 }
 
@@ -129,9 +130,10 @@ pub(super) fn is_unsafe(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Prints a line to standard error; unlike `eprintln!`, it does not panic if that is closed.
-pub(super) fn note(line: &str) {
-    let _ = writeln!(io::stderr(), "{line}");
+/// Prints lines to standard error, as text only. Unlike `eprintln!`, it does not panic if that is closed.
+pub(super) fn note(lines: &str) {
+    let is_replaced = |letter: char| is_unsafe(letter) && !matches!(letter, '\n' | '\t');
+    let _ = writeln!(io::stderr(), "{}", lines.replace(is_replaced, "\u{fffd}"));
 }
 
 /// Such as `1,234,567`.

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use reqwest::{Certificate, Url};
+use reqwest::Url;
 
 use super::breaker;
 use super::nodes::Nodes;
+use super::pools::{PoolSettings, Pools};
 use super::{Client, Error, LONGEST};
 
 /// The settings of a [`Client`], each with a default.
@@ -70,7 +71,7 @@ impl Builder {
     }
 
     /// Trusts only these certificate authorities (PEM) for `https` nodes. By default, those of the operating system are
-    /// trusted.
+    /// trusted, and read at the first request to such a node.
     pub fn trust_only(mut self, pem: impl Into<Vec<u8>>) -> Self {
         self.authorities = Some(pem.into());
         self
@@ -91,33 +92,19 @@ impl Builder {
         if bases.is_empty() {
             return Err(Error::Invalid("a client needs the URL of at least one node".to_owned()));
         }
-        let mut http = reqwest::Client::builder()
-            // A redirect would send the token to another address; no node sends one.
-            .redirect(reqwest::redirect::Policy::none())
-            // The client itself selects the next node. A proxy from the environment would hide which node has failed.
-            .no_proxy()
-            .connect_timeout(self.connect)
-            .pool_max_idle_per_host(self.idle_per_node)
-            .tcp_nodelay(true)
-            .user_agent(self.agent);
-        if let Some(pem) = &self.authorities {
-            let bad = |_| Error::Invalid("no valid PEM certificates found".to_owned());
-            http = http.tls_certs_only(Certificate::from_pem_bundle(pem).map_err(bad)?);
-        } else if bases.iter().all(|base| base.starts_with("http:")) {
-            // Otherwise the authorities of the operating system would be read now, which fails in a container without any.
-            http = http.tls_certs_only([]);
-        }
-        let http = http.build().map_err(|error| Error::Invalid(error.without_url().to_string()))?;
+        let settings =
+            PoolSettings { connect: self.connect, idle_per_node: self.idle_per_node, agent: self.agent };
+        let pools = Arc::new(Pools::new(settings, self.authorities.as_deref())?);
         let nodes = Arc::new(Nodes::new(bases.len(), self.breaker));
-        Ok(Client { http, bases: bases.into(), nodes, deadline: self.deadline, attempt: self.attempt })
+        Ok(Client { pools, bases: bases.into(), nodes, deadline: self.deadline, attempt: self.attempt })
     }
 }
 
 /// Returns the address that paths are appended to: without a final slash, query or credentials.
 fn base(node: &str) -> Result<String, Error> {
-    let invalid =
-        || Error::Invalid(format!("invalid node URL: {}", node.chars().take(80).collect::<String>()));
-    let url = Url::parse(node).map_err(|_| invalid())?;
+    // What is before an `@` may be a password.
+    let shown: String = node.rsplit('@').next().unwrap_or_default().chars().take(80).collect();
+    let url = Url::parse(node).map_err(|_| Error::Invalid(format!("invalid node URL: {shown}")))?;
     let is_http = ["http", "https"].contains(&url.scheme()) && url.has_host();
     let is_plain = url.username().is_empty() && url.password().is_none();
     if !is_http || !is_plain || url.query().is_some() || url.fragment().is_some() {
@@ -137,11 +124,21 @@ mod tests {
     fn an_address_is_http_without_credentials() {
         assert_eq!(base("http://127.0.0.1:8080/").unwrap(), "http://127.0.0.1:8080");
         assert_eq!(base("https://iam.example.com/inner/").unwrap(), "https://iam.example.com/inner");
-        for bad in ["", "127.0.0.1:8080", "ftp://a", "http://u:hunter2@a", "http://a?b", "http://a#b"] {
+        for bad in [
+            "",
+            "127.0.0.1:8080",
+            "ftp://a",
+            "http://u:hunter2@a",
+            "http://u:hunter2@a:b",
+            "http://a?b",
+            "http://a#b",
+        ] {
             let error = base(bad).unwrap_err().to_string();
             assert!(!error.contains("hunter2"), "{error}");
         }
         assert!(Client::builder(Vec::<String>::new()).build().is_err());
-        assert!(Client::builder(["https://a"]).trust_only("-----BEGIN CERTIFICATE-----\nx").build().is_err());
+        for pem in ["-----BEGIN CERTIFICATE-----\nx", "no certificate", ""] {
+            assert!(Client::builder(["https://a"]).trust_only(pem).build().is_err(), "{pem}");
+        }
     }
 }

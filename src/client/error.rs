@@ -24,7 +24,7 @@ pub enum Error {
         /// Whether one of the attempts may have been carried out.
         outcome_unknown: bool,
     },
-    /// No node answered before the deadline.
+    /// No node answered before the deadline, or the TLS handshake failed with all of them.
     #[error("no response: {reason}")]
     Transport {
         /// The error of the last attempt.

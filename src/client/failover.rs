@@ -6,6 +6,7 @@
 //! node, it gets the answer of the first attempt. A write without such a key is repeated only if it is certain that
 //! nothing was done.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use backon::{BackoffBuilder, ExponentialBuilder};
@@ -59,6 +60,7 @@ where
         .build();
     let mut outcome_unknown = false;
     let mut last = None;
+    let mut hopeless = BTreeSet::new();
     loop {
         let now = Instant::now();
         let (node, at) = tour.next(now);
@@ -82,6 +84,7 @@ where
             },
             Err(lost) => {
                 tour.failed(node, Instant::now());
+                hopeless.extend(lost.is_permanent.then_some(node));
                 Failure::Lost(lost)
             }
         };
@@ -89,7 +92,8 @@ where
         let now = Instant::now();
         let earliest = now + pauses.next().unwrap_or(LONGEST_PAUSE);
         let next_at = tour.next(now).1.max(earliest);
-        let must_stop = outcome_unknown && repeat == Repeat::OnlyIfNotDone;
+        let must_stop =
+            (outcome_unknown && repeat == Repeat::OnlyIfNotDone) || hopeless.len() == nodes.count();
         tracing::debug!(node, %failure, "an attempt failed");
         let error = failure.into_error(outcome_unknown);
         // If the next attempt is too late, return the error now instead of waiting.

@@ -69,11 +69,11 @@ fn fine() -> Raw {
 }
 
 fn refused_connection() -> Result<Raw, Lost> {
-    Err(Lost { reason: "nobody there".to_owned(), may_have_acted: false })
+    Err(Lost { reason: "nobody there".to_owned(), may_have_acted: false, is_permanent: false })
 }
 
 fn lost_answer() -> Result<Raw, Lost> {
-    Err(Lost { reason: "cut off".to_owned(), may_have_acted: true })
+    Err(Lost { reason: "cut off".to_owned(), may_have_acted: true, is_permanent: false })
 }
 
 fn no_leader(after: &str) -> Raw {
@@ -92,6 +92,21 @@ async fn the_next_node_is_asked_after_a_short_pause_and_stays_the_first() {
     assert!((FIRST_PAUSE..=FIRST_PAUSE * 2 + Duration::from_millis(1)).contains(&pause), "{pause:?}");
     rig.ask(SECOND, Repeat::Safe, |_, _| Ok(fine())).await.unwrap();
     assert_eq!(rig.nodes_asked(), [1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_ends_as_soon_as_no_node_is_trusted() {
+    let untrusted =
+        || Err(Lost { reason: "unknown issuer".to_owned(), may_have_acted: false, is_permanent: true });
+    let rig = Rig::new(2);
+    rig.ask(10 * SECOND, Repeat::Safe, |_, _| untrusted()).await.unwrap_err();
+    assert_eq!(rig.nodes_asked(), [0, 1]);
+    let restarts = |node: usize, tries: usize| match (node, tries) {
+        (0, _) => untrusted(),
+        (_, 0..4) => refused_connection(),
+        _ => Ok(fine()),
+    };
+    rig.ask(10 * SECOND, Repeat::Safe, restarts).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]

@@ -59,6 +59,7 @@ mod multipart;
 pub mod native;
 mod nodes;
 mod path;
+mod pools;
 mod proof;
 pub mod rodmena;
 mod session;
@@ -81,6 +82,7 @@ pub use session::Session;
 
 use failover::{Limits, Repeat};
 use nodes::Nodes;
+use pools::Pools;
 use transport::{Outgoing, Raw};
 
 /// Upper limit for all durations: longer ones are reduced to it, so that a sum of a time and a duration cannot
@@ -90,7 +92,7 @@ const LONGEST: Duration = Duration::from_hours(24 * 365 * 10);
 /// The connections to a cluster, and the state of its nodes. Clones share both.
 #[derive(Clone)]
 pub struct Client {
-    http: reqwest::Client,
+    pools: Arc<Pools>,
     bases: Arc<[String]>,
     nodes: Arc<Nodes>,
     deadline: Duration,
@@ -124,6 +126,12 @@ impl Client {
         self.bases.get(self.nodes.current()).map(String::as_str).unwrap_or_default()
     }
 
+    /// The URLs of all nodes.
+    #[must_use]
+    pub fn node_urls(&self) -> &[String] {
+        &self.bases
+    }
+
     fn deadline(&self) -> Duration {
         self.deadline
     }
@@ -133,7 +141,7 @@ impl Client {
         let limits = Limits { deadline, attempt: self.attempt };
         let attempt = |node: usize, limit: Duration| {
             let base = self.bases.get(node).map(String::as_str).unwrap_or_default();
-            request.send(&self.http, base, limit)
+            request.send(&self.pools, base, limit)
         };
         failover::ask(&self.nodes, limits, repeat, attempt).await
     }
@@ -150,7 +158,7 @@ impl Client {
         let attempt = |node: usize, limit: Duration| {
             let base = self.bases.get(node).map(String::as_str).unwrap_or_default();
             async move {
-                let (raw, response) = request.open(&self.http, base, limit).await?;
+                let (raw, response) = request.open(&self.pools, base, limit).await?;
                 *going.lock().unwrap_or_else(PoisonError::into_inner) = response;
                 Ok(raw)
             }

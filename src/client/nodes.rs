@@ -31,6 +31,10 @@ impl Nodes {
         Tour { nodes: self, next: first, not_before: vec![None; count] }
     }
 
+    pub(super) fn count(&self) -> usize {
+        self.breakers.len()
+    }
+
     /// The node that the next call begins with.
     pub(super) fn current(&self) -> usize {
         self.last_good.load(Ordering::Relaxed)

@@ -1,6 +1,7 @@
 //! Sends one request to one node, and reads the answer.
 
-use std::error::Error as _;
+use std::error::Error as StdError;
+use std::io;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
@@ -8,6 +9,7 @@ use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName
 use reqwest::{Method, StatusCode};
 use tokio::time::timeout;
 
+use crate::pools::Pools;
 use crate::secret::Secret;
 
 /// The maximum length of an answer in bytes: a page of 200 of the largest objects is far shorter.
@@ -38,6 +40,8 @@ pub(super) struct Lost {
     pub(super) reason: String,
     /// Whether the node may have received the request.
     pub(super) may_have_acted: bool,
+    /// Whether the node would fail in the same way again, as with a certificate that is not trusted.
+    pub(super) is_permanent: bool,
 }
 
 /// A request that can be sent to any node.
@@ -84,12 +88,8 @@ impl Outgoing {
     }
 
     /// Sends the request to the node at `base`.
-    pub(super) async fn send(
-        &self,
-        http: &reqwest::Client,
-        base: &str,
-        limit: Duration,
-    ) -> Result<Raw, Lost> {
+    pub(super) async fn send(&self, pools: &Pools, base: &str, limit: Duration) -> Result<Raw, Lost> {
+        let http = pools.of(base)?;
         let exchange = async {
             let response = self.request(http, base).send().await?;
             let (status, headers) = (response.status(), response.headers().clone());
@@ -106,10 +106,11 @@ impl Outgoing {
     /// As [`Outgoing::send`], for a streamed answer: returns the response for reading, and reads only the body of an error.
     pub(super) async fn open(
         &self,
-        http: &reqwest::Client,
+        pools: &Pools,
         base: &str,
         limit: Duration,
     ) -> Result<(Raw, Option<reqwest::Response>), Lost> {
+        let http = pools.of(base)?;
         let exchange = async {
             let response = self.request(http, base).send().await?;
             let (status, headers) = (response.status(), response.headers().clone());
@@ -148,18 +149,24 @@ async fn read(mut response: reqwest::Response) -> Result<Option<Bytes>, reqwest:
 }
 
 fn lost(reason: &str) -> Lost {
-    Lost { reason: reason.to_owned(), may_have_acted: true }
+    Lost { reason: reason.to_owned(), may_have_acted: true, is_permanent: false }
 }
 
 /// Without a connection, nothing was sent. After any other error, the node may have received the request.
-fn of_reqwest(error: reqwest::Error) -> Lost {
-    let may_have_acted = !(error.is_connect() || error.is_builder());
+pub(super) fn of_reqwest(error: reqwest::Error) -> Lost {
     let error = error.without_url();
-    let mut reason = error.to_string();
-    let mut cause = error.source();
-    while let Some(inner) = cause {
-        reason = format!("{reason}: {inner}");
-        cause = inner.source();
+    let causes = || std::iter::successors(error.source(), |&cause| cause.source());
+    let reason = causes().fold(error.to_string(), |reason, cause| format!("{reason}: {cause}"));
+    Lost {
+        reason,
+        may_have_acted: !(error.is_connect() || error.is_builder()),
+        is_permanent: error.is_builder() || (error.is_connect() && causes().any(is_tls_error)),
     }
-    Lost { reason, may_have_acted }
+}
+
+/// rustls reports a failed handshake as invalid data, which the connector wraps in another I/O error.
+fn is_tls_error(error: &(dyn StdError + 'static)) -> bool {
+    error.downcast_ref::<io::Error>().is_some_and(|error| {
+        error.kind() == io::ErrorKind::InvalidData || error.get_ref().is_some_and(|inner| is_tls_error(inner))
+    })
 }

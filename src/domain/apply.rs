@@ -125,7 +125,7 @@ pub(crate) fn perform_authorized(context: &mut Context<'_>, action: &Action) -> 
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
-fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
+pub(crate) fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
     match action {
         Action::InstallSecrets(secrets) => cluster::install(context, secrets),
         Action::CreateAccount(new) => account::sign_up(context, new),

@@ -43,6 +43,7 @@ use crate::openid::{OpenIdCommand, proxy};
 use crate::reseal::SealedSecret;
 use crate::rows::tables;
 use crate::settings::Retention;
+use crate::sms::SmsCommand;
 use crate::user::UserStatus;
 use crate::{
     AccountId, Action, Actor, ApiKeyId, Context, Origin, Principal, Read, Rejection, Reply, Resource,
@@ -172,6 +173,9 @@ pub(super) fn append_change(
     before: &Facts,
 ) -> Result<(), Rejection> {
     let (name, target) = described(action, reply);
+    if let Action::Sms(SmsCommand::RecordError { reason }) = action {
+        return append_outcome(context, name, target, reason, false);
+    }
     let (name, detail) = match reply {
         Reply::SignInLocked { .. } => ("session.refuse", "locked".to_owned()),
         Reply::FactorNeeded { .. } => ("session.challenge", challenge_detail(action)),
@@ -214,12 +218,20 @@ pub(super) fn append_beside(
     target: String,
     detail: &str,
 ) -> Result<(), Rejection> {
+    append_outcome(context, name, target, detail, true)
+}
+
+/// Records how work outside the log ended. It may have failed although the command that reports it succeeds.
+pub(super) fn append_outcome(
+    context: &mut Context<'_>,
+    name: &str,
+    target: String,
+    detail: &str,
+    success: bool,
+) -> Result<(), Rejection> {
     let (by, origin) = (context.caller.actor(), context.origin.clone());
     let (trail, action, detail) = (Trail::Acts, name.to_owned(), detail.to_owned());
-    write(
-        context,
-        Observation { trail, by, origin, action, target, success: true, detail, count: 1, used: None },
-    )
+    write(context, Observation { trail, by, origin, action, target, success, detail, count: 1, used: None })
 }
 
 /// Records the observations of a node.

@@ -23,8 +23,8 @@ use crate::rule::Callers;
 use crate::settings::{Registration, SettingsChanges};
 use crate::user::UserStatus;
 use crate::{
-    AccountId, Action, Actor, Noun, Principal, Rejection, RoleName, SecretHash, SessionId, Timestamp, UserId,
-    account, directory, effective, holder, membership, self_service, session, sign_in,
+    AccountId, Action, Actor, Context, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
+    Timestamp, UserId, account, directory, effective, holder, membership, self_service, session, sign_in,
 };
 pub use grants::givable;
 
@@ -230,6 +230,13 @@ impl<'a> Me<'a> {
         Ok(Self { rows, account, principal: who, is_root, limit: None, managed: OnceCell::new() })
     }
 
+    /// The caller of a command, if it is signed in.
+    pub(super) fn of_caller(context: &'a Context<'_>) -> Result<Option<Self>, Rejection> {
+        let Caller::SignedIn { principal, session, .. } = context.caller else { return Ok(None) };
+        let (rows, account) = (&*context.rows, context.account);
+        Ok(Some(Self::of(rows, account, principal)?.limited(api_access::limit_of(rows, account, *session)?)))
+    }
+
     /// The same principal with the limit of an application's token.
     pub(super) fn limited(self, limit: Option<Limit>) -> Self {
         Self { limit, managed: OnceCell::new(), ..self }
@@ -351,7 +358,7 @@ impl<'a> Me<'a> {
         self.is_root && self.limit.is_none()
     }
 
-    fn managed(&self) -> Result<&Managed, Rejection> {
+    pub(super) fn managed(&self) -> Result<&Managed, Rejection> {
         if let Some(managed) = self.managed.get() {
             return Ok(managed);
         }
@@ -363,7 +370,7 @@ impl<'a> Me<'a> {
         Ok(self.managed.get_or_init(|| managed))
     }
 
-    fn holds(&self, permission: &str) -> Result<bool, Rejection> {
+    pub(super) fn holds(&self, permission: &str) -> Result<bool, Rejection> {
         Ok(self.limit.as_ref().is_none_or(|limit| limit.covers(permission))
             && (self.is_root || effective::give(self.rows, self.account, self.principal, permission)?))
     }

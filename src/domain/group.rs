@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
 use crate::binding::{self, Filter, Grantee};
+use crate::configuration::{self, Object};
 use crate::membership::Membership;
 use crate::openid::options;
 use crate::rows::tables;
@@ -392,6 +393,7 @@ pub(crate) fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Re
     nested::forget(context, id)?;
     binding::forget(context, &Filter::of_grantee(Grantee::Group(id)))?;
     delegation::forget_group(context, id)?;
+    configuration::forget(context, &Object::Group(id))?;
     options::forget_group(context, id)?;
     directory::groups::set_managed(context, id, None)?;
     for member in members_of(context.rows, context.account, id, None, usize::MAX)? {

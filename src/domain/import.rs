@@ -337,11 +337,12 @@ fn end(context: &mut Context<'_>, id: ImportId, state: State) -> Result<Reply, R
     let Some(import) = running(context, id)? else { return Ok(Reply::Changed(false)) };
     tables::IMPORT_AUTHOR.delete(context.rows, context.account, id.uuid().as_bytes());
     if !import.plan.is_dry_run && !matches!(state, State::Stopped(_)) {
-        let name = if state == State::Finished { "import.finish" } else { "import.fail" };
+        let success = state == State::Finished;
+        let name = if success { "import.finish" } else { "import.fail" };
         let Tally { created, updated, unchanged, skipped, .. } = import.tally;
         let detail =
             format!("{created} created, {updated} updated, {unchanged} unchanged, {skipped} skipped");
-        audit::append_beside(context, name, target(id), &detail)?;
+        audit::append_outcome(context, name, target(id), &detail, success)?;
     }
     save(context, Import { state, ..import })
 }

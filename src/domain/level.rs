@@ -21,6 +21,7 @@
 //! - Do not add fields to a kind of command: an older release would misread the bytes after them.
 //! - Raise [`LEVEL`] by one in each release that adds anything.
 
+use crate::configuration::ConfigurationCommand;
 use crate::reseal::SealedSecret;
 use crate::rows::tables;
 use crate::{AccountId, Action, Actor, Command, Context, Read, Rejection, Reply, Resource};
@@ -129,9 +130,12 @@ impl Command {
 }
 
 impl Action {
-    /// The actions of a transaction, or the action itself if it is not a transaction.
+    /// The actions of a transaction or of a plan, or else the action itself.
     pub fn each(&self) -> &[Self] {
         let action = self.without_page().1;
+        if let Self::Configuration(ConfigurationCommand::Apply(plan)) = action {
+            return &plan.actions;
+        }
         if let Self::Transaction(actions) = action { actions } else { std::slice::from_ref(action) }
     }
 

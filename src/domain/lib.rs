@@ -13,6 +13,7 @@ pub mod audit;
 pub mod authority;
 pub mod binding;
 pub mod cluster;
+pub mod configuration;
 pub mod console;
 pub mod credential;
 pub mod delegation;
@@ -385,6 +386,8 @@ pub enum Action {
     Sms(sms::SmsCommand),
     /// Token status lists.
     StatusList(status_list::StatusListCommand),
+    /// Configuration as code.
+    Configuration(configuration::ConfigurationCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

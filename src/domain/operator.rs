@@ -15,7 +15,7 @@ use crate::address::is_same;
 use crate::audit::{self, Observation, Trail};
 use crate::authority::Me;
 use crate::console::ConsoleCommand;
-use crate::factor::FactorCommand;
+use crate::factor::{FactorCommand, phones};
 use crate::federation::sessions;
 use crate::mail::link::LinkCommand;
 use crate::rows::tables;
@@ -151,8 +151,6 @@ pub(crate) fn check_provider_session(
             FactorCommand::AddTotp { user, .. }
             | FactorCommand::ConfirmTotp { user, .. }
             | FactorCommand::AddPasskey { user, .. }
-            | FactorCommand::AddPhone { user, .. }
-            | FactorCommand::ConfirmPhone { user, .. }
             | FactorCommand::NewRecoveryCodes { user, .. }
             | FactorCommand::Remove { user, .. }
             | FactorCommand::Reset { user },
@@ -241,6 +239,7 @@ pub fn list(rows: &dyn Read) -> Result<Vec<(UserId, Rights)>, Rejection> {
 /// Makes the user an operator, or changes the user's rights.
 pub(crate) fn set(context: &mut Context<'_>, id: UserId, rights: Rights) -> Result<Reply, Rejection> {
     user::existing(context.rows, context.account, id)?;
+    phones::check_may_operate(context.rows, context.account, id)?;
     if tables::OPERATOR.get(context.rows, id.uuid().as_bytes())?.is_some_and(|row| row.value == rights) {
         return Ok(Reply::Changed(false));
     }

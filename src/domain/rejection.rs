@@ -129,6 +129,12 @@ pub enum Rejection {
     /// The user, or the whole account, may get the next SMS only after this time.
     #[error("too many SMS; retry in {seconds} s")]
     SmsLimit { seconds: u64, is_of_account: bool },
+    /// The rows are no longer those from which a plan was derived.
+    #[error("the account has changed since the plan was made; review the new plan")]
+    PlanChanged,
+    /// After a plan, its caller would lack this.
+    #[error("this configuration would lock you out: you would lose {0}")]
+    WouldLockOut(String),
 }
 
 /// The kinds of resources that can be missing.
@@ -250,6 +256,8 @@ impl Rejection {
             Self::ProviderDenied(_) => "provider_denied",
             Self::IdentityTaken => "identity_taken",
             Self::LastCredential => "last_credential",
+            Self::PlanChanged => "plan_changed",
+            Self::WouldLockOut(_) => "would_lock_out",
         }
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::binding::{self, Filter};
+use crate::configuration::{self, Object};
 use crate::openid::{options, source_role};
 use crate::rows::{joined, tables};
 use crate::{
@@ -112,7 +113,7 @@ pub fn grants(rows: &dyn Read, account: AccountId, role: &RoleName, permission: 
 }
 
 /// Rejects an unknown role in the field of another resource.
-pub(crate) fn must_exist(
+pub fn must_exist(
     rows: &dyn Read,
     account: AccountId,
     role: &RoleName,
@@ -174,6 +175,7 @@ pub(super) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply
     binding::forget(context, &Filter::of_role(name.clone()))?;
     delegation::forget_role(context, name)?;
     options::forget_role(context, name)?;
+    configuration::forget(context, &Object::Role(name.clone()))?;
     source_role::forget(context, name)?;
     if context.level >= level::INVITATIONS {
         settings::remove_role(context, name)?;

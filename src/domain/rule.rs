@@ -94,6 +94,7 @@ impl Action {
             Self::Console(ConsoleCommand::Deletions(command)) => Some(command),
             Self::Restore(command) => Some(command),
             Self::Setup(command) => Some(command),
+            Self::Configuration(command) => Some(command),
             Self::Binding(command) => Some(command),
             Self::Delegation(command) => Some(command),
             Self::StatusList(command) => Some(command),

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::configuration::{self, Object};
 use crate::rows::tables;
 use crate::{
     AccountId, ApiKeyId, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, RoleName,
@@ -194,6 +195,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: ServiceId) -> Result<Reply, 
     membership::remove_all(context, &Principal::Service(id))?;
     release_name(context, &service)?;
     tables::SERVICE.delete(context.rows, context.account, id.uuid().as_bytes());
+    configuration::forget(context, &Object::ServiceAccount(id))?;
     directory::forget(context, id)?;
     Ok(Reply::Done)
 }

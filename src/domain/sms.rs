@@ -34,8 +34,10 @@ pub enum SmsCommand {
     SendCode { user: UserId, epoch: u64, proven_at: Timestamp, code: NewCode },
     /// Counts a wrong code for a phone that is no factor yet.
     RefuseCode { user: UserId },
-    /// Records why the gateway did not accept a message.
+    /// Records why the gateway did not accept a message. The reason is audited, so it has no phone number or secret.
     RecordError { reason: String },
+    /// Changes no rows. The log remembers the request, from which its retries learn that the gateway accepted the message.
+    RecordSent,
 }
 
 impl Rule for SmsCommand {
@@ -44,7 +46,7 @@ impl Rule for SmsCommand {
             Self::SetGateway(_) | Self::DeleteGateway => Spec::new(level::SMS, Callers::SignedIn),
             Self::SendTest { .. } => Spec::new(level::SMS, Callers::SignedIn).standalone(ONE_MESSAGE),
             Self::SendCode { .. } => Spec::new(level::SMS, Callers::Anyone).standalone(ONE_MESSAGE),
-            Self::RefuseCode { .. } => {
+            Self::RefuseCode { .. } | Self::RecordSent => {
                 Spec::new(level::SMS, Callers::System).standalone(UNAUDITED).unaudited()
             }
             Self::RecordError { .. } => Spec::new(level::SMS, Callers::System),
@@ -59,7 +61,9 @@ impl Rule for SmsCommand {
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(match self {
             Self::SetGateway(_) | Self::DeleteGateway | Self::SendTest { .. } => true,
-            Self::SendCode { .. } | Self::RefuseCode { .. } | Self::RecordError { .. } => false,
+            Self::SendCode { .. } | Self::RefuseCode { .. } | Self::RecordError { .. } | Self::RecordSent => {
+                false
+            }
         })
     }
 
@@ -73,6 +77,7 @@ impl Rule for SmsCommand {
             }
             Self::RefuseCode { user } => code::refuse(context, *user),
             Self::RecordError { reason } => gateway::record_error(context, reason),
+            Self::RecordSent => Ok(Reply::Changed(false)),
         }
     }
 
@@ -82,7 +87,7 @@ impl Rule for SmsCommand {
             Self::DeleteGateway => ("sms-gateway.delete", String::new()),
             Self::SendTest { .. } => ("sms-gateway.test", String::new()),
             Self::SendCode { user, .. } => ("sms-code.request", Principal::User(*user).to_string()),
-            Self::RefuseCode { .. } => ("", String::new()),
+            Self::RefuseCode { .. } | Self::RecordSent => ("", String::new()),
             Self::RecordError { .. } => ("sms-gateway.fail", String::new()),
         }
     }
@@ -90,3 +95,39 @@ impl Rule for SmsCommand {
 
 /// For [`Spec::standalone`].
 pub(crate) const ONE_MESSAGE: &str = "each SMS is a command of its own";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::session::{Factors, First, Grant, NewRefresh, NewSession, Proof, Second};
+    use crate::sign_in::{Kind, SignInSetting};
+    use crate::testing::MemoryRows;
+    use crate::{AccountId, Action, Actor, Command, FactorId, Lifetime, Origin, SessionId};
+
+    /// Commands that release 0.3.0 knows must not carry a phone to it.
+    #[test]
+    fn older_commands_with_sms_wait_for_the_upgrade() {
+        let (mut rows, at, id) = (MemoryRows::of_the_first_release(), Timestamp(1), Uuid::from_u128(1));
+        let mut apply = |account, action| {
+            let (by, origin) = (Actor::System, Origin::default());
+            rows.apply(at, &Command { account, by, origin, expect: Vec::new(), action })
+        };
+        apply(AccountId::CLUSTER, Action::RaiseLevel { to: level::SMS - 1 }).unwrap();
+        let allow = |kind| Action::ChangeSignIn(vec![SignInSetting::Kinds([Kind::Totp, kind].into())]);
+        let second = Second::Sms { factor: FactorId::new(id), message: id };
+        let shown =
+            Factors { user: UserId::new(id), epoch: 0, proven_at: at, second, first: First::Password };
+        let hour = Lifetime::from_secs(3_600);
+        let open = Action::OpenSession(NewSession {
+            id: SessionId::new(id),
+            proof: Proof::Factors(shown),
+            refresh: NewRefresh::None,
+            lifetime: hour,
+            grant: Grant::native(hour),
+        });
+        for action in [allow(Kind::Sms), Action::Transaction(vec![allow(Kind::Sms)]), open] {
+            assert_eq!(apply(AccountId::DEFAULT, action), Err(Rejection::UnknownCommand));
+        }
+        assert_ne!(apply(AccountId::DEFAULT, allow(Kind::Passkey)), Err(Rejection::UnknownCommand));
+    }
+}

@@ -14,6 +14,7 @@ mod url;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission, system_only};
+use crate::configuration::{self, Object};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
 use crate::rule::{Callers, Rule, Spec, UNAUDITED};
@@ -315,6 +316,7 @@ fn delete(context: &mut Context<'_>, id: WebhookId) -> Result<Reply, Rejection> 
     existing(context, id)?;
     sent::forget(context, id)?;
     header::forget(context, id);
+    configuration::forget(context, &Object::Webhook(id))?;
     tables::WEBHOOK.delete(context.rows, context.account, id.uuid().as_bytes());
     let is_there = tables::WEBHOOK.count(context.rows, context.account, &[], 1) > 0;
     leader_work::set(context.rows, context.account, Work::Webhooks, is_there)?;

@@ -40,8 +40,8 @@ impl From<Failure> for Problem {
             Failure::FactorNeeded(challenge) => second_factor_required(&challenge),
             Failure::WrongCode => Self::bad_request(
                 "wrong_code",
-                "The code is wrong. Send the app's current code; if that fails too, check the device's clock. \
-                 The code in an SMS expires after 5 minutes or 5 wrong codes.",
+                "The code is wrong or has expired. If it came by SMS, use the latest one: it expires after 5 minutes or \
+                 5 wrong codes. If it is from an authenticator app, check the device's clock.",
             )
             .with("field", "code"),
             Failure::SignInAgain => sign_in_again(
@@ -98,7 +98,9 @@ impl From<Failure> for Problem {
                 "The previous identity provider could not verify the password. Try again later.",
                 5,
             ),
-            Failure::SmsNotSent(_) => sms_not_sent("try again later, or use another factor"),
+            Failure::SmsNotSent(_) => sms_not_sent(
+                "request a new code in 30 seconds, or use another factor. Earlier SMS codes are no longer valid",
+            ),
             Failure::NotReady => Self::unavailable("not_ready", "This node is still starting.", 1),
             Failure::Internal(reason) => {
                 tracing::error!(reason, "a request failed");
@@ -303,7 +305,9 @@ impl From<Rejection> for Problem {
             | Rejection::ClusterInUse
             | Rejection::NoSmsGateway
             | Rejection::ManagedElsewhere
-        | Rejection::GroupCycle
+        | Rejection::PlanChanged
+            | Rejection::WouldLockOut(_)
+            | Rejection::GroupCycle
             | Rejection::RevocationPending
             | Rejection::IdentityTaken
             | Rejection::LastCredential

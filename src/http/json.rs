@@ -24,17 +24,31 @@ pub const MAX_DEPTH: usize = 32;
 /// deeper than [`MAX_DEPTH`], gives a key twice at any depth, or does not fit `T`. The problem names the field (also in
 /// the member `field`) and never quotes a value.
 pub fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
-    typed(checked(body)?)
+    parse_up_to(body, MAX_BODY_BYTES)
 }
 
-fn checked(body: &[u8]) -> Result<Tree, Problem> {
-    if body.len() > MAX_BODY_BYTES {
-        return Err(Problem::too_large(MAX_BODY_BYTES));
+/// As [`parse`], for a route with another limit.
+pub fn parse_up_to<T: DeserializeOwned>(body: &[u8], limit_bytes: usize) -> Result<T, Problem> {
+    typed(checked(body, limit_bytes)?)
+}
+
+/// As [`parse`], for an object inside a body.
+pub fn from_members<T: DeserializeOwned>(
+    members: &serde_json::Map<String, serde_json::Value>,
+) -> Result<T, Problem> {
+    typed(Depth(MAX_DEPTH).deserialize(members).map_err(|error| malformed(&error))?)
+}
+
+fn checked(body: &[u8], limit_bytes: usize) -> Result<Tree, Problem> {
+    if body.len() > limit_bytes {
+        return Err(Problem::too_large(limit_bytes));
     }
-    read(body).map_err(|error| {
-        // Neither message contains a value: serde_json reports the syntax here, and `Depth` names keys.
-        Problem::bad_request("invalid_json", format!("The body is not valid JSON: {error}."))
-    })
+    read(body).map_err(|error| malformed(&error))
+}
+
+/// Neither message contains a value: `serde_json` reports the syntax here, and `Depth` names keys.
+fn malformed(error: &serde_json::Error) -> Problem {
+    Problem::bad_request("invalid_json", format!("The body is not valid JSON: {error}."))
 }
 
 /// Converts a tree to its type, or returns 400 `invalid_request`.
@@ -72,7 +86,7 @@ where
 /// As [`parse`], for a body that may also come as a form. Members with empty text are ignored, as in a form. If a
 /// required member is empty, the body is read unchanged, so that empty credentials are reported as wrong.
 pub fn parse_like_form<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
-    let mut tree = checked(body)?;
+    let mut tree = checked(body, MAX_BODY_BYTES)?;
     if let Tree::Map(members) = &mut tree {
         members.retain(|_, member| !matches!(member, Tree::Text(text) if text.is_empty()));
     }
@@ -83,7 +97,7 @@ pub fn parse_like_form<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
 pub fn parse_without_nulls<T: DeserializeOwned>(body: &[u8], nullable: &[&str]) -> Result<T, Problem> {
     // An unknown member is an error even if it is `null`.
     parse::<T>(body)?;
-    let mut tree = checked(body)?;
+    let mut tree = checked(body, MAX_BODY_BYTES)?;
     if let Tree::Map(members) = &mut tree {
         members.retain(|name, member| !matches!(member, Tree::Null) || nullable.contains(&name.as_str()));
     }

@@ -4,7 +4,7 @@ import json
 import subprocess
 import unittest
 
-from rig import PASSWORD, TIMEOUT, URLS, Shell, Terminal
+from rig import PASSWORD, TIMEOUT, URLS, Proxy, Shell, Terminal
 
 
 class Commands(unittest.TestCase):
@@ -67,6 +67,64 @@ class Commands(unittest.TestCase):
         shell.run("role delete engineer --yes")
         self.assertEqual([len(shell.json(f"{kind} list")) for kind in ("group", "role")], [1, 0])
 
+    def test_an_empty_or_mistyped_name_is_an_error(self):
+        for flag in ("--role", "--group", "--search"):
+            self.says(f"user list {flag} ''", "a value is required", code=2)
+        self.shell.run("group create Staff")
+        for line in ("user list --role enginer", "role unassign enginer me", "role unassign enginer --group Staff"):
+            self.says(line, "has no role enginer", code=1)
+        self.says("user list --group Staf", "no group `Staf`", code=1)
+
+    def test_the_manager_of_a_role_needs_no_iam_permission(self):
+        shell = self.shell
+        group = shell.json("group create Staff")["id"]
+        shell.run("role create deployer")
+        shell.run(f"""role create lead --set 'manages.groups=["{group}"]'""")
+        changed = shell.json("""role update lead --set 'manages.roles=["deployer"]'""")
+        self.assertEqual(changed["manages"], {"roles": ["deployer"], "groups": [group]})
+        shell.run("role update lead --set manages.groups=[]")
+        self.sign_in_with_role("lead")
+        shell.run("role assign deployer --group Staff")
+        self.says("role unassign deployer --group Staff", "Removed")
+
+    def test_a_write_needs_no_permission_to_read(self):
+        shell = self.shell
+        group = shell.json("group create Staff")["id"]
+        shell.run("user create leaver --passwordless")
+        shell.run("app create tv --type device")
+        shell.run("role create unused")
+        shell.run("role create cleaner --permission iam:users:write,iam:groups:write,iam:roles:write,iam:clients:write")
+        self.sign_in_with_role("cleaner")
+        for resource in ("user delete leaver", f"group delete {group}", "role delete unused", "app delete tv"):
+            self.says(f"{resource} --yes", "Deleted")
+
+    def test_deleting_the_root_user_names_the_consequence(self):
+        Terminal(self.shell, "user delete me").answer("Close the whole account", "n").ends("canceled", 1)
+
+    def test_a_skipped_invitation_is_an_error(self):
+        for _ in range(3):
+            self.shell.run(f"user invite '\"Lund, Ida\" <ida.{self.shell.root}>'")
+        self.says(f"user invite ida.{self.shell.root}", "not invited: ida.", code=1)
+
+    def test_passwords_of_new_users(self):
+        classes = '["upper_case", "lower_case", "digit", "special_character"]'
+        self.shell.run(f"account settings --set 'passwords.own.required={classes}'")
+        self.shell.run("user create maya")
+        typed = Terminal(self.shell, "user create tomas --password-stdin")
+        typed.answer("Enter the password: ", f"{PASSWORD}, No. 7").ends("Created the user tomas")
+
+    def test_what_a_failing_or_older_cluster_responds(self):
+        proxy = Proxy(self)
+        env = self.location() | {"CONCLAVE_URL": proxy.url, "CONCLAVE_TOKEN": self.shell.run("whoami --token")}
+        proxy.canned = [(500, {"detail": "\x1b[2J"})] * 2
+        self.assertRegex(self.shell.run("group create A", code=1, **env), "\ufffd.2J.*\nThe change may have taken effect")
+        self.assertNotIn("may have", self.shell.run("group list", code=1, **env))
+        proxy.canned = [(200, {"id": "1"}), (200, {"items": ["editor"]}), (400, {"field": "transitive"})]
+        self.says("user show maya", "roles\teditor\ngroups\t(not available)\n", **env)
+        proxy.canned = [(404, {"code": "route_not_found"})]
+        self.says("config export", "upgrade the cluster", code=1, **env)
+        self.says("whoami", "does not speak TLS", code=1, **env | {"CONCLAVE_URL": URLS[0].replace("http", "https")})
+
     def test_applications(self):
         shell = self.shell
         first = shell.json("app create wiki --name 'Team wiki' --redirect-uri https://wiki.example.com/cb")
@@ -116,6 +174,9 @@ class Commands(unittest.TestCase):
         self.says("api GET nothing", "no such path", code=1)
         self.says("api POST groups --data {name}", "not JSON", code=2)
         self.says("api POST groups --data @missing.json", "cannot read missing.json", code=2)
+        self.says("""api POST users --data '{"name": "eve", "password": "hunter2"}'""", "--data @FILE", code=2)
+        self.says("api GET settings --paginate", "not a list", code=1)
+        self.says("api GET users?limit=1 --paginate", "remove them", code=2)
 
     def test_completions_and_man_pages(self):
         ask = 'COMP_WORDS=(conclave user res); COMP_CWORD=2; _conclave conclave res user; echo "${COMPREPLY[@]}"'
@@ -123,6 +184,10 @@ class Commands(unittest.TestCase):
         self.assertEqual(subprocess.check_output(["bash"], input=script, text=True), "reset-mfa\n")
         self.shell.run("man pages")
         self.assertIn("List users", (self.shell.home / "pages/conclave-user-list.1").read_text())
+
+    def sign_in_with_role(self, role):
+        self.shell.run(f"user create maya --role {role} --password-stdin", PASSWORD)
+        self.shell.run("login --context maya --username maya --password-stdin", PASSWORD, **self.location())
 
     def location(self):
         return {"CONCLAVE_URL": URLS[0], "CONCLAVE_ACCOUNT": self.shell.slug}

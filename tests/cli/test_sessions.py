@@ -4,9 +4,10 @@ import json
 import os
 import re
 import signal
+import socket
 import unittest
 
-from rig import PASSWORD, URLS, WORK, Browser, Proxy, Shell, Terminal, finish
+from rig import PASSWORD, TIMEOUT, URLS, WORK, Browser, Proxy, Shell, Terminal, finish
 
 
 class Sessions(unittest.TestCase):
@@ -49,6 +50,26 @@ class Sessions(unittest.TestCase):
         self.assertEqual(proxy.lost, ["token"])
         self.refresh_ten_at_once(proxy, "token")
         self.log_out()
+
+    def test_a_session_survives_a_command_that_is_killed_during_the_refresh(self):
+        proxy, silent = Proxy(self), self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        shell = self.shell.login(f"{proxy.url},http://127.0.0.1:{silent.getsockname()[1]}")
+        shell.expire_tokens()
+        proxy.loses = True
+        with shell.start("whoami") as command:
+            silent.settimeout(TIMEOUT)
+            with silent.accept()[0]:
+                command.kill()
+        self.assertEqual(proxy.lost, ["refresh"])
+        proxy.loses = False
+        shell.run("whoami")
+
+    def test_signing_in_again_stays_in_the_account_of_the_context(self):
+        shell = self.shell.login()
+        # The name that the user has typed leads to another account now, as after `account set --main`.
+        shell.file.write_text(shell.file.read_text().replace(f'account = "{shell.slug}"', 'account = "default"'))
+        shell.run(f"login -u {shell.root} --password-stdin", PASSWORD)
+        self.assertEqual(shell.json("account show")["slug"], shell.slug)
 
     def test_tokens_go_only_to_the_urls_of_their_context(self):
         shell, other = self.shell.login(), Proxy(self)
@@ -109,6 +130,10 @@ class Sessions(unittest.TestCase):
         shell.run("""account settings --set 'second_factor_kinds=["totp", "sms"]'""")
         phone = shell.json("""api POST users/me/factors/sms -d '{"phone": "+12025550143"}'""")
         shell.run(f"api POST users/me/factors/{phone['id']}/confirm -d @-", json.dumps({"code": last_code()}))
+        script, codes = f"login -u {shell.root} --password-stdin", shell.json("api POST users/me/factors/recovery-codes")
+        self.assertIn("second line", shell.run(script, PASSWORD, code=1))
+        shell.run(script, f"{PASSWORD}\n{codes['codes'][0]}")
+        self.assertEqual(len(gateway.requests), 1)
         login = Terminal(shell, "login").answer("Password for .*: ", PASSWORD)
         login.shows("A code was sent")
         login.answer("recovery code: ", last_code()).ends("Signed in")

@@ -25,13 +25,17 @@ impl Client {
         Self { pool: Pool::builder(TokioExecutor::new()).build_http(), nodes }
     }
 
-    /// A request to the node of that index; `.await` sends it. Numbers beyond the last node wrap around.
+    /// Numbers beyond the last node wrap around.
+    pub(crate) fn url(&self, node: usize) -> String {
+        format!("http://{}", self.nodes[node % self.nodes.len()])
+    }
+
+    /// A request to the node of that index; `.await` sends it.
     pub(crate) fn ask(&self, node: usize, method: &str, path: impl AsRef<str>) -> Ask {
-        let address = self.nodes[node % self.nodes.len()];
         Ask {
             pool: self.pool.clone(),
             method: method.parse().unwrap(),
-            url: format!("http://{address}{}", path.as_ref()),
+            url: self.url(node) + path.as_ref(),
             headers: HeaderMap::new(),
             body: Bytes::new(),
         }

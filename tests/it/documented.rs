@@ -1,6 +1,7 @@
 //! A node answers as its API document says; its browser is there; a scrape shows its figures.
 
 mod applications;
+mod configuration;
 mod directories;
 mod factors;
 mod groups;
@@ -153,6 +154,7 @@ async fn a_node_answers_as_the_document_says() {
     providers::ask_all(&mut asker).await;
     directories::ask_all(&mut asker).await;
     imports::ask_all(&mut asker).await;
+    configuration::ask_all(&mut asker).await;
     password_source::ask_all(&mut asker).await;
     sms::ask_all(&mut asker).await;
     factors::ask_all(&mut asker).await;

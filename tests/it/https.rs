@@ -1,11 +1,11 @@
-//! Operator commands to a node that serves HTTPS, under certificates that nobody else would believe.
+//! Operator commands and the remote CLI with a node that serves HTTPS, under certificates that nobody else would believe.
 
 use std::fs;
 use std::path::Path;
 use std::process::{Child, Output};
 use std::time::{Duration, Instant};
 
-use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use rustix::process::Signal;
 
 use crate::harness::{Prepared, eventually};
@@ -20,12 +20,17 @@ struct Served {
 
 impl Served {
     async fn start(more: &str) -> Self {
+        Self::start_certified(more, |folder, _| certify(folder)).await
+    }
+
+    /// `certify` gets the directory for the certificate, and the node's IP address.
+    async fn start_certified(more: &str, certify: impl Fn(&Path, &str)) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        certify(folder.path());
         let file = |name: &str| folder.path().join(name).display().to_string();
         let tls =
             format!("tls_certificate = '{}'\ntls_key = '{}'\n{more}", file("http.pem"), file("http.key"));
         let prepared = Prepared::new(folder.path(), 1, &format!("{SETTINGS}{tls}"));
+        certify(folder.path(), &prepared.http[0].ip().to_string());
         let log = fs::File::create(folder.path().join("node.log")).unwrap();
         let node =
             program().args(["start", "--config"]).arg(&prepared.settings[0]).stderr(log).spawn().unwrap();
@@ -36,6 +41,18 @@ impl Served {
 
     fn run(&self, command: &[&str]) -> Output {
         program().args(command).arg("--config").arg(&self.prepared.settings[0]).output().unwrap()
+    }
+
+    /// Runs a remote command, on a system whose certificate authorities are in the file `system`.
+    #[track_caller]
+    fn remote(&self, line: &str, system: &str, code: i32, says: &str) {
+        let (folder, url) = (self.folder.path(), format!("https://{}", self.prepared.http[0]));
+        let mut command = program();
+        command.current_dir(folder).env("HOME", folder).env("SSL_CERT_FILE", system);
+        command.stdin(fs::File::open(folder.join("password")).unwrap());
+        let output = command.args(line.replace("URL", &url).split(' ')).output().unwrap();
+        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(output.status.code() == Some(code) && said.contains(says), "{line}: {said}");
     }
 
     #[track_caller]
@@ -67,6 +84,53 @@ fn certify(folder: &Path) {
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     fs::write(folder.join("http.pem"), parameters.self_signed(&key).unwrap().pem()).unwrap();
     fs::write(folder.join("http.key"), key.serialize_pem()).unwrap();
+}
+
+/// A certificate from a private authority, which is in `ca.pem`. The authority in `other.pem` has signed nothing.
+fn certify_privately(folder: &Path, name: &str) {
+    let authority = |file: &str| {
+        let (key, mut parameters) = (KeyPair::generate().unwrap(), CertificateParams::default());
+        parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        parameters.distinguished_name.push(DnType::CommonName, file);
+        fs::write(folder.join(file), parameters.self_signed(&key).unwrap().pem()).unwrap();
+        Issuer::new(parameters, key)
+    };
+    authority("other.pem");
+    let (key, parameters) =
+        (KeyPair::generate().unwrap(), CertificateParams::new([name.to_owned()]).unwrap());
+    fs::write(folder.join("http.pem"), parameters.signed_by(&key, &authority("ca.pem")).unwrap().pem())
+        .unwrap();
+    fs::write(folder.join("http.key"), key.serialize_pem()).unwrap();
+    fs::write(folder.join("password"), "").unwrap();
+}
+
+const LOGIN: &str = "login URL --account default --username ada --password-stdin";
+
+#[tokio::test]
+async fn remote_commands_trust_the_system_or_only_their_own_authority() {
+    let served = Served::start_certified("", certify_privately).await;
+    let created = served.must(&["admin", "create", "--username", "ada"]);
+    let password = created.lines().find_map(|line| line.strip_prefix("password: ")).unwrap();
+    fs::write(served.folder.path().join("password"), password).unwrap();
+
+    served.remote(LOGIN, "other.pem", 1, "pass the authority's certificate with --ca-file");
+    served.remote(LOGIN, "/dev/null", 1, "this system has no certificate authorities");
+    served.remote(&format!("{LOGIN} --ca-file other.pem"), "ca.pem", 1, "not signed by a trusted authority");
+    served.remote(&format!("{LOGIN} --ca-file http.key"), "ca.pem", 2, "http.key has no certificate");
+    served.remote(LOGIN, "ca.pem", 0, "Signed in as ada");
+    served.remote("whoami", "other.pem", 1, "not signed by a trusted authority");
+    served.remote("whoami --ca-file ca.pem", "other.pem", 0, "ada");
+
+    // The context remembers the file, and needs no authority of the system.
+    served.remote(&format!("{LOGIN} --ca-file ca.pem"), "/dev/null", 0, "Signed in as ada");
+    served.remote("user list", "/dev/null", 0, "ada");
+    served.remote("logout", "/dev/null", 0, "Signed out");
+}
+
+#[tokio::test]
+async fn remote_commands_reject_a_certificate_for_another_name() {
+    let served = Served::start_certified("", |folder, _| certify_privately(folder, "iam.example.com")).await;
+    served.remote("login URL --ca-file ca.pem", "/dev/null", 1, "certificate not valid for name");
 }
 
 #[tokio::test]

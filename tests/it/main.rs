@@ -17,6 +17,7 @@ mod client;
 mod client_library;
 mod clock;
 mod config;
+mod configuration;
 mod console;
 mod doctor;
 mod documented;

@@ -2,7 +2,7 @@
 
 mod access;
 mod account;
-mod api_access;
+pub(crate) mod api_access;
 mod expired;
 mod factors;
 mod forward_auth;
@@ -20,7 +20,7 @@ mod refusals;
 mod remembered;
 mod settings;
 mod signing_out;
-mod status_lists;
+pub(crate) mod status_lists;
 mod step_up;
 mod strictness;
 mod visitors;
@@ -105,7 +105,7 @@ pub(crate) fn hidden(page: &str) -> Vec<(String, String)> {
 }
 
 /// An application of an account.
-struct Application {
+pub(crate) struct Application {
     client: Client,
     issuer: String,
     id: String,

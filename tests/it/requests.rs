@@ -242,6 +242,9 @@ impl Things {
             ("POST", "users/{user}/email/verify") => {
                 json!({"email": format!("{}@stories.test", self.user.name)})
             }
+            ("POST", "config/plan" | "config/apply") => {
+                json!({"config": {"version": 1, "roles": {"configured": {}}}})
+            }
             ("PUT", "password-source") => json!({"kind": "okta", "url": "https://login.stories.test"}),
             // The number has another prefix, so no sample sends a message.
             ("PUT", "sms") => json!({"kind": "http", "url": Gateway::open().url, "prefixes": ["+49"]}),

@@ -6,14 +6,16 @@ mod pages;
 use std::sync::Arc;
 use std::time::Duration;
 
-use conclave::app::Request;
+use conclave::app::factors::Recipient;
+use conclave::app::{Failure, Request};
 use conclave::clock::Clock;
 use conclave::domain::openid::Base;
-use conclave::domain::{Label, Origin};
+use conclave::domain::sms::{PhoneNumber, SmsCommand};
+use conclave::domain::{AccountId, Action, Actor, Command, Label, Origin};
 use conclave::node::Node;
 use conclave::telemetry::Metrics;
 use conclave_client::Session;
-use conclave_client::native::FactorKind;
+use conclave_client::native::{FactorKind, SettingsChanges};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -153,6 +155,27 @@ async fn racing_nodes_send_one_message_and_accept_its_code_once() {
 }
 
 #[tokio::test]
+async fn a_retry_succeeds_only_if_the_gateway_has_accepted_the_message() {
+    let stage = Stage::new(1, "twilio").await;
+    assert_eq!(race(|node| stage.add(node, UNREACHABLE).key("add")).await.0, [424; 3]);
+    stage.clock.pass(INTERVAL);
+    stage.enrol().await;
+    let (flow, sent) = (stage.challenge().await.text("flow"), stage.gateway.count());
+
+    // A node commits the permission for a message, and stops before it calls the gateway.
+    let (app, account) = (stage.nodes[0].app(), AccountId::parse(&stage.account.id).unwrap());
+    let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
+    let request = request.keyed(&stage.account.id, "", "send", "sms", b"");
+    let permit = SmsCommand::SendTest { message: uuid::Uuid::nil(), to: PhoneNumber::parse(NUMBER).unwrap() };
+    let (by, origin, action) = (Actor::System, Origin::default(), Action::Sms(permit));
+    app.execute(&Command { account, by, origin, expect: Vec::new(), action }, &request).await.unwrap();
+    stage.clock.pass(INTERVAL);
+    let retry = app.send_sign_in_sms(account, &flow, Recipient::Factor(None), None, &request).await;
+    assert!(matches!(retry, Err(Failure::SmsNotSent(reason)) if reason.contains("interrupted")));
+    assert_eq!(stage.gateway.count(), sent);
+}
+
+#[tokio::test]
 async fn twilio_gets_one_try_and_only_administrators_learn_why_it_failed() {
     let stage = Stage::new(1, "twilio").await;
     let test = async |phone: &str| stage.api("POST", "/sms/test", json!({"phone": phone})).await;
@@ -175,6 +198,11 @@ async fn twilio_gets_one_try_and_only_administrators_learn_why_it_failed() {
     assert_eq!(
         stage.get("/sms").await["last_error"],
         "the gateway responded with status 400 (Twilio error 21211)"
+    );
+    let failed = stage.get("/audit?action=sms-gateway.fail&success=false").await;
+    assert_eq!(
+        failed["items"][0]["detail"], "the gateway responded with status 400 (Twilio error 21211)",
+        "{failed}"
     );
     assert!(test(SILENT).await.says(424, "sms_not_sent").text("detail").contains("within 3 s"));
     for (phone, cause) in
@@ -207,6 +235,29 @@ async fn twilio_gets_one_try_and_only_administrators_learn_why_it_failed() {
     put(json!({"auth_token": "wrong", "daily_limit": 5})).await.is(200);
     assert!(test(NUMBER).await.is(424).text("detail").contains("20003"));
     assert!(test(NUMBER).await.is(429).text("detail").contains("daily_limit"));
+}
+
+#[tokio::test]
+async fn errors_tell_a_user_with_only_a_phone_what_to_do() {
+    let stage = Stage::new(1, "http").await;
+    let set = async |field: &str, value: Value| {
+        let mut settings = stage.gateway.settings("http");
+        settings[field] = value;
+        stage.api("PUT", "/sms", settings).await.is(200);
+    };
+    stage.enrol().await;
+    let flow = stage.challenge().await.text("flow");
+    let wrong = stage.finish(0, &flow, "1").await.says(401, "bad_credentials");
+    assert!(!wrong.text("detail").contains("app"), "{wrong:?}");
+
+    set("prefixes", json!(["+49"])).await;
+    let barred = stage.send(0, &flow).await.says(409, "sms_not_configured");
+    assert!(barred.json["field"].is_null() && barred.text("detail").contains("another factor"), "{barred:?}");
+
+    set("authorization", json!("wrong")).await;
+    let failed = stage.send(0, &flow).await.says(424, "sms_not_sent");
+    assert!(failed.text("detail").contains("Earlier SMS codes are no longer valid"), "{failed:?}");
+    stage.send(0, &flow).await.says(429, "sms_limit_reached");
 }
 
 #[tokio::test]
@@ -254,6 +305,10 @@ async fn the_rust_client_enrolls_and_signs_in_and_its_released_types_still_parse
     let account = Session::new(&client, sign_in().await.unwrap().value).account();
     let settings = account.set_second_factor_kinds(&["passkey", "sms"]).await.unwrap();
     assert_eq!(settings.second_factor_kinds, [FactorKind::Passkey, FactorKind::Unknown]);
+    let kinds = [settings.second_factor_kinds.as_slice(), &[FactorKind::Totp]].concat();
+    let changes = SettingsChanges { second_factor_kinds: Some(kinds), ..SettingsChanges::default() };
+    account.change_settings(&changes).await.unwrap();
+    assert_eq!(stage.get("/settings").await["second_factor_kinds"], json!(["totp", "passkey", "sms"]));
     let phone = account.factors().add_phone(NUMBER).await.unwrap().value;
     assert!(account.factors().confirm(phone.id, stage.gateway.code()).await.unwrap().is_active);
     account.factors().new_recovery_codes().await.unwrap();

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::client::Client;
 use crate::console::Visitor;
 use crate::harness::{Account, OPENID_BASE, Own, PASSWORD, World, eventually};
+use crate::keystone::claims;
 
 /// The bit that an access token refers to.
 #[derive(Debug, PartialEq)]
@@ -66,10 +67,6 @@ impl Bit {
     pub(crate) async fn gets_set(&self, client: &Client, node: usize, after: &str) {
         eventually(after, async || self.is_set(client, node).await.then_some(())).await;
     }
-}
-
-pub(crate) fn claims(token: &str) -> Value {
-    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1).unwrap()).unwrap()).unwrap()
 }
 
 pub(crate) async fn enable(client: &Client, account: &Account) {

@@ -32,7 +32,8 @@ async fn records(node: usize, account: &str, trail: Trail, after: u64) -> Vec<Au
 }
 
 /// Routes that ask and change nothing, though they are no GET.
-const QUESTIONS: [&str; 14] = [
+const QUESTIONS: [&str; 15] = [
+    "/config/plan",
     "/check",
     "/check/batch",
     "/clients/{client}/preview",
@@ -133,9 +134,9 @@ async fn every_route_that_changes_something_leaves_exactly_one_record() {
             "/sign-in/sms",
         ];
         let is_of_mails = is_of_mails.iter().any(|part| route.pattern.contains(part));
-        // An import writes its records after the response: see `imports`.
-        let is_of_imports = route.pattern.contains("/imports");
-        if of_keystone(route) || is_of_imports || is_of_cluster || is_of_old || takes_code || is_of_mails {
+        // These write a record for each object: see `imports` and `configuration`.
+        let is_bulk = route.pattern.contains("/imports") || route.pattern.ends_with("/config/apply");
+        if of_keystone(route) || is_bulk || is_of_cluster || is_of_old || takes_code || is_of_mails {
             continue;
         }
         things.renew(&world, route).await;

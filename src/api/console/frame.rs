@@ -29,6 +29,8 @@ pub(super) struct Frame {
     pub(super) notice: Option<Notice>,
     /// What anybody can do, for `sign_up_warning.html`.
     pub(super) exposure: Option<String>,
+    /// The configuration that has applied the object of this page.
+    pub(super) configuration: Option<String>,
     /// The idempotency key, a hidden field: a form that is sent twice acts only once. All forms of a page may share it, because
     /// the address and the fields also identify a request.
     pub(super) once: String,
@@ -87,6 +89,7 @@ impl Frame {
             navigation,
             notice: notice(page),
             exposure: super::cluster::exposure(page, section)?,
+            configuration: super::configurations::owner(page)?,
             once: page.app.draw_id(&page.call.request_once())?.to_string(),
             api: format!("{base}/v1/accounts/{account}"),
             style: assets::STYLE.path(),

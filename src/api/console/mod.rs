@@ -14,6 +14,7 @@ mod bulk;
 mod calendar;
 mod check;
 mod cluster;
+mod configurations;
 mod controls;
 mod directories;
 mod enter;
@@ -86,6 +87,7 @@ pub fn routes() -> Vec<Route> {
         mail::routes(),
         sms::routes(),
         branding::routes(),
+        configurations::routes(),
         settings::routes(),
         cluster::routes(),
         me::routes(),

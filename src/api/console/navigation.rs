@@ -33,6 +33,7 @@ pub(super) enum Section {
     Mail,
     Sms,
     Settings,
+    Configurations,
     /// The nodes and accounts, for operators.
     Cluster,
     /// A page for every user, outside the sections.
@@ -129,6 +130,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
             link(Section::Mail, "/mail", "Email", "mail", permission::READ_USERS),
             link(Section::Sms, "/sms", "SMS", "chat", permission::READ_SETTINGS),
             link(Section::Settings, "/settings", "Settings", "settings", permission::READ_SETTINGS),
+            link(Section::Configurations, "/config", "Config as code", "branch", permission::READ_SETTINGS),
         ],
     ),
 ];

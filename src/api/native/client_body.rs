@@ -19,6 +19,7 @@ use crate::app::Caller;
 use crate::domain::openid::client::ClientSetting;
 use crate::http::Patch;
 use crate::http::problem::Problem;
+pub(super) use choices::TypeRequest;
 use choices::{
     AlgorithmRequest, AudienceRequest, ClaimsRequest, ConsentRequest, GrantRequest, GroupsClaimRequest,
     PkceRequest, ReuseRequest,

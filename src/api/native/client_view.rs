@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use super::client_options::OptionsView;
 use crate::api::reply::time;
 use crate::domain::openid::client::{Client, ClientKeys, ClientType, GroupsClaim};
-use crate::domain::openid::options;
+use crate::domain::openid::options::{self, Options};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::{AccountId, Lifetime, Read, Rejection};
 
@@ -104,13 +104,17 @@ pub(super) struct ClientView {
 
 impl ClientView {
     pub(super) fn new(rows: &dyn Read, account: AccountId, client: &Client) -> Result<Self, Rejection> {
+        Ok(Self::with_options(client, &options::of(rows, account, &client.id)?))
+    }
+
+    pub(super) fn with_options(client: &Client, options: &Options) -> Self {
         let (jwks, jwks_uri) = match &client.keys {
             ClientKeys::None => (None, None),
             ClientKeys::Inline(keys) => (serde_json::from_str(keys).ok(), None),
             ClientKeys::At(uri) => (None, Some(uri.to_string())),
         };
         let texts = |uris: &[RedirectUri]| uris.iter().map(ToString::to_string).collect();
-        Ok(Self {
+        Self {
             id: client.id.to_string(),
             name: client.name.to_string(),
             r#type: match client.client_type {
@@ -148,8 +152,8 @@ impl ClientView {
             enabled: client.is_enabled,
             created_at: time(client.created_at),
             updated_at: time(client.updated_at),
-            options: OptionsView::new(&options::of(rows, account, &client.id)?),
-        })
+            options: OptionsView::new(options),
+        }
     }
 }
 

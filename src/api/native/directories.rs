@@ -142,7 +142,7 @@ struct Created<'k> {
 /// A new directory.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct NewDirectory {
+pub(super) struct NewDirectory {
     /// The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts.
     name: String,
     /// Email addresses in these domains count as verified: at most 100, without subdomains.
@@ -152,6 +152,17 @@ struct NewDirectory {
     passwords: Option<bool>,
     /// The ID of the identity provider at which its users sign in.
     provider: Option<String>,
+}
+
+impl NewDirectory {
+    pub(super) fn parse(&self, rows: &dyn Read, account: AccountId) -> Result<DirectorySettings, Rejection> {
+        Ok(DirectorySettings {
+            name: UserName::parse(&self.name)?,
+            provider: self.provider.as_deref().map(|id| provider_uid(rows, account, id)).transpose()?,
+            trusted_domains: domains(&self.trusted_domains)?,
+            passwords: self.passwords.unwrap_or_default(),
+        })
+    }
 }
 
 /// The changes. `null` removes the provider or all trusted domains.
@@ -210,13 +221,7 @@ async fn list(api: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 async fn create(api: &Api, call: &Call, by: &Writer<WriteDirectories>) -> Answer {
     let Writer { caller, request, .. } = by;
     let (body, account): (NewDirectory, _) = (call.json()?, caller.account());
-    let rows = api.app.rows_for(request).await?;
-    let settings = DirectorySettings {
-        name: UserName::parse(&body.name)?,
-        provider: body.provider.as_deref().map(|id| provider_uid(&rows, account, id)).transpose()?,
-        trusted_domains: domains(&body.trusted_domains)?,
-        passwords: body.passwords.unwrap_or_default(),
-    };
+    let settings = body.parse(&api.app.rows_for(request).await?, account)?;
     let (id, minted, done) = api.app.create_directory(caller, settings, request).await?;
     let stored = directory::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let body = Created {

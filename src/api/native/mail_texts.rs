@@ -101,11 +101,11 @@ struct MailTextView {
 /// A template to save.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct NewMailText {
+pub(super) struct NewMailText {
     /// The subject: one line, without `{{link}}`, `{{code}}` and `{{support}}`.
-    subject: String,
+    pub(super) subject: String,
     /// The body, as plain text. Each line is a paragraph.
-    text: String,
+    pub(super) text: String,
 }
 
 /// A template to preview.
@@ -188,7 +188,7 @@ async fn preview(api: &Api, call: &Call, by: &Writer<WriteSettings>, kind: &str,
 }
 
 /// The kind and the language that a path names.
-fn named(kind: &str, language: &str) -> Result<(TextKind, Label), Rejection> {
+pub(super) fn named(kind: &str, language: &str) -> Result<(TextKind, Label), Rejection> {
     let kind = TextKind::parse(kind)?;
     let all = || format!("emails are in {}", languages().collect::<Vec<_>>().join(", "));
     let tag = languages().find(|tag| *tag == language);

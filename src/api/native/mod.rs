@@ -18,6 +18,7 @@ mod client_view;
 mod clients;
 mod cluster;
 mod cluster_accounts;
+pub(super) mod config;
 mod consents;
 mod devices;
 mod directories;
@@ -71,6 +72,7 @@ mod workflows;
 pub(super) use client_body::{client_changes, client_settings};
 pub(super) use client_view::client_json;
 use conclave_cluster::state::View;
+pub use config::config_schema;
 pub(super) use openid::{openid_changes, openid_json, passkey_domain};
 use warp::http::Method;
 
@@ -99,7 +101,9 @@ pub(super) fn takes_upload(method: &Method, path: &str) -> bool {
     };
     method == Method::POST
         && (has_account_between("/v1/cluster/accounts/", "/restore")
-            || has_account_between("/v1/accounts/", "/imports"))
+            || ["/imports", "/config/plan", "/config/apply"]
+                .into_iter()
+                .any(|end| has_account_between("/v1/accounts/", end)))
 }
 
 /// All operations, by topic.
@@ -108,6 +112,7 @@ pub(super) fn operations() -> Vec<Section> {
     vec![
         section("Accounts", "Accounts (tenants) and their signing keys.", accounts::operations()),
         section("Settings", "Settings of an account.", settings::operations()),
+        section("Configuration", "Configuration as code.", config::operations()),
         section("Registration", "Self-service registration of users.", registration::operations()),
         section(
             "Signing in",

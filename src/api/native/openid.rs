@@ -215,7 +215,7 @@ enum ResourcesRequest {
 #[derive(Deserialize, ToSchema)]
 #[schema(as = OpenIdSettingsChanges)]
 #[serde(deny_unknown_fields)]
-struct SettingsPatch {
+pub(super) struct SettingsPatch {
     /// Sets `registration`, `client_documents` and `resources`: `on` to `open`, `["*"]` and `any`, `off` to what they are by
     /// default. Any of them that is in the request too has the value that it has there.
     #[serde(default)]

@@ -78,7 +78,7 @@ struct SourceView {
 /// A password source.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct NewPasswordSource {
+pub(super) struct NewPasswordSource {
     /// The protocol: `cognito`, `okta`, `oauth` (the password grant) or `http`.
     kind: String,
     /// An `https` URL: Cognito's regional endpoint, the Okta organization, the token endpoint, or your own endpoint.
@@ -94,21 +94,27 @@ struct NewPasswordSource {
     until: Option<String>,
 }
 
+impl NewPasswordSource {
+    pub(super) fn parse(self, default_until: Timestamp) -> Result<NewSource, Rejection> {
+        let Self { kind, url, client_id, client_secret, until } = self;
+        let (kind, url) = (SourceKind::parse(&kind)?, WebhookUrl::parse(&url)?);
+        let rule = "must be an RFC 3339 timestamp, such as 2030-01-31T12:00:00Z";
+        let until = match until {
+            Some(text) => Timestamp(parse_rfc3339(&text).ok_or_else(|| Rejection::invalid("until", rule))?.0),
+            None => default_until,
+        };
+        Ok(NewSource { kind, url, client_id, client_secret, until })
+    }
+}
+
 async fn show(api: &Api, _: &Call, by: &Reader<ReadPasswordSource>) -> Answer {
     shown(api, by.permit.rows(), by.signed.rows.revision(), by.permit.account())
 }
 
 async fn set(api: &Api, call: &Call, by: &Writer<WritePasswordSource>) -> Answer {
     let Writer { caller, request, .. } = by;
-    let NewPasswordSource { kind, url, client_id, client_secret, until } = call.json()?;
-    let (kind, url) = (SourceKind::parse(&kind)?, WebhookUrl::parse(&url)?);
-    let rows = api.app.rows_for(request).await?;
-    let rule = "must be an RFC 3339 timestamp, such as 2030-01-31T12:00:00Z";
-    let until = match until {
-        Some(text) => Timestamp(parse_rfc3339(&text).ok_or_else(|| Rejection::invalid("until", rule))?.0),
-        None => api.app.now(&rows).plus(DEFAULT_LIFETIME),
-    };
-    let new = NewSource { kind, url, client_id, client_secret, until };
+    let (body, rows) = (call.json::<NewPasswordSource>()?, api.app.rows_for(request).await?);
+    let new = body.parse(api.app.now(&rows).plus(DEFAULT_LIFETIME))?;
     let action = api.app.set_password_source(&rows, caller.account(), new)?;
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
     shown(api, &done.view, done.revision, caller.account())

@@ -179,7 +179,7 @@ pub(super) struct PasswordsRule {
 #[schema(as = PasswordPolicy)]
 #[serde(deny_unknown_fields, default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a rule of its own, on or off")]
-struct Policy {
+pub(super) struct Policy {
     /// The minimum number of characters (Unicode code points): 1 to 64.
     min_chars: u32,
     /// The maximum number of characters: 64 to 128.

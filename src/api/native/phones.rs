@@ -17,6 +17,7 @@ use crate::app::factors::Recipient;
 use crate::app::{Done, Failure};
 use crate::domain::sms::PhoneNumber;
 use crate::domain::{AccountId, FactorId, Label, Rejection, factor};
+use crate::http::problem::Problem;
 use crate::secret::Secret;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -100,6 +101,17 @@ async fn send_code(api: &Api, call: &Call, account: &str) -> Answer {
         Ok((to, done)) => Ok(SentView::response(&to, &done)),
         Err(Failure::Rejected(Rejection::Unauthenticated)) => Err(expired()),
         Err(Failure::Locked { until }) => Err(locked(until)),
+        Err(Failure::Rejected(Rejection::NoSmsGateway)) => Err(no_sms("The account has no SMS gateway")),
+        // The number is the stored one, so no field of this request is at fault.
+        Err(Failure::Rejected(Rejection::Invalid { field, .. })) if field == "phone" => {
+            Err(no_sms("The account's SMS gateway no longer allows the prefix of this phone"))
+        }
         Err(failure) => Err(failure.into()),
     }
+}
+
+fn no_sms(cause: &str) -> Problem {
+    let detail =
+        format!("{cause}. Use another factor or a recovery code, or ask an administrator to reset MFA.");
+    Problem::new(StatusCode::CONFLICT, Rejection::NoSmsGateway.code(), detail)
 }

@@ -154,8 +154,17 @@ impl ProviderView {
         account: AccountId,
         provider: &Provider,
     ) -> Result<Self, Problem> {
+        let redirect_uri =
+            app.openid_place(rows, account)?.map(|urls| redirect_uri(&urls, provider.id.as_str()));
+        Ok(Self { redirect_uri, ..Self::without_url(rows, account, provider)? })
+    }
+
+    pub(super) fn without_url(
+        rows: &dyn Read,
+        account: AccountId,
+        provider: &Provider,
+    ) -> Result<Self, Problem> {
         let texts = |list: &[Label]| list.iter().map(ToString::to_string).collect::<Vec<_>>();
-        let urls = app.openid_place(rows, account)?;
         let last_failure = failure::of(rows, account, provider.uid)?;
         Ok(Self {
             id: provider.id.to_string(),
@@ -164,7 +173,7 @@ impl ProviderView {
             enabled: provider.is_enabled,
             issuer: provider.issuer.as_str().to_owned(),
             api_url: provider.api_url.as_ref().map(|url| url.as_str().to_owned()),
-            redirect_uri: urls.map(|urls| redirect_uri(&urls, provider.id.as_str())),
+            redirect_uri: None,
             client_id: provider.client_id.to_string(),
             team_id: provider.team_id.as_ref().map(ToString::to_string),
             key_id: provider.key_id.as_ref().map(ToString::to_string),

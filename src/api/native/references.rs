@@ -82,7 +82,7 @@ pub(in crate::api) fn user(rows: &View, caller: &Caller, text: &str, field: &str
     Names::of(rows, caller).user(text, field)
 }
 
-fn unknown(noun: &str, text: &str, field: &str) -> Problem {
+pub(super) fn unknown(noun: &str, text: &str, field: &str) -> Problem {
     let shown: String = text.chars().take(200).collect();
     Rejection::invalid(field, &format!("there is no {noun} `{}`", shown.escape_debug())).into()
 }

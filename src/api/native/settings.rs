@@ -1,6 +1,7 @@
 //! Settings of an account.
 
-use serde::{Deserialize, Serialize};
+use serde::de::IntoDeserializer;
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
@@ -17,7 +18,7 @@ use crate::domain::self_service::{self, SelfService};
 use crate::domain::settings::{self, Registration, Retention, Settings, SettingsChanges};
 use crate::domain::sign_in::{self, Demand, Kind, SignInPolicy, SignInSetting};
 use crate::domain::status_list::{self, StatusListCommand};
-use crate::domain::{AccountId, Action, Lifetime, Rejection, Resource, RoleName, level, openid, role};
+use crate::domain::{AccountId, Action, Lifetime, Read, Rejection, Resource, RoleName, level, openid, role};
 use crate::http::Patch;
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -51,7 +52,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = Settings)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
-struct SettingsView {
+pub(super) struct SettingsView {
     /// The password policy for new passwords.
     passwords: PasswordsRule,
     /// The lockout policy: how many wrong passwords lock a user out, and for how long.
@@ -93,7 +94,7 @@ struct SettingsView {
 /// The changes. `null` restores a default.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct SettingsPatch {
+pub(super) struct SettingsPatch {
     /// The password policy for new passwords.
     #[serde(default)]
     #[schema(value_type = Option<PasswordsRule>)]
@@ -130,7 +131,7 @@ struct SettingsPatch {
     /// phones (`sms`, never alone), or none. Existing factors stay.
     #[serde(default)]
     #[schema(value_type = Option<Vec<KindName>>)]
-    second_factor_kinds: Patch<Vec<KindName>>,
+    second_factor_kinds: Patch<Vec<WrittenKind>>,
     /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     #[serde(default)]
     #[schema(value_type = Option<u8>)]
@@ -216,6 +217,13 @@ enum KindName {
     Sms,
 }
 
+/// A kind in a request.
+enum WrittenKind {
+    Known(KindName),
+    /// The Rust client reads `sms` as `unknown`, and writes that back. It keeps SMS as it is.
+    Unknown,
+}
+
 /// The retention of the audit log.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -268,16 +276,52 @@ impl SettingsView {
 }
 
 impl SettingsPatch {
-    fn parse(self) -> Result<(SettingsChanges, Vec<SignInSetting>), Problem> {
+    pub(super) fn actions(self, rows: &dyn Read, account: AccountId) -> Result<Vec<Action>, Problem> {
+        let mut is_strict = self.strict_delegation.or(false);
+        let mut has_lists = self.status_lists.or(false);
+        let (settings, mut sign_in) = self.parse(sign_in::allows(rows, account, Kind::Sms)?)?;
+        // During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
+        if level::of(rows)? < level::ADDRESSES {
+            let defaults = [SignInSetting::UsersChangeNames(true), SignInSetting::UsersChangeEmail(true)];
+            sign_in.retain(|setting| !defaults.contains(setting));
+        }
+        if level::of(rows)? < level::DELEGATION {
+            is_strict = is_strict.filter(|is_on| *is_on);
+        }
+        if level::of(rows)? < level::STATUS_LISTS {
+            has_lists = has_lists.filter(|is_on| *is_on);
+        }
+        for setting in &sign_in {
+            if let SignInSetting::Demand { roles, .. } = setting {
+                check_demand(rows, account, roles)?;
+            }
+        }
+        let mut actions = Vec::new();
+        if !sign_in.is_empty() {
+            actions.push(Action::ChangeSignIn(sign_in));
+        }
+        actions.extend(is_strict.map(|is_on| Action::Delegation(DelegationCommand::SetStrict(is_on))));
+        actions.extend(has_lists.map(|is_on| Action::StatusList(StatusListCommand::SetEnabled(is_on))));
+        if actions.is_empty() || settings != SettingsChanges::default() {
+            actions.insert(0, Action::ChangeSettings(settings));
+        }
+        Ok(actions)
+    }
+
+    fn parse(self, allows_sms: bool) -> Result<(SettingsChanges, Vec<SignInSetting>), Problem> {
         let is_confirmed = self.confirm;
         let demand = self.second_factor.try_map(|rule| rule.parse(is_confirmed))?;
         let domains =
             self.registration_domains.try_map(|names| names.iter().map(|name| domain(name)).collect())?;
+        let kind = |written: WrittenKind| match written {
+            WrittenKind::Known(name) => Some(Kind::from(name)),
+            WrittenKind::Unknown => allows_sms.then_some(Kind::Sms),
+        };
         let sign_in = [
             demand.or(SignInSetting::DemandNothing),
             self.second_factor_kinds
-                .or(Kind::DEFAULT.map(KindName::from).into())
-                .map(|kinds| SignInSetting::Kinds(kinds.into_iter().map(Kind::from).collect())),
+                .or(Kind::DEFAULT.map(|kind| WrittenKind::Known(kind.into())).into())
+                .map(|kinds| SignInSetting::Kinds(kinds.into_iter().filter_map(kind).collect())),
             domains.or(Vec::new()).map(SignInSetting::Domains),
             self.registration_needs_approval.or(false).map(SignInSetting::NeedsApproval),
             self.remember_days.or(SignInPolicy::default().remember_days).map(SignInSetting::RememberDays),
@@ -301,6 +345,15 @@ impl SettingsPatch {
             retention: self.retention.try_map(retention)?.or(new.retention),
         };
         Ok((settings, sign_in.into_iter().flatten().collect()))
+    }
+}
+
+impl<'de> Deserialize<'de> for WrittenKind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        match String::deserialize(deserializer)?.as_str() {
+            "unknown" => Ok(Self::Unknown),
+            name => KindName::deserialize(name.into_deserializer()).map(Self::Known),
+        }
     }
 }
 
@@ -379,42 +432,14 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadSettings>) -> Answer {
 async fn change(api: &Api, call: &Call, by: &Writer<WriteSettings>) -> Answer {
     let Writer { caller, request, .. } = by;
     let patch: SettingsPatch = call.json()?;
-    let mut is_strict = patch.strict_delegation.or(false);
-    let mut has_lists = patch.status_lists.or(false);
-    let (settings, mut sign_in) = patch.parse()?;
-    // During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
-    if api.app.level()? < level::ADDRESSES {
-        let defaults = [SignInSetting::UsersChangeNames(true), SignInSetting::UsersChangeEmail(true)];
-        sign_in.retain(|setting| !defaults.contains(setting));
-    }
-    if api.app.level()? < level::DELEGATION {
-        is_strict = is_strict.filter(|is_on| *is_on);
-    }
-    if api.app.level()? < level::STATUS_LISTS {
-        has_lists = has_lists.filter(|is_on| *is_on);
-    }
-    for setting in &sign_in {
-        if let SignInSetting::Demand { roles, .. } = setting {
-            check_demand(&api.app.rows_for(request).await?, caller.account(), roles)?;
-        }
-    }
-    let mut actions = Vec::new();
-    if !sign_in.is_empty() {
-        actions.push(Action::ChangeSignIn(sign_in));
-    }
-    actions.extend(is_strict.map(|is_on| Action::Delegation(DelegationCommand::SetStrict(is_on))));
-    actions.extend(has_lists.map(|is_on| Action::StatusList(StatusListCommand::SetEnabled(is_on))));
-    if actions.is_empty() || settings != SettingsChanges::default() {
-        actions.insert(0, Action::ChangeSettings(settings));
-    }
-    let action = atomically(actions);
+    let action = atomically(patch.actions(&api.app.rows_for(request).await?, caller.account())?);
     let command = signed_command(call, caller, request, Some(Resource::Settings), action)?;
     let done = api.app.execute(&command, request).await?;
     shown(&done.view, caller.account(), done.revision)
 }
 
 /// Refuses a rule that would lock users out, or that names a role that does not exist.
-fn check_demand(rows: &View, account: AccountId, roles: &[RoleName]) -> Result<(), Problem> {
+fn check_demand(rows: &dyn Read, account: AccountId, roles: &[RoleName]) -> Result<(), Problem> {
     if openid::base(rows)?.is_none() {
         let how = "Users enroll their first factor on the hosted pages, which are not available until an operator \
             sets the cluster's URL with `conclave openid base`.";
@@ -430,15 +455,45 @@ fn check_demand(rows: &View, account: AccountId, roles: &[RoleName]) -> Result<(
     Ok(())
 }
 
-fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
+pub(super) fn view(rows: &dyn Read, account: AccountId) -> Result<SettingsView, Rejection> {
     let (own, is_strict) = (self_service::of(rows, account)?, delegation::is_strict(rows, account)?);
-    let view = SettingsView::new(
+    Ok(SettingsView::new(
         &settings::of(rows, account)?,
         sign_in::of(rows, account)?,
         own,
         is_strict,
         status_list::is_enabled(rows, account)?,
-    );
+    ))
+}
+
+fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
     let tag = Resource::Settings.revision(rows, account)?;
-    Ok(reply::tagged(revision, tag, StatusCode::OK, &view))
+    Ok(reply::tagged(revision, tag, StatusCode::OK, &view(rows, account)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::testing::MemoryRows;
+    use crate::domain::{Actor, Command, Origin, Timestamp};
+
+    #[test]
+    fn during_an_upgrade_only_enabling_sms_or_status_lists_waits() {
+        let mut rows = MemoryRows::of_the_first_release();
+        let (by, origin, action) =
+            (Actor::System, Origin::default(), Action::RaiseLevel { to: level::FACTORS });
+        let raise = Command { account: AccountId::CLUSTER, by, origin, expect: Vec::new(), action };
+        rows.apply(Timestamp(1), &raise).unwrap();
+        for (patch, waits) in [
+            (json!({"status_lists": false, "second_factor_kinds": ["totp", "passkey"]}), false),
+            (json!({"status_lists": null, "second_factor_kinds": null}), false),
+            (json!({"second_factor_kinds": ["totp", "unknown"]}), false),
+            (json!({"second_factor_kinds": ["totp", "sms"]}), true),
+            (json!({"status_lists": true}), true),
+        ] {
+            let parsed: SettingsPatch = crate::http::json::parse(patch.to_string().as_bytes()).unwrap();
+            let action = atomically(parsed.actions(&rows, AccountId::DEFAULT).unwrap());
+            assert_eq!(action.level() > level::FACTORS, waits, "{patch}");
+        }
+    }
 }

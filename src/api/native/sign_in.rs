@@ -285,7 +285,7 @@ pub(super) fn expired() -> Problem {
 }
 
 fn wrong_code() -> Problem {
-    let detail = "The code is wrong, or was already used. Send the app's next code, or request another SMS.";
+    let detail = "The code is wrong, has expired, or was already used. Try a new code, or a recovery code.";
     Problem::unauthenticated("bad_credentials", detail)
 }
 

@@ -201,7 +201,7 @@ struct WebhookPatch {
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-enum WantedState {
+pub(super) enum WantedState {
     Active,
     Paused,
 }
@@ -395,7 +395,7 @@ async fn replay(api: &Api, call: &Call, by: &Writer<WriteWebhooks>, webhook: &st
     Ok(reply::at(done.revision, StatusCode::ACCEPTED, &body))
 }
 
-fn action(command: WebhookCommand) -> Action {
+pub(super) fn action(command: WebhookCommand) -> Action {
     Action::Console(ConsoleCommand::Webhooks(command))
 }
 
@@ -404,7 +404,7 @@ fn id(text: &str) -> Result<WebhookId, Problem> {
     text.parse().map_err(|_| bad_id())
 }
 
-fn labels(types: &[String]) -> Result<Vec<Label>, Rejection> {
+pub(super) fn labels(types: &[String]) -> Result<Vec<Label>, Rejection> {
     let label = |text: &String| Label::parse(text);
     types.iter().map(label).collect()
 }

@@ -15,7 +15,6 @@ use crate::api::Answer;
 use crate::app::factors::Enrolment;
 use crate::app::tokens::Tokens;
 use crate::app::{Failure, Request};
-use crate::domain::factor::may_add_phone;
 use crate::domain::sign_in::{Kind, allows};
 use crate::domain::{Label, Rejection};
 use crate::secret::Secret;
@@ -120,7 +119,7 @@ fn factor_page(
         error,
         passkeys,
         passkey_error,
-        takes_phone: may_add_phone(&visit.view, visit.account, &[])?,
+        takes_phone: visit.api.app.may_add_phone_in(&visit.view, visit.account, sign_in.flow)?,
         back,
     };
     visit.show(status, &page).map(with_script)

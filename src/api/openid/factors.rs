@@ -104,6 +104,8 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
         Some(user) => !list.is_empty() && factor::is_required(view, visit.account, user, app.now(view))?,
         None => false,
     };
+    let takes_phone =
+        user.as_ref().map_or(Ok(false), |user| factor::may_add_phone(view, visit.account, user.id))?;
     let email = user
         .and_then(|user| user.email)
         .map(|email| crate::domain::readable(email.as_str()))
@@ -121,7 +123,7 @@ pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> An
         has_codes: count(|factor| factor.codes_left().is_some()) > 0,
         codes_left: codes_left(visit, browser)?,
         has_room: may_add(Kind::Totp)? && count(Factor::is_active_totp) < MAX_TOTP,
-        takes_phone: factor::may_add_phone(view, visit.account, &all)?,
+        takes_phone,
         passkeys: passkeys::elsewhere(visit, here).filter(|_| has_room_for_passkeys),
         email: (mail::is_configured(view)? && !(is_email_locked && email.is_empty())).then_some(email),
         is_email_locked,

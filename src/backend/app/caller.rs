@@ -16,7 +16,8 @@ use crate::domain::openid::api_access::{self, ApiSession};
 use crate::domain::principal::Standing;
 use crate::domain::session::{Live, TokenProfile};
 use crate::domain::{
-    AccountId, Action, Actor, Command, Expectation, Principal, Rejection, SessionId, session,
+    AccountId, Action, Actor, Command, Expectation, Principal, Rejection, SessionId, Timestamp, openid,
+    session,
 };
 use conclave_cluster::LogTime;
 
@@ -31,6 +32,8 @@ pub struct Caller {
     claims: Arc<Claims>,
     /// The mark of the session, if an application acts for the user. Other callers have no limit to look up.
     mark: Option<Arc<ApiSession>>,
+    /// When the token of an application was issued. Only such a token can be revoked without its session.
+    issued_at: Option<Timestamp>,
 }
 
 /// Why a token is refused.
@@ -148,6 +151,7 @@ impl App {
             name,
             claims,
             mark: None,
+            issued_at: None,
         }))
     }
 
@@ -175,6 +179,7 @@ impl App {
             name: standing.name,
             claims: Arc::default(),
             mark: mark.is_of_user().then(|| Arc::new(mark)),
+            issued_at: Some(good.claims.made_at()),
         }))
     }
 
@@ -198,6 +203,7 @@ impl App {
             name,
             claims: Arc::default(),
             mark: None,
+            issued_at: None,
         })
     }
 
@@ -233,6 +239,15 @@ impl Caller {
     /// Whether this is the root user in person, and not an application that acts for it.
     pub const fn is_root(&self) -> bool {
         self.is_root
+    }
+
+    /// Whether the session has ended or the token was revoked, for a request that lasts.
+    pub(super) fn is_revoked(&self, rows: &View, now: Timestamp) -> bool {
+        let is_void = |issued_at| match openid::session::find(rows, self.account, self.session) {
+            Ok(Some(own)) => issued_at <= own.void_until,
+            Ok(None) | Err(_) => true,
+        };
+        session::live(rows, self.account, self.session, now).is_err() || self.issued_at.is_some_and(is_void)
     }
 
     /// Whether the caller holds `permission` in `rows`. Use this, not [`authority::holds`]: the token of an application has a limit.

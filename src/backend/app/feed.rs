@@ -22,7 +22,7 @@ use crate::app::{App, Caller, Failure};
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditHead, AuditRecord, Trail};
 use crate::domain::rows::check_available;
-use crate::domain::{AccountId, Principal, Timestamp, session};
+use crate::domain::{AccountId, Principal, Timestamp};
 use crate::replica::{Consistency, MAX_STALENESS};
 
 /// The feeds of this node.
@@ -49,7 +49,7 @@ pub struct Subscription {
 /// The client that receives the events, as long as it may.
 #[derive(Debug)]
 pub enum Listener {
-    /// The feed lasts as long as the session, but at most until `until`.
+    /// The feed lasts until the session ends or the token is revoked, and at most until `until`.
     SignedIn {
         caller: Caller,
         until: Timestamp,
@@ -377,7 +377,7 @@ impl Listener {
     fn is_over(&self, app: &App, rows: &View) -> Option<End> {
         let Self::SignedIn { caller, until } = self else { return None };
         let now = app.now(rows);
-        if now >= *until || session::live(rows, caller.account(), caller.session(), now).is_err() {
+        if now >= *until || caller.is_revoked(rows, now) {
             return Some(End::SessionEnded);
         }
         caller.authorize::<ReadAudit>(rows, rows).is_err().then_some(End::NotAllowed)

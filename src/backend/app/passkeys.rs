@@ -313,7 +313,7 @@ fn over() -> Rejection {
 }
 
 /// Refuses to require a second factor if users may add only passkeys, and browsers can use none: no user could sign in.
-pub(super) fn must_be_possible(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
+pub fn must_be_possible(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
     for action in command.action.each() {
         let Action::ChangeSignIn(changes) = action else { continue };
         let before = sign_in::of(rows, command.account)?;

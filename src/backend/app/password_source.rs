@@ -178,7 +178,8 @@ impl App {
         sealed.map(Sealed::new).map_err(|_| Failure::Internal("the random number generator failed"))
     }
 
-    fn open_source_secret(
+    /// The client secret of a source, if it has one.
+    pub fn open_source_secret(
         &self,
         account: AccountId,
         source: &PasswordSource,

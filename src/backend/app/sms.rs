@@ -2,7 +2,8 @@
 //!
 //! # Why a retry never sends a second message
 //! Each attempt puts a random message ID into its command. The log decides a request once, so only one attempt finds its own
-//! ID in the rows, and only that one calls the gateway.
+//! ID in the rows, and only that one calls the gateway. It records the outcome as another step of the request, and the other
+//! attempts wait for that step. If it never comes, they fail: the node may have stopped before it called the gateway.
 
 mod protocol;
 mod settings;
@@ -11,13 +12,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::Method;
+use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::outbound::OutboundRequest;
+use super::outbound::{NotFetched, OutboundRequest};
 use super::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::domain::sms::{self, Gateway, PhoneNumber, SmsCommand, quota};
-use crate::domain::{AccountId, Action, Command, Rejection, UserId};
+use crate::domain::{AccountId, Action, Command, Lifetime, Rejection, UserId};
 use crate::replica::Consistency;
 use crate::secret::Secret;
 
@@ -37,8 +39,11 @@ pub(super) struct Message {
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_RESPONSE_BYTES: usize = 64 * 1024;
-/// The step of a request that records the gateway's error.
-const RECORDING: u32 = 1;
+/// How long after the permission for a message its outcome is awaited: [`TIMEOUT`], and time to record it.
+const OUTCOME_WITHIN: Lifetime = Lifetime::from_secs(5);
+/// The steps of a request that record the outcome.
+const FAILED: u32 = 1;
+const SENT: u32 = 2;
 
 impl App {
     /// Sends a message without a code. It counts against the daily limit.
@@ -81,27 +86,45 @@ impl App {
         message: &Message,
         request: &Request,
     ) -> Result<Done, Failure> {
-        let (account, recording) = (command.account, request.step(RECORDING));
+        let account = command.account;
         let _slot = self.sms_slots.take(account).ok_or(Failure::Busy { retry_after: TIMEOUT })?;
         let done = self.execute(command, request).await?;
         if quota::last_message(&done.view, account)? != Some(message.id) {
-            let view = self.view(Consistency::Linearizable, request.deadline).await?;
-            if self.was_decided(&view, &recording) {
-                return Err(Failure::SmsNotSent("the first attempt of this request failed".to_owned()));
-            }
-            return Ok(done);
+            return self.await_outcome(done, request).await;
         }
         let gateway = sms::find_gateway(&done.view, account)?.ok_or(Rejection::NoSmsGateway)?;
         let secret = self.open_sms_secret(account, &gateway)?;
-        let Err(reason) = self.call_gateway(account, &gateway, secret.as_ref(), message).await else {
-            return Ok(done);
+        let sent = self.call_gateway(account, &gateway, secret.as_ref(), message).await;
+        let (outcome, mut recording) = match &sent {
+            Ok(()) => (SmsCommand::RecordSent, request.step(SENT)),
+            Err(reason) => {
+                tracing::warn!(%account, %reason, "the SMS gateway failed");
+                (SmsCommand::RecordError { reason: reason.clone() }, request.step(FAILED))
+            }
         };
-        tracing::warn!(%account, %reason, "the SMS gateway failed");
-        let action = Action::Sms(SmsCommand::RecordError { reason: reason.clone() });
-        if let Err(failure) = self.execute_as_system_for(account, action, &recording).await {
-            tracing::debug!(%failure, "the error of an SMS gateway was not recorded");
+        // A slow gateway may have used up the time of the request, and then a retry is likely.
+        recording.deadline = Instant::now() + TIMEOUT;
+        if let Err(failure) = self.execute_as_system_for(account, Action::Sms(outcome), &recording).await {
+            tracing::debug!(%failure, "the outcome of an SMS was not recorded");
         }
-        Err(Failure::SmsNotSent(reason))
+        sent.map(|()| done).map_err(Failure::SmsNotSent)
+    }
+
+    /// Responds to a retry like the attempt that was `permitted` to send.
+    async fn await_outcome(&self, permitted: Done, request: &Request) -> Result<Done, Failure> {
+        let not_sent =
+            |reason: &str| Failure::SmsNotSent(format!("the first attempt of this request {reason}"));
+        let mut view = self.view(Consistency::Linearizable, request.deadline).await?;
+        let left_ms = permitted.at.plus(OUTCOME_WITHIN).0.saturating_sub(self.now(&view).0);
+        let deadline = request.deadline.min(Instant::now() + Duration::from_millis(left_ms));
+        while !self.was_decided(&view, &request.step(SENT)) {
+            if self.was_decided(&view, &request.step(FAILED)) {
+                return Err(not_sent("failed"));
+            }
+            let next = self.cluster.wait_revision(view.revision() + 1, deadline).await;
+            view = next.map_err(|_| not_sent("was interrupted"))?;
+        }
+        Ok(permitted)
     }
 
     async fn call_gateway(
@@ -121,7 +144,13 @@ impl App {
             timeout: TIMEOUT,
             ..OutboundRequest::get(account, &url)
         };
-        let response = self.outbound.request(outgoing).await.map_err(|error| error.to_string())?;
+        let response = self.outbound.request(outgoing).await.map_err(|error| match error {
+            // The reason is logged and audited, and a URL may contain a key.
+            NotFetched::BadUrl(_) => "the gateway's URL is not a valid https URL".to_owned(),
+            NotFetched::NotPublic { .. } | NotFetched::Failed(_) | NotFetched::TooSlow(_) => {
+                error.to_string()
+            }
+        })?;
         protocol::check_response(&gateway.protocol, response.status, &response.body)
     }
 }

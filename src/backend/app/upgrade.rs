@@ -179,7 +179,7 @@ impl App {
 
     /// Refuses a step that needs a higher level than the cluster has, and names the members that are behind. For a step that
     /// can only end in a command of that level, so that it fails before any other work is done.
-    pub(super) async fn needs_level(&self, needed: u32, deadline: Instant) -> Result<(), Failure> {
+    pub async fn needs_level(&self, needed: u32, deadline: Instant) -> Result<(), Failure> {
         if needed <= self.level()? {
             return Ok(());
         }

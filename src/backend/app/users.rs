@@ -7,7 +7,7 @@ use super::admit::Tried;
 use super::passwords::{WantedPassword, password_policy, stored_password};
 use super::{App, Caller, Done, Failure, Request};
 use crate::auth::hasher::Checked;
-use crate::auth::mint::ApiKeyForm;
+use crate::auth::mint::{ApiKeyForm, Mint};
 use crate::auth::password::Password;
 use crate::auth::token;
 use crate::domain::lockout::{RefusedSignIn, Why};
@@ -57,6 +57,12 @@ impl NameChanges {
             Login::Email => user.is_some_and(|user| user.email.is_some()),
         });
     }
+}
+
+/// Every service account starts with an API key. Nobody sees this one, so the same command must revoke it.
+pub fn unused_api_key(mint: &mut Mint) -> Result<NewApiKey, Failure> {
+    let (id, hash) = (ApiKeyId::new(mint.uuid()?), token::hash(mint.api_key(ApiKeyForm::Prefixed)?.expose()));
+    Ok(NewApiKey { id, hash, label: None, lifetime: Lifetime::from_secs(1) })
 }
 
 impl App {

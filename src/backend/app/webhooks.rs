@@ -13,6 +13,7 @@ use crate::app::outbound::Line;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::seal::AssociatedData;
+use crate::auth::token;
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, Trail};
 use crate::domain::console::ConsoleCommand;
@@ -150,16 +151,51 @@ impl App {
     }
 
     /// A new secret, as the user sees it and as it is stored.
-    fn new_webhook_secret(
+    pub fn new_webhook_secret(
         &self,
         mint: &mut Mint,
         account: AccountId,
         webhook: WebhookId,
     ) -> Result<(Secret<String>, Sealed), Failure> {
-        let (secret, name) = (mint.webhook_secret()?, webhook.to_string());
-        let sealed = self.keyring.sealer().seal(&associated_data(&account, &name), secret.expose());
-        let sealed = sealed.map_err(|_| Failure::Internal("the random number generator failed"))?;
-        Ok((event::shown(&secret), Sealed::new(sealed)))
+        let secret = mint.webhook_secret()?;
+        Ok((event::shown(&secret), self.seal_webhook_secret(account, webhook, secret.expose())?))
+    }
+
+    /// A secret that an administrator has chosen, as it is stored; `None` if it is the `current` one.
+    pub fn chosen_webhook_secret(
+        &self,
+        account: AccountId,
+        webhook: WebhookId,
+        chosen: &Secret<String>,
+        current: Option<&Sealed>,
+    ) -> Result<Option<Sealed>, Failure> {
+        let secret = event::parse_secret(chosen)?;
+        let current = current.map(|sealed| self.open_webhook_secret(account, webhook, sealed)).transpose()?;
+        if current.is_some_and(|current| token::is_same_secret(current.expose(), secret.expose())) {
+            return Ok(None);
+        }
+        self.seal_webhook_secret(account, webhook, secret.expose()).map(Some)
+    }
+
+    fn seal_webhook_secret(
+        &self,
+        account: AccountId,
+        webhook: WebhookId,
+        secret: &[u8],
+    ) -> Result<Sealed, Failure> {
+        let sealed = self.keyring.sealer().seal(&associated_data(&account, &webhook.to_string()), secret);
+        sealed.map(Sealed::new).map_err(|_| Failure::Internal("the random number generator failed"))
+    }
+
+    fn open_webhook_secret(
+        &self,
+        account: AccountId,
+        webhook: WebhookId,
+        sealed: &Sealed,
+    ) -> Result<Secret<Vec<u8>>, Failure> {
+        let opened =
+            self.keyring.sealer().open(&associated_data(&account, &webhook.to_string()), sealed.as_bytes());
+        opened.map_err(|_| Failure::Internal("cannot decrypt a webhook secret with the key file"))
     }
 }
 

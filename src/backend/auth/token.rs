@@ -34,6 +34,11 @@ pub fn hash(token: &str) -> SecretHash {
     SecretHash::new(sha256(token.as_bytes()))
 }
 
+/// Compares two secrets in constant time.
+pub fn is_same_secret(one: &[u8], other: &[u8]) -> bool {
+    verify_slices_are_equal(one, other).is_ok()
+}
+
 /// Whether both are the hash of the same token, in constant time.
 pub fn is_same(one: &SecretHash, other: &SecretHash) -> bool {
     verify_slices_are_equal(one.as_bytes(), other.as_bytes()).is_ok()

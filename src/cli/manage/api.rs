@@ -10,7 +10,7 @@ use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::connection::{Connection, ConnectionArgs, Limit};
-use super::print;
+use super::{fields, print};
 use crate::config::text;
 use crate::{BadInput, Failure};
 
@@ -21,7 +21,7 @@ pub(crate) struct ApiArgs {
     method: String,
     /// Path and query. It is below `/v1/accounts/ACCOUNT/` unless it begins with `/`.
     path: String,
-    /// Request body: JSON, `@FILE`, or `@-` for standard input. Pass secrets only in the last two ways.
+    /// Request body: JSON, `@FILE`, or `@-` for standard input. A body with a secret requires one of the last two.
     #[arg(short, long, value_name = "JSON")]
     data: Option<String>,
     /// Print the items of all pages of a list, as one array.
@@ -65,13 +65,17 @@ pub(super) async fn run(args: &ApiArgs) -> Result<(), Failure> {
 impl ApiArgs {
     fn request(&self) -> Result<Request, Failure> {
         let method: Method = self.method.to_uppercase().parse()?;
-        let path = self.path.split('?').next().unwrap_or_default();
+        let (path, query) = self.path.split_once('?').unwrap_or((self.path.as_str(), ""));
+        let has_paging =
+            query.split('&').any(|pair| pair.starts_with("limit=") || pair.starts_with("cursor="));
         let problem = if path.contains("://") || path.starts_with("//") {
             "pass a path, not a URL: your token is sent only to its own cluster"
         } else if method == Method::GET && self.data.is_some() {
             "a GET request has no body: put the parameters into the query"
         } else if method != Method::GET && self.paginate {
             "--paginate requires GET"
+        } else if has_paging && self.paginate {
+            "--paginate sets `limit` and `cursor` itself: remove them from the query"
         } else {
             let request = Request::with_path(method, &self.path);
             return Ok(if let Some(data) = &self.data { request.json(body(data)?) } else { request });
@@ -92,5 +96,13 @@ fn body(data: &str) -> Result<Value, Failure> {
             text::read(Path::new(file)).map_err(|error| BadInput::unreadable(Path::new(file), &error))?
         }
     };
-    Ok(serde_json::from_str(&text).map_err(|error| BadInput(format!("--data is not JSON: {error}")))?)
+    let body: Value =
+        serde_json::from_str(&text).map_err(|error| BadInput(format!("--data is not JSON: {error}")))?;
+    if let Some(field) = fields::find_secret(&body).filter(|_| !data.starts_with('@')) {
+        let advice = "pass the body with --data @FILE or --data @-";
+        return Err(
+            BadInput(format!("other users can see arguments, and `{field}` is a secret: {advice}")).into()
+        );
+    }
+    Ok(body)
 }

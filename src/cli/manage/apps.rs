@@ -1,6 +1,5 @@
 //! `conclave app`.
 
-use std::io;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -11,9 +10,8 @@ use serde_json::{Value, json};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
 use super::print::{self, Columns, Listing, text};
-use crate::Failure;
-use crate::admin::first_line;
 use crate::terminal::note;
+use crate::{Failure, secret_input};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AppCommand {
@@ -154,7 +152,10 @@ const SECRET_COLUMNS: Columns = &[
 pub(super) async fn run(api: &mut Connection, command: AppCommand) -> Result<(), Failure> {
     match command {
         AppCommand::List(limit) => api.list(get(&["clients"]), limit, COLUMNS).await,
-        AppCommand::Show(app) => app.existing(api).await.and_then(|app| api.show(&app)),
+        AppCommand::Show(app) => {
+            let id = app.id(api).await?;
+            api.send(get(&["clients", &id])).await.and_then(|app| api.show(&app))
+        }
         AppCommand::Create(args) => create(api, args).await,
         AppCommand::Update { app, fields } => {
             let id = app.id(api).await?;
@@ -183,12 +184,8 @@ pub(super) async fn run(api: &mut Connection, command: AppCommand) -> Result<(),
 
 impl AppArg {
     async fn id(&self, api: &mut Connection) -> Result<String, Failure> {
-        Ok(text(&self.existing(api).await?, "id"))
-    }
-
-    async fn existing(&self, api: &mut Connection) -> Result<Value, Failure> {
-        if let Some(app) = api.find(get(&["clients", &self.app])).await? {
-            return Ok(app);
+        if !api.lacks("clients", &self.app).await? {
+            return Ok(self.app.clone());
         }
         let mut named = api.all(get(&["clients"])).await?;
         named.retain(|app| text(app, "name").to_lowercase() == self.app.to_lowercase());
@@ -197,7 +194,7 @@ impl AppArg {
                 "several applications have this name: use the client ID from `conclave app list`".into()
             );
         }
-        named.pop().ok_or_else(|| api.unknown("app", &self.app))
+        named.first().map(|app| text(app, "id")).ok_or_else(|| api.unknown("app", &self.app))
     }
 }
 
@@ -218,7 +215,7 @@ async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
         Kind::Device => ("public", Some(vec!["device_code", "refresh_token"])),
         Kind::Machine => ("confidential", Some(vec!["client_credentials"])),
     };
-    let chosen = args.secret_stdin.then(|| first_line(&mut io::stdin().lock())).transpose()?;
+    let chosen = args.secret_stdin.then(|| secret_input::from_stdin("client secret")).transpose()?;
     let body = Body::default()
         .with("id", Some(args.id.as_str()))
         .with("name", Some(args.id.as_str()))

@@ -43,6 +43,7 @@ pub(super) struct Connection {
 
 /// The largest page of the API.
 const PAGE: usize = 200;
+const OUTCOME_UNKNOWN: &str = "The change may have taken effect: check before you repeat it.";
 
 pub(super) fn get(segments: &[&str]) -> Request {
     Request::new(Method::GET, segments)
@@ -53,8 +54,14 @@ impl Connection {
         Ok(Self { remote: Remote::connect(&args.remote).await?, prints_json: args.json })
     }
 
+    /// The inner error leaves no doubt that nothing was changed.
     pub(super) async fn try_send(&mut self, request: Request) -> Result<Result<Response, Error>, Failure> {
-        Box::pin(self.remote.try_call(|account| account.send(request.clone()))).await
+        match Box::pin(self.remote.try_call(|account| account.send(request.clone()))).await? {
+            Err(error) if request.is_write() && error.is_outcome_unknown() => {
+                Err(format!("{}\n{OUTCOME_UNKNOWN}", self.failure(&error)).into())
+            }
+            result => Ok(result),
+        }
     }
 
     pub(super) async fn response(&mut self, request: Request) -> Result<Response, Failure> {
@@ -71,6 +78,26 @@ impl Connection {
             Ok(found) => Ok(Some(found)),
             Err(error) if error.code() == Some("not_found") => Ok(None),
             Err(error) => Err(self.failure(&error)),
+        }
+    }
+
+    /// Reads a user or role, and reports a mistyped name, which the API's own error does not quote. `None` for a caller who may
+    /// not read it, and may still be allowed to change it.
+    pub(super) async fn peek(&mut self, command: &str, name: &str) -> Result<Option<Value>, Failure> {
+        match self.try_send(get(&[&format!("{command}s"), name])).await?.and_then(|found| found.json()) {
+            Ok(found) => Ok(Some(found)),
+            Err(error) if error.code() == Some("not_found") => Err(self.unknown(command, name)),
+            Err(error) if error.status() == Some(403) => Ok(None),
+            Err(error) => Err(self.failure(&error)),
+        }
+    }
+
+    /// Whether the cluster denies that a resource has this ID. It does not tell a caller who may not read it.
+    pub(super) async fn lacks(&mut self, collection: &str, id: &str) -> Result<bool, Failure> {
+        match self.try_send(get(&[collection, id])).await? {
+            Err(error) if error.code() == Some("not_found") => Ok(true),
+            Err(error) if error.status() != Some(403) => Err(self.failure(&error)),
+            Ok(_) | Err(_) => Ok(false),
         }
     }
 
@@ -112,6 +139,10 @@ impl Connection {
         let page = match self.try_send(request).await?.and_then(|response| response.json()) {
             Ok(page) => page,
             Err(error) if error.status() == Some(403) => return Ok("(no permission)".to_owned()),
+            // An older cluster lacks the route or one of its parameters.
+            Err(error) if matches!(error.status(), Some(400 | 404)) => {
+                return Ok("(not available)".to_owned());
+            }
             Err(error) => return Err(self.failure(&error)),
         };
         let more = page.get("next").filter(|next| next.is_string()).map(|_| "…".to_owned());
@@ -164,6 +195,9 @@ impl Connection {
             let page = self
                 .send(request.clone().query("limit", Some(left.min(PAGE))).query("cursor", cursor))
                 .await?;
+            if !page.get("items").is_some_and(Value::is_array) {
+                return Err("the response is not a list".into());
+            }
             take(items(&page))?;
             left = left.saturating_sub(items(&page).len());
             cursor = Some(text(&page, "next")).filter(|next| !next.is_empty());

@@ -17,7 +17,21 @@ pub(crate) struct SetArgs {
 #[derive(Default)]
 pub(super) struct Body(Map<String, Value>);
 
-const SECRETS: [&str; 3] = ["password", "password_hash", "client_secret"];
+/// The fields of requests that hold a secret.
+const SECRETS: [&str; 12] = [
+    "api_key",
+    "auth_token",
+    "authorization",
+    "client_secret",
+    "current_password",
+    "new_password",
+    "password",
+    "password_hash",
+    "private_key",
+    "refresh_token",
+    "secret",
+    "token",
+];
 
 impl SetArgs {
     pub(super) fn is_empty(&self) -> bool {
@@ -76,6 +90,23 @@ impl Body {
             return Err(BadInput("there is nothing to change: see --help for the flags".to_owned()));
         }
         Ok(self.0.into())
+    }
+}
+
+/// The first field with a secret, at any depth. Users name their attributes themselves, so those are skipped.
+pub(super) fn find_secret(value: &Value) -> Option<&str> {
+    match value {
+        Value::Array(items) => items.iter().find_map(find_secret),
+        Value::Object(fields) => {
+            fields.iter().filter(|(name, _)| *name != "attributes").find_map(|(name, value)| {
+                if value.is_string() && SECRETS.contains(&name.as_str()) {
+                    Some(name.as_str())
+                } else {
+                    find_secret(value)
+                }
+            })
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => None,
     }
 }
 

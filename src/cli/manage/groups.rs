@@ -80,7 +80,7 @@ pub(crate) struct MemberArgs {
     user: Option<String>,
     /// A group instead of a user.
     #[arg(long, value_name = "NAME", conflicts_with = "service_account")]
-    group: Option<String>,
+    pub(super) group: Option<String>,
     /// A service account instead of a user.
     #[arg(long, value_name = "NAME")]
     service_account: Option<String>,
@@ -140,14 +140,6 @@ pub(super) async fn run(api: &mut Connection, command: GroupCommand) -> Result<(
     api.change(request, &message).await
 }
 
-pub(super) async fn ids(api: &mut Connection, groups: &[String]) -> Result<Vec<String>, Failure> {
-    let mut ids = Vec::new();
-    for group in groups {
-        ids.push(id(api, group).await?);
-    }
-    Ok(ids)
-}
-
 impl Fields {
     fn body(self, name: Option<String>) -> Result<Value, Failure> {
         Ok(Body::default().with("name", name).text("description", self.description).finish(&self.set)?)
@@ -160,7 +152,7 @@ impl MemberArgs {
             return Ok(Member { collection: "groups", key: id(api, &name).await?, name });
         }
         if let Some(user) = &self.user {
-            users::check_name(api, user).await?;
+            api.peek("user", user).await?;
         }
         let collection = if self.user.is_some() { "users" } else { "service-accounts" };
         let name = self.user.or(self.service_account).unwrap_or_default();
@@ -176,10 +168,8 @@ impl Member {
 
 /// An ID comes first: else a group could be named after the ID of another, and get its members.
 async fn id(api: &mut Connection, group: &str) -> Result<String, Failure> {
-    if Uuid::try_parse(group).is_ok()
-        && let Some(found) = api.find(get(&["groups", group])).await?
-    {
-        return Ok(text(&found, "id"));
+    if Uuid::try_parse(group).is_ok() && !api.lacks("groups", group).await? {
+        return Ok(group.to_owned());
     }
     let found = api.all(get(&["groups"]).query("name", Some(group))).await?;
     found.first().map(|found| text(found, "id")).ok_or_else(|| api.unknown("group", group))

@@ -1,12 +1,10 @@
 //! `conclave login`: signs a user in, and stores the session as the current context.
 
-use std::path::PathBuf;
-
 use clap::Args;
 
 use super::print;
 use crate::domain::slug::MAIN;
-use crate::remote::cluster::Cluster;
+use crate::remote::cluster::{Cluster, TrustArgs};
 use crate::remote::contexts::{Context, Contexts};
 use crate::remote::environment::{ACCOUNT, CONTEXT, URL, overriding_variable, setting};
 use crate::remote::session::{self, Method};
@@ -15,7 +13,6 @@ use crate::terminal::note;
 use crate::{BadInput, Failure};
 
 #[derive(Debug, Args)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct LoginArgs {
     /// URL of the cluster, or those of several nodes, separated by commas [default: that of the context].
     url: Option<String>,
@@ -37,12 +34,8 @@ pub(crate) struct LoginArgs {
     /// Ask for MFA even in a remembered browser, for commands that require a recent sign-in.
     #[arg(long)]
     step_up: bool,
-    /// Trust only the certificate authorities in this PEM file [default: those of the operating system].
-    #[arg(long, value_name = "FILE")]
-    ca_file: Option<PathBuf>,
-    /// Allow plain HTTP to other machines. Credentials and data are then sent unencrypted.
-    #[arg(long)]
-    allow_http: bool,
+    #[command(flatten)]
+    trust: TrustArgs,
 }
 
 /// Where to sign in.
@@ -50,6 +43,8 @@ struct Target {
     context: String,
     cluster: Cluster,
     account: String,
+    /// That of an existing context. `main` may have moved to another account, which must not get the password.
+    account_id: Option<String>,
     /// Who has signed in to this context with a password before.
     username: Option<String>,
 }
@@ -63,14 +58,16 @@ pub(super) const EXAMPLES: &str = "Examples:
 pub(super) async fn run(args: &LoginArgs) -> Result<(), Failure> {
     // Locking shows before the sign-in whether a session can be stored.
     let (contexts, _) = Contexts::lock().await?;
-    let Target { context: name, cluster, account, username } = args.target(&contexts)?;
+    let Target { context: name, cluster, account, account_id, username } = args.target(&contexts)?;
     let sign_in = SignIn {
         username: args.username.as_deref().or(username.as_deref()),
         reads_stdin: args.password_stdin,
         opens_browser: !args.no_browser,
         is_step_up: args.step_up,
     };
-    let context = sign_in.run(cluster.trusting(args.ca_file.as_deref(), args.allow_http), &account).await?;
+    let mut context =
+        sign_in.run(cluster.trusting(&args.trust), account_id.as_ref().unwrap_or(&account)).await?;
+    context.account = account;
     session::store(&name, &context, true).await?;
     if let Some(variable) = overriding_variable(&name) {
         note(&format!("! {variable} is set, so commands use this session only with --context."));
@@ -116,15 +113,15 @@ impl LoginArgs {
         let host = cluster.host().replace(['[', ']'], "");
         let context =
             named.unwrap_or_else(|| if account == MAIN { host } else { format!("{host}/{account}") });
-        Ok(Target { context, cluster, account, username: None })
+        Ok(Target { context, cluster, account, account_id: None, username: None })
     }
 }
 
 impl Target {
-    fn again(name: &str, Context { cluster, account, session, .. }: Context) -> Self {
+    fn again(name: &str, Context { cluster, account, account_id, session }: Context) -> Self {
         let username =
             session.filter(|session| session.method == Method::Password).map(|session| session.user);
-        Self { context: name.to_owned(), cluster, account, username }
+        Self { context: name.to_owned(), cluster, account, account_id: Some(account_id), username }
     }
 }
 

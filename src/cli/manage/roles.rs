@@ -99,32 +99,32 @@ const COLUMNS: Columns = &[
 pub(super) async fn run(api: &mut Connection, command: RoleCommand) -> Result<(), Failure> {
     let (request, message) = match command {
         RoleCommand::List(limit) => return api.list(get(&["roles"]), limit, COLUMNS).await,
-        RoleCommand::Show { role } => return existing(api, &role).await.and_then(|role| api.show(&role)),
+        RoleCommand::Show { role } => {
+            let found = api.find(get(&["roles", &role])).await?;
+            return api.show(&found.ok_or_else(|| api.unknown("role", &role))?);
+        }
         RoleCommand::Create { role, permissions, template, fields } => {
             let body = Body::default().with("name", Some(role.as_str())).with("template", template);
             let body = fields.finish(body.list("permissions", &permissions))?;
             (Request::new(Method::POST, &["roles"]).json(body), format!("Created the role {role}"))
         }
         RoleCommand::Update { role, add, remove, fields } => {
-            let body = fields
-                .finish(Body::default().list("add_permissions", &add).list("remove_permissions", &remove))?;
+            let current = api.peek("role", &role).await?;
+            // The API replaces `manages` as a whole.
+            if current.is_none() && fields.set.objects().next().is_some() {
+                return Err("setting a part of a field requires the permission iam:roles:read".into());
+            }
+            let body = Body::keeping(&current.unwrap_or_default(), fields.set.objects());
+            let body =
+                fields.finish(body.list("add_permissions", &add).list("remove_permissions", &remove))?;
             (Request::new(Method::PATCH, &["roles", &role]).json(body), format!("Updated the role {role}"))
         }
         RoleCommand::Delete { role, confirmation } => {
-            existing(api, &role).await?;
+            api.peek("role", &role).await?;
             api.confirm(confirmation, &format!("Delete the role {role}")).await?;
             (Request::new(Method::DELETE, &["roles", &role]), format!("Deleted the role {role}"))
         }
-        RoleCommand::Assign(Assignment { role, member }) => {
-            let Member { collection, key, name } = member.resolve(api).await?;
-            let request = if collection == "groups" {
-                let binding = json!({"principal": format!("groups/{key}"), "role": role, "on": EVERYWHERE});
-                Request::new(Method::POST, &["bindings"]).json(binding)
-            } else {
-                Request::new(Method::PUT, &[collection, &key, "roles", &role])
-            };
-            (request, format!("Assigned the role {role} to {name}"))
-        }
+        RoleCommand::Assign(assignment) => return assign(api, assignment).await,
         RoleCommand::Unassign(assignment) => return unassign(api, assignment).await,
     };
     api.change(request, &message).await
@@ -136,20 +136,36 @@ impl Fields {
     }
 }
 
-async fn existing(api: &mut Connection, role: &str) -> Result<Value, Failure> {
-    api.find(get(&["roles", role])).await?.ok_or_else(|| api.unknown("role", role))
+async fn assign(api: &mut Connection, Assignment { role, member }: Assignment) -> Result<(), Failure> {
+    api.peek("role", &role).await?;
+    let (request, name) = if let Some(group) = member.group {
+        let binding = json!({"principal": principal(&group), "role": role, "on": EVERYWHERE});
+        (Request::new(Method::POST, &["bindings"]).json(binding), group)
+    } else {
+        let Member { collection, key, name } = member.resolve(api).await?;
+        (Request::new(Method::PUT, &[collection, &key, "roles", &role]), name)
+    };
+    api.change(request, &format!("Assigned the role {role} to {name}")).await
+}
+
+/// The cluster resolves the name, because the manager of a role may not be allowed to read groups.
+fn principal(group: &str) -> String {
+    format!("groups/{group}")
 }
 
 async fn unassign(api: &mut Connection, Assignment { role, member }: Assignment) -> Result<(), Failure> {
-    let Member { collection, key, name } = member.resolve(api).await?;
-    let request = if collection == "groups" {
-        let bindings = api.all(get(&["bindings"]).query("principal", Some(format!("groups/{key}")))).await?;
-        let binding = bindings
-            .iter()
-            .find(|binding| text(binding, "role") == role && text(binding, "on") == EVERYWHERE);
-        binding.map(|binding| Request::new(Method::DELETE, &["bindings", &text(binding, "id")]))
+    // A mistyped role must not pass as one that was not assigned.
+    api.peek("role", &role).await?;
+    let (request, name) = if let Some(group) = member.group {
+        let bindings = get(&["bindings"])
+            .query("principal", Some(principal(&group)))
+            .query("role", Some(&role))
+            .query("on", Some(EVERYWHERE));
+        let binding = api.all(bindings).await?.pop();
+        (binding.map(|binding| Request::new(Method::DELETE, &["bindings", &text(&binding, "id")])), group)
     } else {
-        Some(Request::new(Method::DELETE, &[collection, &key, "roles", &role]))
+        let Member { collection, key, name } = member.resolve(api).await?;
+        (Some(Request::new(Method::DELETE, &[collection, &key, "roles", &role])), name)
     };
     let unchanged = json!({"changed": false});
     let response = if let Some(request) = request { api.send(request).await? } else { unchanged.clone() };

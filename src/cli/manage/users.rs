@@ -1,18 +1,15 @@
 //! `conclave user`.
 
-use std::io;
-
+use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use conclave_client::native::Request;
 use hyper::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
-use super::groups;
 use super::print::{self, Columns, plain, text};
-use crate::Failure;
-use crate::admin::{first_line, made_up};
+use crate::{Failure, secret_input};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum UserCommand {
@@ -41,7 +38,7 @@ pub(crate) enum UserCommand {
     /// Invite people by email. They choose their own password.
     Invite {
         /// Email addresses.
-        #[arg(required = true, value_name = "EMAIL", value_delimiter = ',')]
+        #[arg(required = true, value_name = "EMAIL")]
         emails: Vec<String>,
         #[command(flatten)]
         access: Access,
@@ -70,16 +67,17 @@ pub(crate) struct ConfirmedUser {
     confirmation: Confirmation,
 }
 
+// The API ignores an empty filter, and a script with an unset variable must not get all users.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     /// Only users with this text in a name or in the email address.
-    #[arg(short = 'S', long, value_name = "TEXT")]
+    #[arg(short = 'S', long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
     search: Option<String>,
     /// Only users to whom this role is assigned directly.
-    #[arg(long)]
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     role: Option<String>,
     /// Only direct members of this group.
-    #[arg(long)]
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     group: Option<String>,
     /// Only users without MFA.
     #[arg(long)]
@@ -132,7 +130,7 @@ pub(crate) struct Access {
     #[arg(long = "role", value_name = "ROLE", value_delimiter = ',')]
     roles: Vec<String>,
     /// Group to join. Can be repeated.
-    #[arg(long = "group", value_name = "GROUP")]
+    #[arg(long = "group", value_name = "GROUP", value_parser = NonEmptyStringValueParser::new())]
     groups: Vec<String>,
 }
 
@@ -157,7 +155,9 @@ const COLUMNS: Columns = &[
 pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<(), Failure> {
     match command {
         UserCommand::List(ListArgs { search, role, group, without_mfa, waiting, limit }) => {
-            let group = groups::ids(api, group.as_slice()).await?.pop();
+            if let Some(role) = &role {
+                api.peek("role", role).await?;
+            }
             let request = get(&["users"])
                 .query("search", search)
                 .query("role", role)
@@ -169,13 +169,15 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
         UserCommand::Show(UserArg { user }) => show(api, &user).await,
         UserCommand::Create(args) => create(api, args).await,
         UserCommand::Update { user: UserArg { user }, name, profile } => {
-            check_name(api, &user).await?;
+            api.peek("user", &user).await?;
             let body = profile.finish(Body::default().text("name", name))?;
             let request = Request::new(Method::PATCH, &["users", &user]).json(body);
             api.change(request, &format!("Updated the user {user}")).await
         }
         UserCommand::Delete(args) => {
-            let id = args.confirmed_id(api, "Delete the user").await?;
+            let id = args
+                .confirmed_id(api, "Delete the user", "Close the whole account by deleting the root user")
+                .await?;
             api.change(
                 Request::new(Method::DELETE, &["users", &id]),
                 &format!("Deleted the user {}", args.user),
@@ -183,21 +185,23 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             .await
         }
         UserCommand::Invite { emails, access, set } => {
-            let body = access.body(api).await?.list("emails", &emails).finish(&set)?;
+            let body = access.body().list("emails", &emails).finish(&set)?;
             invite(api, body).await
         }
         UserCommand::Disable(UserArg { user }) => {
-            check_name(api, &user).await?;
+            api.peek("user", &user).await?;
             let request = Request::new(Method::POST, &["users", &user, "disable"]);
             api.change(request, &format!("Disabled the user {user}")).await
         }
         UserCommand::Enable(UserArg { user }) => {
-            check_name(api, &user).await?;
+            api.peek("user", &user).await?;
             let request = Request::new(Method::POST, &["users", &user, "enable"]);
             api.change(request, &format!("Enabled the user {user}")).await
         }
         UserCommand::ResetMfa(args) => {
-            let id = args.confirmed_id(api, "Remove all MFA factors of").await?;
+            let id = args
+                .confirmed_id(api, "Remove all MFA factors of", "Remove all MFA factors of the root user")
+                .await?;
             let request = Request::new(Method::POST, &["users", &id, "factors", "reset"]);
             api.change(request, &format!("Removed the MFA factors of {}", args.user)).await
         }
@@ -213,19 +217,16 @@ pub(super) fn name(user: &Value) -> String {
         .unwrap_or_default()
 }
 
-/// Reports a mistyped name, which the API's own error does not quote. A caller who may not read users passes.
-pub(super) async fn check_name(api: &mut Connection, user: &str) -> Result<(), Failure> {
-    match api.try_send(get(&["users", user])).await? {
-        Err(error) if error.code() == Some("not_found") => Err(api.unknown("user", user)),
-        Err(error) if error.status() != Some(403) => Err(api.failure(&error)),
-        Ok(_) | Err(_) => Ok(()),
-    }
-}
-
 impl ConfirmedUser {
     /// The name could pass to another user while the question waits; the ID cannot.
-    async fn confirmed_id(&self, api: &mut Connection, action: &str) -> Result<String, Failure> {
-        let user = existing(api, &self.user).await?;
+    async fn confirmed_id(
+        &self,
+        api: &mut Connection,
+        action: &str,
+        for_root: &str,
+    ) -> Result<String, Failure> {
+        let user = api.peek("user", &self.user).await?.unwrap_or_else(|| json!({"id": self.user}));
+        let action = if text(&user, "is_root") == "true" { for_root } else { action };
         api.confirm(self.confirmation, &format!("{action} {}", name(&user))).await?;
         Ok(text(&user, "id"))
     }
@@ -239,17 +240,13 @@ impl Profile {
 }
 
 impl Access {
-    async fn body(&self, api: &mut Connection) -> Result<Body, Failure> {
-        Ok(Body::default().list("roles", &self.roles).list("groups", &groups::ids(api, &self.groups).await?))
+    fn body(&self) -> Body {
+        Body::default().list("roles", &self.roles).list("groups", &self.groups)
     }
 }
 
-async fn existing(api: &mut Connection, user: &str) -> Result<Value, Failure> {
-    api.find(get(&["users", user])).await?.ok_or_else(|| api.unknown("user", user))
-}
-
 async fn show(api: &mut Connection, user: &str) -> Result<(), Failure> {
-    let user = existing(api, user).await?;
+    let user = api.find(get(&["users", user])).await?.ok_or_else(|| api.unknown("user", user))?;
     if api.prints_json {
         return print::json(&user);
     }
@@ -260,11 +257,15 @@ async fn show(api: &mut Connection, user: &str) -> Result<(), Failure> {
 }
 
 async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
-    let chosen = args.password_stdin.then(|| first_line(&mut io::stdin().lock())).transpose()?;
-    let generated = (chosen.is_none() && !args.invite && !args.passwordless).then(made_up).transpose()?;
+    let chosen = args.password_stdin.then(|| secret_input::from_stdin("password")).transpose()?;
+    let generated = (chosen.is_none() && !args.invite && !args.passwordless)
+        .then(secret_input::generate_password)
+        .transpose()?;
     let password = chosen.as_ref().or(generated.as_ref()).map(|password| password.expose().as_str());
     let is_email = args.profile.email.is_none() && args.name.as_ref().is_some_and(|name| name.contains('@'));
-    let body = (args.access.body(api).await?)
+    let body = args
+        .access
+        .body()
         .with(if is_email { "email" } else { "name" }, args.name)
         .with("password", password)
         .with("passwordless", password.is_none().then_some(true))
@@ -281,17 +282,16 @@ async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
 async fn invite(api: &mut Connection, body: Value) -> Result<(), Failure> {
     let sent = api.send(Request::new(Method::POST, &["invitations"]).json(body)).await?;
     if api.prints_json {
-        return print::json(&sent);
+        print::json(&sent)?;
+    } else {
+        for invitation in items(&sent) {
+            let link = invitation.get("link").and_then(Value::as_str);
+            let link = link.map(|link| format!(". Send them this link: {link}"));
+            print::line(&format!("Invited {}{}", text(invitation, "email"), link.unwrap_or_default()))?;
+        }
     }
-    for invitation in items(&sent) {
-        let link = invitation
-            .get("link")
-            .and_then(Value::as_str)
-            .map(|link| format!(". Send them this link: {link}"));
-        print::line(&format!("Invited {}{}", text(invitation, "email"), link.unwrap_or_default()))?;
-    }
-    for skipped in sent.get("skipped").and_then(Value::as_array).into_iter().flatten() {
-        print::line(&format!("Skipped {}: {}", text(skipped, "email"), text(skipped, "reason")))?;
-    }
-    Ok(())
+    let skipped = sent.get("skipped").and_then(Value::as_array).into_iter().flatten();
+    let skipped: Vec<_> =
+        skipped.map(|one| format!("{} ({})", text(one, "email"), text(one, "reason"))).collect();
+    if skipped.is_empty() { Ok(()) } else { Err(format!("not invited: {}", skipped.join(", ")).into()) }
 }

@@ -1,20 +1,32 @@
 //! The URLs of a cluster, and how they are trusted.
 
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::Args;
 use conclave_client::Client;
 use hyper::Uri;
 use serde::{Deserialize, Serialize};
 
 use crate::BadInput;
+use crate::config::text;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Cluster {
     pub(crate) urls: Vec<String>,
     ca_file: Option<PathBuf>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    allow_http: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct TrustArgs {
+    /// Trust only the certificate authorities in this PEM file [default: those of the operating system].
+    #[arg(long, global = true, value_name = "FILE")]
+    ca_file: Option<PathBuf>,
+    /// Allow plain HTTP to other machines. Credentials and data are then sent unencrypted.
+    #[arg(long, global = true)]
     allow_http: bool,
 }
 
@@ -34,11 +46,14 @@ impl Cluster {
         Ok(Self { urls, ca_file: None, allow_http: false })
     }
 
-    /// Applies `--ca-file` and `--allow-http`.
-    pub(crate) fn trusting(self, ca_file: Option<&Path>, allow_http: bool) -> Self {
+    pub(crate) fn trusting(self, args: &TrustArgs) -> Self {
         // A context is used from other directories too.
-        let ca_file = ca_file.map(|file| std::path::absolute(file).unwrap_or_else(|_| file.to_owned()));
-        Self { ca_file: ca_file.or(self.ca_file), allow_http: allow_http || self.allow_http, urls: self.urls }
+        let ca_file = args.ca_file.clone().map(|file| std::path::absolute(&file).unwrap_or(file));
+        Self {
+            ca_file: ca_file.or(self.ca_file),
+            allow_http: args.allow_http || self.allow_http,
+            urls: self.urls,
+        }
     }
 
     pub(crate) fn includes(&self, other: &Self) -> bool {
@@ -54,8 +69,11 @@ impl Cluster {
         let agent = concat!("conclave-cli/", env!("CARGO_PKG_VERSION"));
         let mut builder = Client::builder(&self.urls).user_agent(agent).connect_timeout(CONNECT_TIMEOUT);
         if let Some(file) = &self.ca_file {
-            builder =
-                builder.trust_only(std::fs::read(file).map_err(|error| BadInput::unreadable(file, &error))?);
+            let pem = text::read_pem(file).map_err(|error| BadInput::unreadable(file, &error))?;
+            if !pem.contains("-----BEGIN CERTIFICATE-----") {
+                return Err(BadInput(format!("{} has no certificate in PEM format", file.display())));
+            }
+            builder = builder.trust_only(pem.as_bytes());
         }
         let client = builder.build().map_err(|error| BadInput(error.to_string()))?;
         match self.urls.iter().find(|url| !self.allow_http && !is_private(url)) {

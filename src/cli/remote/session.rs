@@ -8,9 +8,10 @@ use conclave_client::native::{self, Account, ApplicationToken};
 use serde::{Deserialize, Serialize, Serializer};
 use uuid::Uuid;
 
-use super::contexts::{Context, Contexts};
+use super::contexts::{Context, Contexts, Lock};
 use super::describe;
 use crate::Failure;
+use crate::auth::mint::Mint;
 use crate::clock::{Clock, SystemClock};
 use crate::domain::openid::cli_client;
 use crate::secret::Secret;
@@ -42,12 +43,20 @@ pub(super) struct Tokens {
     refresh_token: Option<Secret<String>>,
     /// In seconds since 1970, by the clock of this machine.
     refresh_at: u64,
+    /// The idempotency key of a refresh whose response was not stored yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refresh_key: Option<String>,
 }
 
 impl Tokens {
     fn new(access_token: Secret<String>, refresh_token: Option<Secret<String>>, lifetime: Duration) -> Self {
         // Early, so that the token of `whoami --token` still has time left.
-        Self { access_token, refresh_token, refresh_at: now() + lifetime.as_secs() * 2 / 3 }
+        Self {
+            access_token,
+            refresh_token,
+            refresh_at: now() + lifetime.as_secs() * 2 / 3,
+            refresh_key: None,
+        }
     }
 
     fn is_same(&self, other: &Self) -> bool {
@@ -76,25 +85,31 @@ impl From<native::Tokens> for Tokens {
 pub(super) async fn refresh(name: &str, context: &mut Context, account: &Account) -> Result<(), Failure> {
     let (mut contexts, lock) = Contexts::lock().await?;
     // The name may belong to another cluster or user by now, whose tokens this command must not use.
-    let is_same = |stored: &&mut Context| {
+    let is_same = |stored: &&Context| {
         stored.account_id == context.account_id && stored.cluster.includes(&context.cluster)
     };
-    let stored = contexts.all.get_mut(name).filter(is_same).and_then(|stored| stored.session.as_mut());
+    let stored = contexts.all.get(name).filter(is_same).and_then(|stored| stored.session.clone());
     let both = stored.zip(context.session.as_mut()).filter(|(stored, own)| stored.user_id == own.user_id);
-    let (stored, own) = both.ok_or_else(|| ended(name))?;
+    let (mut stored, own) = both.ok_or_else(|| ended(name))?;
     if !stored.tokens.is_same(&own.tokens) && !stored.tokens.is_due() {
-        own.clone_from(stored);
+        *own = stored;
         return Ok(());
     }
-    let token = stored.tokens.refresh_token.as_ref().ok_or_else(|| ended(name))?;
+    let token = stored.tokens.refresh_token.clone().ok_or_else(|| ended(name))?;
+    // If this command is interrupted, the next one repeats the request with the same key, which is no reuse of the token.
+    // The key is random, so an earlier copy of the file does not have it. A full disk also shows before the token is used.
+    let key = stored.tokens.refresh_key.get_or_insert(Mint::random().uuid()?.to_string()).clone();
+    save(&mut contexts, &lock, name, &stored)?;
     let refreshed = match stored.method {
-        Method::Browser => account.device_flow(cli_client::ID).refresh(token).await.map(Tokens::from),
-        Method::Password => account.tokens().refresh(token.clone()).await.map(|new| new.value.into()),
+        Method::Browser => account.device_flow(cli_client::ID).refresh(&token).await.map(Tokens::from),
+        Method::Password => {
+            account.tokens().refresh(token).idempotency_key(key).await.map(|new| new.value.into())
+        }
     };
     stored.tokens = refreshed
         .map_err(|error| if has_ended(&error) { ended(name) } else { describe(account, &error).into() })?;
-    own.clone_from(stored);
-    contexts.save(&lock)
+    *own = stored;
+    save(&mut contexts, &lock, name, own)
 }
 
 /// Stores a context, and revokes the session that it replaces.
@@ -128,6 +143,13 @@ pub(crate) async fn revoke(context: &Context) -> Result<(), Failure> {
 
 pub(super) fn ended(name: &str) -> Failure {
     format!("the session has ended: run `conclave login --context {name}`").into()
+}
+
+fn save(contexts: &mut Contexts, lock: &Lock, name: &str, session: &StoredSession) -> Result<(), Failure> {
+    if let Some(context) = contexts.all.get_mut(name) {
+        context.session = Some(session.clone());
+    }
+    contexts.save(lock)
 }
 
 fn has_ended(error: &Error) -> bool {

@@ -11,11 +11,10 @@ use super::cluster::Cluster;
 use super::contexts::Context;
 use super::describe;
 use super::session::{Method, StoredSession, Tokens};
-use crate::admin::first_line;
 use crate::domain::openid::cli_client;
 use crate::secret::Secret;
 use crate::terminal::{Progress, Prompt, note, printable};
-use crate::{BadInput, Failure};
+use crate::{BadInput, Failure, secret_input};
 
 pub(crate) struct SignIn<'a> {
     /// `None` signs in with a browser.
@@ -62,11 +61,11 @@ impl SignIn<'_> {
 
     async fn with_password(&self, account: &Account, username: &str) -> Result<Tokens, Failure> {
         let password = if self.reads_stdin {
-            first_line(&mut io::stdin().lock())?
+            secret_input::from_stdin("password")?
         } else {
             let no_terminal = "there is no terminal to ask for the password: pass --password-stdin";
             let prompt = Prompt::open(true).ok_or_else(|| BadInput(no_terminal.to_owned()))?;
-            prompt.secret(&format!("Password for {}", printable(username)))?
+            prompt.secret(&format!("Password for {username}"))?
         };
         let acr = self.is_step_up.then_some(AssuranceLevel::Aal2);
         let options = SignInOptions { acr, ..SignInOptions::default() };
@@ -89,19 +88,30 @@ impl SignIn<'_> {
         phone: Option<&Phone>,
     ) -> Result<Tokens, Failure> {
         let has = |kind| step.factors.iter().any(|factor| factor.kind == kind);
+        if phone.is_none() && !has(FactorKind::Totp) && !has(FactorKind::RecoveryCodes) {
+            return Err(NEEDS_BROWSER.into());
+        }
+        let mut piped = self.piped_code();
+        // No SMS is sent to a user who has a code already, or cannot enter one.
+        if piped.is_none() && Prompt::open(true).is_none() {
+            return Err(NEEDS_CODE.into());
+        }
         let mut question = match phone {
+            _ if piped.is_some() => "MFA code",
             Some(_) if has(FactorKind::Totp) => "Code from your app, or `sms` for a text message",
             None if has(FactorKind::Totp) => "Code from your app",
             Some(phone) => send_sms(account, step, phone).await,
-            None if has(FactorKind::RecoveryCodes) => {
+            None => {
                 note(&format!("! {NEEDS_BROWSER}"));
                 "Recovery code"
             }
-            None => return Err(NEEDS_BROWSER.into()),
         };
         let mut retries = if self.reads_stdin { 0 } else { RETRIES };
         loop {
-            let code = self.code(question)?;
+            let code = match piped.take().or_else(|| self.piped_code()) {
+                Some(code) => code,
+                None => Prompt::open(true).ok_or(NEEDS_CODE)?.secret(question)?,
+            };
             let code = code.expose().trim();
             if let Some(phone) = phone.filter(|_| code.eq_ignore_ascii_case("sms")) {
                 question = send_sms(account, step, phone).await;
@@ -116,19 +126,14 @@ impl SignIn<'_> {
         }
     }
 
-    fn code(&self, question: &str) -> Result<Secret<String>, Failure> {
-        if self.reads_stdin
-            && !io::stdin().is_terminal()
-            && let Ok(code) = first_line(&mut io::stdin().lock())
-        {
-            return Ok(code);
-        }
-        let no_terminal = "this user has MFA: pass the code as the second line of standard input";
-        Prompt::open(true).ok_or(no_terminal)?.secret(question)
+    fn piped_code(&self) -> Option<Secret<String>> {
+        (self.reads_stdin && !io::stdin().is_terminal())
+            .then(|| secret_input::from_stdin("code").ok())
+            .flatten()
     }
 }
 
-/// Returns what to ask next. A failure is only shown, since an earlier code or a recovery code still works.
+/// Returns what to ask next. A failure is only shown, since a recovery code still works.
 async fn send_sms(account: &Account, step: &SecondFactor, phone: &Phone) -> &'static str {
     let send = || account.send_sign_in_sms(step.flow.clone(), phone.id);
     let mut sent = send().await;
@@ -187,3 +192,4 @@ const RETRIES: u8 = 2;
 /// Covers the pause between two messages, but not a daily limit.
 const LONGEST_SMS_PAUSE: Duration = Duration::from_mins(1);
 const NEEDS_BROWSER: &str = "A passkey works only in a browser: run `conclave login URL` without --username.";
+const NEEDS_CODE: &str = "this user has MFA: pass the code as the second line of standard input";

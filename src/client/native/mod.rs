@@ -11,6 +11,7 @@ mod audit;
 mod bindings;
 mod checks;
 mod cluster;
+mod config;
 mod delegation;
 mod directories;
 mod events;
@@ -64,6 +65,7 @@ pub use cluster::{
     Admin, ClusterStatus, KeyStatus, ListedAccount, MemberStatus, NewAdmin, NodeRole, Operator,
     OperatorRights, Operators, ReloadedKeys, ReopenedAccount, SealingKey, SealingRole,
 };
+pub use config::{ConfigChange, ConfigFieldChange, ConfigPlan, ConfigRequest};
 pub use delegation::{DelegationSettings, Manages, RoleDelegation, RoleTemplate};
 pub use directories::{Directories, Directory, DirectorySettings, DirectoryWithKey, ManagedBy};
 pub use events::{Event, EventQuery, Events};

@@ -54,6 +54,12 @@ impl Request {
     pub fn if_match(self, tag: Option<u64>) -> Self {
         Self { tag, ..self }
     }
+
+    /// Whether the request may change something.
+    #[must_use]
+    pub fn is_write(&self) -> bool {
+        !self.method.is_safe()
+    }
 }
 
 impl Response {

@@ -57,8 +57,8 @@ enum List {
         bits: Vec<u8>,
         exp: u64,
     },
-    /// All its tokens are revoked. A list never comes back.
-    Deleted,
+    /// All its tokens are revoked. It is still polled: the lists of a closed account return when it is reopened.
+    Missing,
 }
 
 #[derive(Deserialize)]
@@ -109,7 +109,7 @@ impl StatusLists {
         let state = state.wait_for(|state| state.list.is_some() || state.failure.is_some()).await;
         let state = state.map_err(|_| TokenError::NoKeys(unusable("the runtime has stopped")))?;
         match &state.list {
-            Some(List::Deleted) => Err(TokenError::Expired),
+            Some(List::Missing) => Err(TokenError::Expired),
             Some(List::Signed { bits, exp }) if now < *exp => {
                 let byte = bits.get(idx / 8).ok_or(TokenError::BadClaims)?;
                 if byte & (1 << (idx % 8)) == 0 { Ok(()) } else { Err(TokenError::Expired) }
@@ -141,11 +141,8 @@ impl Poller {
     async fn run(self) {
         while self.keep_if_used() {
             let next = Instant::now() + INTERVAL;
-            let is_deleted = matches!(self.state.borrow().list, Some(List::Deleted));
-            if !is_deleted {
-                let polled = self.poll().await;
-                self.state.send_modify(|state| state.update(polled));
-            }
+            let polled = self.poll().await;
+            self.state.send_modify(|state| state.update(polled));
             sleep_until(next).await;
         }
     }
@@ -162,7 +159,7 @@ impl Poller {
     }
 
     async fn poll(&self) -> Result<List, Error> {
-        let Some(jwt) = (self.fetch)(&self.id).await? else { return Ok(List::Deleted) };
+        let Some(jwt) = (self.fetch)(&self.id).await? else { return Ok(List::Missing) };
         let claims = signed_claims::<ListClaims>(&jwt, TYP, &self.keys).await;
         let claims = claims.map_err(|error| unusable(&error.to_string()))?;
         // The key proves the account. The rest of the URI changes with the cluster's URL.

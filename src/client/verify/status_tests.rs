@@ -68,6 +68,16 @@ async fn one_request_serves_all_tokens_until_the_next_poll() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_list_of_a_reopened_account_is_used_again() {
+    let rig = Rig::new();
+    rig.respond(Ok(None));
+    assert!(matches!(rig.verify(1).await, Err(TokenError::Expired)));
+    rig.respond(Ok(Some(sign(&rig.private, &list_header(), &list()))));
+    sleep(POLL).await;
+    rig.verify(1).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
 async fn during_an_outage_a_list_is_used_until_it_expires() {
     let mut rig = Rig::new();
     rig.verify(1).await.unwrap();

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::{Directory, MAX_DIRECTORIES, existing, exists, index};
+use crate::configuration::{self, Object};
 use crate::rows::tables;
 use crate::service::{self, NewApiKey, NewServiceAccount};
 use crate::{Context, Email, Label, Rejection, Reply, ServiceId, UserName};
@@ -102,6 +103,7 @@ pub(crate) fn forget(context: &mut Context<'_>, id: ServiceId) -> Result<(), Rej
     if !exists(context.rows, context.account, id) {
         return Ok(());
     }
+    configuration::forget(context, &Object::Directory(id))?;
     tables::DIRECTORY.delete(context.rows, context.account, id.uuid().as_bytes());
     tables::DIRECTORY_ACTIVITY.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
     index::sweep(context).map(drop)

@@ -11,7 +11,7 @@
 use super::recent::{RECENT_FOR, has_verified_factor, is_recent};
 use super::{
     Factor, FactorKind, Phone, Totp, apps, attempts, check_new, has_any, is_first_step_expired, is_on,
-    passkeys, recovery_codes, save, step_up, usable,
+    passkeys, phones, recovery_codes, save, step_up, usable,
 };
 use crate::mail::outbox::{Notice, notify};
 use crate::openid::session as proofs;
@@ -129,7 +129,7 @@ pub(crate) fn enrol(
             FactorKind::Totp(Totp { secret: secret.clone(), last_step: *step, confirm_until: None })
         }
         NewKind::Sms { message } => {
-            check_allowed(context.rows, account, Kind::Sms)?;
+            phones::check_may_enrol(context.rows, account, whose)?;
             let number = sms::code::take(context, whose, new.factor, *message)?;
             FactorKind::Sms(Phone { number, confirm_until: None })
         }

@@ -2,6 +2,9 @@
 //!
 //! # Why a phone stays a factor when no SMS can be sent
 //! Otherwise deleting the gateway, or using up its daily limit, would let the password alone sign in.
+//!
+//! # Why operators have no phones
+//! Whoever holds `*` in the account `default` chooses the gateway, before or after a phone is added, and so reads its codes.
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -14,7 +17,10 @@ use crate::openid::session as proofs;
 use crate::sign_in::{Kind, allows, check_allowed};
 use crate::sms::code::{self, NewCode};
 use crate::sms::{self, PhoneNumber};
-use crate::{AccountId, Context, FactorId, Label, Noun, Read, Rejection, Reply, Timestamp, UserId, user};
+use crate::{
+    AccountId, Context, FactorId, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId,
+    operator, user,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Phone {
@@ -26,9 +32,35 @@ pub struct Phone {
 /// A second phone lets a user change the number without turning MFA off.
 const MAX_PHONES: usize = 2;
 
-/// Whether to offer a new phone to a user with these factors.
-pub fn may_add_phone(rows: &dyn Read, account: AccountId, factors: &[Factor]) -> Result<bool, Rejection> {
-    Ok(has_room(factors) && allows(rows, account, Kind::Sms)? && sms::find_gateway(rows, account)?.is_some())
+/// Whether to offer a new phone to this user.
+pub fn may_add_phone(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    Ok(allows(rows, account, Kind::Sms)?
+        && sms::find_gateway(rows, account)?.is_some()
+        && !is_operator(rows, account, user)?
+        && has_room(&list(rows, account, user)?))
+}
+
+/// Rejects a new phone if the account allows none, or the user is an operator.
+pub(super) fn check_may_enrol(rows: &dyn Read, account: AccountId, user: UserId) -> Result<(), Rejection> {
+    check_allowed(rows, account, Kind::Sms)?;
+    if is_operator(rows, account, user)? {
+        let rule = "operators cannot use SMS: add an authenticator app or a passkey";
+        return Err(Rejection::Misplaced(rule.to_owned()));
+    }
+    Ok(())
+}
+
+/// Rejects a user with a phone as an operator.
+pub(crate) fn check_may_operate(rows: &dyn Read, account: AccountId, user: UserId) -> Result<(), Rejection> {
+    if list(rows, account, user)?.iter().any(|factor| factor.active_phone().is_some()) {
+        let rule = "operators cannot use SMS: remove the user's phone numbers first";
+        return Err(Rejection::Misplaced(rule.to_owned()));
+    }
+    Ok(())
+}
+
+fn is_operator(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    Ok(operator::rights(rows, account, &Principal::User(user))?.is_some())
 }
 
 fn has_room(factors: &[Factor]) -> bool {
@@ -42,7 +74,7 @@ pub(super) fn add(
     code: &NewCode,
 ) -> Result<Reply, Rejection> {
     check_new(context, user, code.factor)?;
-    check_allowed(context.rows, context.account, Kind::Sms)?;
+    check_may_enrol(context.rows, context.account, user)?;
     let factors = list(context.rows, context.account, user)?;
     if factors.iter().any(|factor| factor.active_phone() == Some(&code.to)) {
         return Err(Rejection::invalid("phone", "the user has this number already"));
@@ -72,7 +104,7 @@ pub(super) fn confirm(
     if phone.confirm_until.take().is_none() {
         return Ok(Reply::Changed(false));
     }
-    check_allowed(context.rows, context.account, Kind::Sms)?;
+    check_may_enrol(context.rows, context.account, user)?;
     code::take(context, user, id, message)?;
     apps::activate(context, user, factor, proofs::Factor::Sms)
 }
@@ -93,7 +125,7 @@ pub(crate) fn send_code(
     }
     let factors = usable(rows, account, id)?;
     if factors.is_empty() {
-        check_allowed(rows, account, Kind::Sms)?;
+        check_may_enrol(rows, account, id)?;
     } else if !factors
         .iter()
         .any(|factor| factor.id == code.factor && factor.active_phone() == Some(&code.to))

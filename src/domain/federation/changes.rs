@@ -7,6 +7,7 @@ use super::provider::{
     ProviderRef, ProviderState, ProviderUrl,
 };
 use super::sessions;
+use crate::configuration::{self, Object};
 use crate::rows::tables;
 use crate::{Context, Label, ProviderUid, Rejection, Reply, Sealed, group};
 
@@ -50,7 +51,8 @@ pub const MAX_SCOPES: usize = 20;
 /// The most entries of a group mapping.
 pub const MAX_MAPPED_GROUPS: usize = 100;
 
-const GITHUB_API: &str = "https://api.github.com";
+/// The default `api_url` of GitHub.
+pub const GITHUB_API: &str = "https://api.github.com";
 
 pub(super) fn create(context: &mut Context<'_>, new: &NewProvider) -> Result<Reply, Rejection> {
     let (rows, account, kind) = (&*context.rows, context.account, new.kind);
@@ -135,6 +137,7 @@ pub(super) fn update(
 
 pub(super) fn delete(context: &mut Context<'_>, provider: &ProviderRef) -> Result<Reply, Rejection> {
     provider::existing(context.rows, context.account, provider)?;
+    configuration::forget(context, &Object::Provider(provider.clone()))?;
     tables::PROVIDER.delete(context.rows, context.account, provider.id.as_str().as_bytes());
     tables::PROVIDER_STATE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());
     tables::PROVIDER_FAILURE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());

@@ -20,7 +20,7 @@ pub mod sessions;
 pub(crate) mod sign_in;
 
 pub use assertion::{AssertedEmail, Assertion};
-pub use changes::{MAX_DOMAINS, MAX_MAPPED_GROUPS, MAX_SCOPES, NewProvider, ProviderChanges};
+pub use changes::{GITHUB_API, MAX_DOMAINS, MAX_MAPPED_GROUPS, MAX_SCOPES, NewProvider, ProviderChanges};
 pub use command::FederationCommand;
 pub use connect::check_connect;
 pub use groups::is_any_mapped;

@@ -10,6 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::configuration::{self, Object};
 use crate::rows::{joined, tables};
 use crate::{AccountId, Context, Label, Read, Rejection, Reply, level};
 
@@ -342,12 +343,12 @@ pub(super) fn set(
         return Ok(Reply::Changed(false));
     }
     let key = key(kind, language.as_str());
-    match text {
-        Some(text) => {
-            text.check(kind, context.level)?;
-            tables::MAIL_TEXT.put(context.rows, context.account, &key, text)?;
-        }
-        None => tables::MAIL_TEXT.delete(context.rows, context.account, &key),
+    if let Some(text) = text {
+        text.check(kind, context.level)?;
+        tables::MAIL_TEXT.put(context.rows, context.account, &key, text)?;
+    } else {
+        configuration::forget(context, &Object::EmailTemplate(kind, language.clone()))?;
+        tables::MAIL_TEXT.delete(context.rows, context.account, &key);
     }
     Ok(Reply::Changed(true))
 }

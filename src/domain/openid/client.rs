@@ -11,6 +11,7 @@ use super::options::{self, ClientOption, Options};
 use super::redirect::RedirectUri;
 use super::secret::{self, NewClientSecret, SecretTerms};
 use super::{cutoff, legacy_id, plain_http, proxy, resource, settings};
+use crate::configuration::{self, Object};
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
@@ -286,12 +287,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewClient) -> Result<Reply
         return Err(Rejection::invalid("id", "a client id must not have the form of a user's id"));
     }
     legacy_id::check_client(context, &new.id)?;
-    let mut client = Client::new(new.id.clone(), Label::parse("")?, new.client_type, context.at);
-    for setting in &new.settings {
-        client.set(setting);
-    }
-    let options = Options::default().with(&new.settings);
-    proxy::remove_grants(&mut client, options.proxy.as_ref(), &new.settings)?;
+    let (client, options) = new.build(context.at)?;
     save(context, &client)?;
     plain_http::check(context, &client, &options, None)?;
     options::save(context, &new.id, &options)?;
@@ -331,6 +327,19 @@ pub(super) fn update(
         logout::notify(context, Scope::Client(id.clone()))?;
     }
     Ok(Reply::Changed(true))
+}
+
+impl NewClient {
+    /// The client with its options, before they are checked against the rows.
+    pub fn build(&self, at: Timestamp) -> Result<(Client, Options), Rejection> {
+        let mut client = Client::new(self.id.clone(), Label::parse("")?, self.client_type, at);
+        for setting in &self.settings {
+            client.set(setting);
+        }
+        let options = Options::default().with(&self.settings);
+        proxy::remove_grants(&mut client, options.proxy.as_ref(), &self.settings)?;
+        Ok((client, options))
+    }
 }
 
 impl Client {
@@ -411,6 +420,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
         secret::forget(context, id, one.id);
     }
     options::save(context, id, &Options::default())?;
+    configuration::forget(context, &Object::Client(id.clone()))?;
     tables::OPENID_CLIENT.delete(context.rows, context.account, id.as_str().as_bytes());
     // Without the row that disabled it, a self-registered client is enabled again.
     if id.is_self_made() && !client.is_enabled {

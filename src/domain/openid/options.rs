@@ -280,6 +280,15 @@ pub fn clients_naming_role(
     Ok(clients)
 }
 
+/// The roles that any access rule or claim names.
+pub(super) fn named_roles(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<RoleName>, Rejection> {
+    let rules = tables::CLIENT_ACCESS.scan(rows, account, &[], None, usize::MAX)?;
+    let claims = tables::CLIENT_CLAIMS.scan(rows, account, &[], None, usize::MAX)?;
+    let of_claims =
+        claims.iter().flat_map(|(_, row)| row.value.iter()).filter_map(|claim| claim.if_role.clone());
+    Ok(rules.into_iter().flat_map(|(_, row)| row.value.roles).chain(of_claims).collect())
+}
+
 fn clients_with<V: Serialize + serde::de::DeserializeOwned>(
     table: &crate::rows::Table<V>,
     rows: &dyn Read,

@@ -27,7 +27,9 @@ use crate::directory::{DirectoryCommand, Provision};
 use crate::group::{self, GroupCommand};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
-use crate::{AccountId, Action, Context, GroupId, Principal, Read, Rejection, Reply, SessionId, session};
+use crate::{
+    AccountId, Action, Context, GroupId, Principal, Read, Rejection, Reply, RoleName, SessionId, session,
+};
 
 /// The position of a sweep: the table, and the last key that was handled. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,6 +54,8 @@ pub(crate) struct Review {
     gains: Affected,
     /// Whether the gains could revive a session that a sweep has not reached.
     must_wait: bool,
+    /// The roles that clients name. A plan has many actions, so the clients are read only once.
+    named_roles: Option<BTreeSet<RoleName>>,
 }
 
 /// The most rows of a table that a command reads for a sweep, or for one principal.
@@ -109,17 +113,34 @@ impl Review {
                 self.losses.principals.push(*principal);
             }
             Action::DeleteRole { role } => {
-                self.losses.is_wide |= !options::clients_naming_role(rows, account, role)?.is_empty();
+                self.losses.is_wide |= self.is_named(rows, account, role)?;
             }
             Action::Binding(BindingCommand::Create { key, .. }) => {
-                self.gains.is_wide |= may_admit(rows, account, key)?;
+                self.gains.is_wide |= self.may_admit(rows, account, key)?;
             }
             Action::Binding(BindingCommand::Delete { key }) => {
-                self.losses.is_wide |= may_admit(rows, account, key)?;
+                self.losses.is_wide |= self.may_admit(rows, account, key)?;
             }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Whether a binding gives a group a role that a client names. The roles of a principal on `*` are memberships.
+    fn may_admit(
+        &mut self,
+        rows: &dyn Read,
+        account: AccountId,
+        key: &BindingKey,
+    ) -> Result<bool, Rejection> {
+        Ok(matches!(key.grantee, Grantee::Group(_))
+            && key.on.is_all()
+            && self.is_named(rows, account, &key.role)?)
+    }
+
+    fn is_named(&mut self, rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<bool, Rejection> {
+        let named = self.named_roles.take().map_or_else(|| options::named_roles(rows, account), Ok)?;
+        Ok(self.named_roles.insert(named).contains(role))
     }
 
     /// The rule of a client also guards its resources, and the rules of its audiences guard it. So a change of these counts too.
@@ -194,9 +215,11 @@ impl Review {
                     self.losses.principals.extend(before.difference(&after));
                 }
             }
-            GroupCommand::AddGroup { group: id, .. } => self.gains.is_wide |= gives_rights(id)?,
+            GroupCommand::AddGroup { group: id, .. } => {
+                self.gains.is_wide = self.gains.is_wide || gives_rights(id)?;
+            }
             GroupCommand::RemoveGroup { group: id, .. } | GroupCommand::Delete { group: id } => {
-                self.losses.is_wide |= gives_rights(id)?;
+                self.losses.is_wide = self.losses.is_wide || gives_rights(id)?;
             }
         }
         Ok(())
@@ -231,13 +254,6 @@ fn is_sweeping(rows: &dyn Read, account: AccountId) -> bool {
 
 fn sets_rule(settings: &[ClientSetting]) -> bool {
     settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::Access(Some(_)))))
-}
-
-/// Whether a binding gives a group a role that a client names. The roles of a principal on `*` are memberships.
-fn may_admit(rows: &dyn Read, account: AccountId, key: &BindingKey) -> Result<bool, Rejection> {
-    Ok(matches!(key.grantee, Grantee::Group(_))
-        && key.on.is_all()
-        && !options::clients_naming_role(rows, account, &key.role)?.is_empty())
 }
 
 /// Handles the next page of the account's sweep.

@@ -18,6 +18,10 @@ pub(crate) struct Overlay<'r> {
 }
 
 impl Changes {
+    pub(crate) fn append(&mut self, later: Self) {
+        self.0.extend(later.0);
+    }
+
     pub(crate) fn commit(self, rows: &mut dyn Rows) {
         for (key, value) in self.0 {
             match value {

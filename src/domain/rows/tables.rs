@@ -5,6 +5,7 @@ use crate::account::Account;
 use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
+use crate::configuration::Ownership;
 use crate::delegation::Manages;
 use crate::directory::Directory;
 use crate::directory::activity::Activity;
@@ -22,9 +23,9 @@ use crate::import::report::Line;
 use crate::import::{Author, Import, UserMark};
 use crate::key::SigningKey;
 use crate::level::{
-    ADDRESSES, ATTRIBUTES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONSOLE, DELEGATION, DIRECTORIES,
-    EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, IMPORTS, MAILS, ONBOARDING,
-    OPENID, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
+    ADDRESSES, ATTRIBUTES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE, DELEGATION,
+    DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, IMPORTS, MAILS,
+    ONBOARDING, OPENID, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -228,6 +229,8 @@ tables! {
     SMS_USAGE: Usage = 0x6a, since SMS, restore OnlyCurrent, times dropped;
     /// By user.
     SMS_CODE: SentCode = 0x6b, since SMS, restore Never, times dropped;
+    /// Its revision is when the gateway was last set. A key rotation raises that of the gateway's own row too.
+    SMS_GATEWAY_SET: () = 0x6c, since SMS, restore OnlyCurrent, times none;
     /// By session id.
     SESSION: Session = 0x50, since FIRST, restore Merge, times dropped, check is_session;
     /// By principal, then session id.
@@ -244,6 +247,8 @@ tables! {
     ADDED_FACTOR: FactorId = 0x56, since STEP_UP, restore Never, times dropped;
     /// By user id.
     TRUSTED_EMAIL: TrustedEmail = 0x57, since STEP_UP, restore FromBackup, times none;
+    /// By the encoded object.
+    OWNERSHIP: Ownership = 0x58, since CONFIGURATION, restore FromBackup, times none;
     /// By key id.
     SIGNING_KEY: SigningKey = 0x60, since FIRST, restore KeepCurrent, times shift;
     STATUS_ENABLED: bool = 0x61, since STATUS_LISTS, restore FromBackup, times none;

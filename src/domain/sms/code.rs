@@ -44,9 +44,8 @@ pub fn find_valid(
     let is_valid = now < sent.value.expires_at
         && sent.value.failures < MAX_FAILURES
         && sent.value.epoch == user::existing(rows, account, user)?.epoch
-        && tables::SMS_GATEWAY
-            .get(rows, account, &[])?
-            .is_some_and(|gateway| gateway.revision < sent.revision);
+        && tables::SMS_GATEWAY.has(rows, account, &[])
+        && tables::SMS_GATEWAY_SET.revision(rows, account, &[]) < Some(sent.revision);
     Ok(is_valid.then_some(sent.value.code))
 }
 

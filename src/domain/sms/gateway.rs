@@ -98,6 +98,7 @@ pub(super) fn set(context: &mut Context<'_>, gateway: &Gateway) -> Result<Reply,
     account::open_account(context.rows, context.account)?;
     gateway.check()?;
     tables::SMS_GATEWAY.put(context.rows, context.account, &[], gateway)?;
+    tables::SMS_GATEWAY_SET.put(context.rows, context.account, &[], &())?;
     tables::SMS_ERROR.delete(context.rows, context.account, &[]);
     Ok(Reply::Done)
 }

@@ -8,6 +8,7 @@
 
 mod access;
 mod commands;
+mod configuration;
 mod console;
 mod credentials;
 mod directories;
@@ -299,6 +300,8 @@ fn access_lines(text: &mut String) {
     variants_of("Wanted", &federation::WANTED, text);
     variants_of("ProviderDenial", &federation::DENIALS, text);
     variants_of("ClientOption", &[access::options(), migration::options()].concat(), text);
+    variants_of("ConfigurationCommand", &[configuration::command()], text);
+    variants_of("Object", &configuration::objects(), text);
     variants_of("KeycloakSetting", &migration::keycloak_settings(), text);
     one("ImportedClient", &migration::imported_client(), text);
     variants_of("Assurance", &crate::openid::assurance::Assurance::ALL, text);
@@ -365,6 +368,7 @@ fn rows(text: &mut String) {
         SMS_ERROR(&[]) = sms::error();
         SMS_USAGE(b"id") = sms::usage();
         SMS_CODE(b"id") = sms::sent_code();
+        SMS_GATEWAY_SET(&[]) = ();
         FACTOR_DEMAND(b"id") = ();
         IMPORT(b"id") = imports::stored();
         IMPORT_LINE(b"path") = imports::line();
@@ -460,6 +464,7 @@ fn rows(text: &mut String) {
         CLIENT_CLAIMS(b"id") = access::claims();
         CLIENT_API_ACCESS(b"id") = access::api_access();
         CLIENT_INTEGRATION(b"id") = access::integration();
+        OWNERSHIP(b"object") = configuration::ownership();
         CLIENT_PREFIXES(b"id") = migration::prefixes();
         CLIENT_LEGACY_SUBJECT(b"id") = ();
         CLIENT_KEYCLOAK(b"id") = migration::keycloak();

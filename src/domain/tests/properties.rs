@@ -7,6 +7,7 @@
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
 mod access;
+mod configuration;
 mod console;
 mod directories;
 mod escalation;

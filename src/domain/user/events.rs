@@ -35,9 +35,12 @@ pub(crate) fn watch(
     action: &Action,
     run: fn(&mut Context<'_>, &Action) -> Result<Reply, Rejection>,
 ) -> Result<(Reply, Touched), Rejection> {
-    // A restore writes all users, and gets one record for them. An import writes its own records.
+    // A restore writes all users, and gets one record for them. An import and a plan write their own records.
     if context.level < level::USER_EVENTS
-        || matches!(action, Action::FinishRestore(_) | Action::Restore(_) | Action::Import(_))
+        || matches!(
+            action,
+            Action::FinishRestore(_) | Action::Restore(_) | Action::Import(_) | Action::Configuration(_)
+        )
     {
         return Ok((run(context, action)?, Touched::default()));
     }

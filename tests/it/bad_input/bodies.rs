@@ -36,6 +36,7 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     let text = body.to_string();
     let members = body.as_object().unwrap();
     let (first, value) = members.iter().next().unwrap();
+    let limit_kib = if members.contains_key("config") { 2_048 } else { 64 };
     let deep = "[".repeat(200) + &"]".repeat(200);
     let mut all: Vec<(String, Vec<u8>)> = [
         ("cut", text[..text.len() - 1].to_owned()),
@@ -49,7 +50,7 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
         ("a text", "\"x\"".to_owned()),
         ("comment", format!("/* */{text}")),
         ("comma", format!("{},}}", &text[..text.len() - 1])),
-        ("too long", format!("{text}{}", " ".repeat(64 * 1024))),
+        ("too long", format!("{text}{}", " ".repeat(limit_kib * 1024))),
     ]
     .map(|(name, text)| (name.to_owned(), text.into_bytes()))
     .into();
@@ -119,7 +120,11 @@ async fn every_spoiled_body_is_refused_by_every_route_and_changes_nothing() {
         };
         let ask = || world.ask(index, sample.method, &sample.path).by(proofs.of(route, &sample));
         for (what, bytes) in spoiled(&sample, body) {
-            let expected = if what == "too long" { 413 } else { 400 };
+            let expected = match what.as_str() {
+                "too long" => 413,
+                "config null" | r#"config {"a":1}"# => 422,
+                _ => 400,
+            };
             let reply = ask().body(bytes).await;
             let name = format!("{} {what}", sample.name);
             is_refused(&name, &reply);

@@ -3,6 +3,7 @@
 
 mod application_options;
 mod bindings;
+mod configuration;
 mod delegation;
 mod directories;
 mod imports;

@@ -60,6 +60,7 @@ async fn every_operation_has_a_method_that_works() {
     super::bindings::through_groups(&root.account()).await;
     super::providers::manage(&root.account()).await;
     super::directories::manage(&root.account()).await;
+    super::configuration::plan_and_apply(&root.account()).await;
     super::password_source::set_and_delete(&root.account()).await;
     super::sms::set_and_delete(&root.account()).await;
     super::imports::dry_run_and_export(&root.account()).await;

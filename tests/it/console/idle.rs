@@ -22,12 +22,12 @@ async fn whoever_opens_no_page_for_an_hour_signs_in_again() {
     let mut ada = Visitor::enter(&own, &account, &account.email).await;
     // Each node knows when another one has shown a page.
     for _ in 0..3 {
-        clock.pass(Duration::from_mins(50));
+        own.pass(&clock, Duration::from_mins(50)).await;
         ada.get("/me").await.says("My account");
     }
 
     // Neither a page that refreshes itself nor a feed counts as use.
-    clock.pass(Duration::from_mins(50));
+    own.pass(&clock, Duration::from_mins(50)).await;
     let cookies = ada.browser.cookies();
     let ask = |node, path: &str| own.get(node, path).header("cookie", &cookies);
     let page = format!("/me/{}", account.id);
@@ -35,7 +35,7 @@ async fn whoever_opens_no_page_for_an_hour_signs_in_again() {
     for reply in [ask(0, &page).header("conclave-refresh", "1").await, ask(1, &feed).await] {
         assert_eq!(reply.is(200).header("set-cookie"), None);
     }
-    clock.pass(Duration::from_mins(11));
+    own.pass(&clock, Duration::from_mins(11)).await;
     ask(2, &page).await.is(303);
 
     // What was typed is kept, and whoever signs in goes on.

@@ -11,6 +11,8 @@ use tokio_tungstenite::{WebSocketStream, client_async};
 
 use super::node;
 use crate::harness::{Account, Own, TEST_TIMEOUT, World, eventually};
+use crate::openid::api_access::{access, account_with};
+use crate::openid::status_lists::revoke;
 
 /// The headers of a valid handshake, with the key of RFC 6455.
 pub(super) const HANDSHAKE: &str = "connection: keep-alive, Upgrade\r\nupgrade: WebSocket\r\nsec-websocket-version: 13\r\n\
@@ -87,6 +89,20 @@ async fn a_socket_resumes_on_another_node_and_ends_with_its_session() {
     assert_eq!(Socket::open(node(2), &path, &token).await.err(), Some(401));
     let without_role = account.user(&world, "bob", &[]).await.token;
     assert_eq!(Socket::open(node(2), &path, &without_role).await.err(), Some(403));
+}
+
+#[tokio::test]
+async fn a_socket_ends_when_an_application_revokes_its_access_token() {
+    let world = World::new();
+    let (account, application) =
+        account_with(&world, json!({"api_access": {"user": ["iam:audit:read"]}})).await;
+    let token = access(&application, &account.email).await;
+    let mut socket = Socket::open(node(0), &account.at("/events?action=role.create"), &token).await.unwrap();
+    account.role(&world, "seen", &[]).await;
+    assert_eq!(socket.event().await["event"], "message");
+    revoke(&application, &token).await;
+    account.role(&world, "unseen", &[]).await;
+    assert_eq!(socket.event().await["data"], json!({"reason": "session_ended"}));
 }
 
 #[tokio::test]

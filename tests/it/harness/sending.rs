@@ -11,7 +11,7 @@ use conclave::node::Node;
 use conclave::telemetry::Metrics;
 use futures_util::future::join_all;
 use tokio::runtime::Runtime;
-use tokio::time::Instant;
+use tokio::time::{Duration, Instant};
 
 use super::{
     ELECTION_TIMING, OPENID_BASE, Own, Prepared, TEST_TIMEOUT, eventually, is_complete, remove_leftovers,
@@ -78,5 +78,16 @@ impl Own {
         let are_complete = || nodes.iter().all(|node| is_complete(node, nodes.len()));
         eventually("voters that serve", async || are_complete().then_some(())).await;
         Self { client: Client::new(prepared.http.clone()), nodes, folder }
+    }
+
+    /// Lets minutes or more pass on several nodes. A follower takes its time from the last entry that it applied, so an
+    /// entry from before the jump would set it back: this waits until each node has applied a later one.
+    pub(crate) async fn pass(&self, clock: &Forward, time: Duration) {
+        let before = self.nodes[0].cluster().now();
+        clock.pass(time);
+        let is_later = |node: &Node| {
+            Duration::from_millis(node.cluster().view().at().0.saturating_sub(before.0)) > time / 2
+        };
+        eventually("the new time on all nodes", async || self.nodes.iter().all(is_later).then_some(())).await;
     }
 }

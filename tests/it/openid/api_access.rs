@@ -18,7 +18,7 @@ use crate::passkeys::set_address;
 
 const AUDIENCE: &str = "urn:conclave:api";
 
-async fn account_with(world: &World, settings: Value) -> (Account, Application) {
+pub(crate) async fn account_with(world: &World, settings: Value) -> (Account, Application) {
     let account = world.account().await;
     set_address(world, &account).await;
     let application = Application::of(world, &account, settings).await;
@@ -33,7 +33,7 @@ async fn tokens(application: &Application, login: &str, scope: &str) -> Reply {
     application.redeem(1, &code_in(&back)).await.is(200)
 }
 
-async fn access(application: &Application, login: &str) -> String {
+pub(crate) async fn access(application: &Application, login: &str) -> String {
     tokens(application, login, "openid conclave").await.text("access_token")
 }
 

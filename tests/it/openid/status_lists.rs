@@ -3,10 +3,12 @@
 use conclave::http::query::encode;
 use serde_json::json;
 
-use super::{Application, Browser, posted};
+use super::pages::filled;
+use super::{Application, Browser, hidden, posted};
 use crate::client::Reply;
 use crate::harness::{Account, OPENID_BASE, World};
-use crate::status_lists::{Bit, claims, enable};
+use crate::keystone::claims;
+use crate::status_lists::{Bit, enable};
 
 const FRONT: &str = "https://front.stories.test";
 const API: &str = "https://api.stories.test";
@@ -15,7 +17,7 @@ async fn sign_in(application: &Application, browser: &mut Browser) -> Reply {
     application.redeem(0, &application.sign_in(browser, "ann").await).await.is(200)
 }
 
-async fn revoke(application: &Application, token: &str) {
+pub(crate) async fn revoke(application: &Application, token: &str) {
     let form = [("client_id", &*application.id), ("client_secret", &application.secret), ("token", token)];
     posted(application.client.post(0, format!("{}/revoke", application.issuer)), &form).await.is(200);
 }
@@ -88,6 +90,8 @@ async fn a_revoked_access_token_stays_revoked_while_its_session_continues() {
     assert_eq!(claims(&tokens.text("id_token")).get("status"), None);
     let uri = format!("{OPENID_BASE}{}", Bit::of(&first).path);
     assert_eq!(claims(&first)["status"], json!({"status_list": {"idx": 0, "uri": uri}}));
+    let newer = application.refresh(0, &refresh).await.is(200).text("access_token");
+    assert_eq!(Bit::of(&newer), Bit::of(&first), "a refresh writes nothing, so the tokens share their bit");
     revoke(&application, &first).await;
     let second = application.refresh(2, &refresh).await.is(200).text("access_token");
     assert!(Bit::of(&first).is_set(&world, 1).await && !Bit::of(&second).is_set(&world, 1).await);
@@ -114,4 +118,40 @@ async fn each_token_of_a_machine_has_its_own_bit() {
     assert!(Bit::of(&second).is_set(&world, 2).await);
     let of_user = sign_in(&application, &mut Browser::new(&world)).await.text("access_token");
     assert_ne!(Bit::of(&of_user).path, Bit::of(&first).path);
+}
+
+#[tokio::test]
+async fn the_token_of_a_device_has_a_bit() {
+    const GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
+    let world = World::new();
+    let (account, _) = account_with_ann(&world).await;
+    enable(&world, &account).await;
+    let tool = Application::of(&world, &account, json!({"grant_types": ["authorization_code", GRANT]})).await;
+    let form = [("client_id", &*tool.id), ("client_secret", &tool.secret), ("scope", "openid")];
+    let begun = posted(world.post(0, format!("{}/device-authorization", tool.issuer)), &form).await.is(200);
+    let (mut browser, path) = (Browser::new(&world), format!("{}/device", tool.issuer));
+    tool.sign_in(&mut browser, "ann").await;
+    let link = format!("{path}?user_code={}", begun.text("user_code"));
+    let question = hidden(&browser.go("GET", &link, &[]).await.unwrap());
+    browser.go("POST", &path, &filled(&question, &[("answer", "allow")])).await.unwrap();
+    let tokens = tool.token(1, &[("grant_type", GRANT), ("device_code", &begun.text("device_code"))]).await;
+    let bit = Bit::of(&tokens.is(200).text("access_token"));
+    assert!(!bit.is_set(&world, 1).await);
+    account.ask(&world, 0, "DELETE", "/users/ann/sessions").await.is(204);
+    assert!(bit.is_set(&world, 2).await);
+}
+
+#[tokio::test]
+async fn lists_follow_the_rotation_of_keys() {
+    let world = World::new();
+    let (account, application) = account_with_ann(&world).await;
+    enable(&world, &account).await;
+    let bit = Bit::of(&sign_in(&application, &mut Browser::new(&world)).await.text("access_token"));
+    for (node, immediately) in [false, true].into_iter().enumerate() {
+        let rotation = json!({"immediately": immediately});
+        assert!(account.send(&world, 2, "POST", "/openid/rotate-keys", rotation).await.status < 300);
+        assert!(!bit.is_set(&world, node).await);
+    }
+    account.ask(&world, 0, "DELETE", "/users/ann/sessions").await.is(204);
+    assert!(bit.is_set(&world, 2).await);
 }

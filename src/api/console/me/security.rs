@@ -66,7 +66,7 @@ impl Protection {
             takes_passkey: passkeys < MAX_PASSKEYS
                 && me.page.app.has_passkeys(rows)
                 && allows(rows, account, Kind::Passkey)?,
-            takes_phone: factor::may_add_phone(rows, account, &all)?,
+            takes_phone: factor::may_add_phone(rows, account, me.user.id)?,
         })
     }
 }

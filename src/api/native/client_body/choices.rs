@@ -3,14 +3,23 @@
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::domain::openid::client::GrantType;
+use crate::domain::openid::client::{ClientType, GrantType};
 use crate::domain::openid::key::Algorithm;
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum TypeRequest {
+pub(in crate::api::native) enum TypeRequest {
     Confidential,
     Public,
+}
+
+impl From<TypeRequest> for ClientType {
+    fn from(requested: TypeRequest) -> Self {
+        match requested {
+            TypeRequest::Confidential => Self::Confidential,
+            TypeRequest::Public => Self::Public,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]

@@ -134,10 +134,7 @@ pub(in crate::api::native) struct ClientRequest {
 
 impl ClientRequest {
     pub(in crate::api::native) fn client_type(&self) -> ClientType {
-        match self.r#type {
-            None | Some(TypeRequest::Confidential) => ClientType::Confidential,
-            Some(TypeRequest::Public) => ClientType::Public,
-        }
+        self.r#type.map_or(ClientType::Confidential, Into::into)
     }
 }
 

@@ -128,7 +128,7 @@ impl ToSchema for NewProviderRequest {
 
 impl ProviderRequest {
     /// The kind of a new provider.
-    pub(super) fn kind(&self) -> Result<ProviderKind, Rejection> {
+    pub(in crate::api::native) fn kind(&self) -> Result<ProviderKind, Rejection> {
         let kind = self.kind.as_deref().and_then(ProviderKind::named);
         kind.ok_or_else(|| {
             Rejection::invalid("kind", "must be `oidc`, `google`, `entra`, `github` or `apple`")
@@ -223,7 +223,10 @@ impl Parsed {
     }
 
     /// Fields that never change may be sent back.
-    pub(super) fn into_changes(self, before: &Provider) -> Result<ProviderChanges, Rejection> {
+    pub(in crate::api::native) fn into_changes(
+        self,
+        before: &Provider,
+    ) -> Result<ProviderChanges, Rejection> {
         if self.id.is_some_and(|id| id != before.id) {
             return Err(fixed("id"));
         }

@@ -90,6 +90,12 @@ impl App {
         }
     }
 
+    /// Whether to offer a phone as the first factor in a sign-in. `view` may lack the user, whom a provider has just created.
+    pub fn may_add_phone_in(&self, view: &View, account: AccountId, flow: &str) -> Result<bool, Failure> {
+        let Some(flow) = self.unseal_flow(account, flow)? else { return Ok(false) };
+        Ok(factor::may_add_phone(view, account, flow.user)?)
+    }
+
     /// The phones of the user of a sign-in, the oldest first.
     pub fn phones_in(
         &self,

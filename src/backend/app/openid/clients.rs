@@ -3,18 +3,16 @@
 use conclave_cluster::state::View;
 
 use super::request::{Fault, SCOPES};
+use crate::app::users::unused_api_key;
 use crate::app::{App, Caller, Done, Failure, Request};
-use crate::auth::mint::ApiKeyForm;
 use crate::auth::token;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, NewClient};
 use crate::domain::openid::prefix::{self, Prefixes};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, keycloak, options};
-use crate::domain::service::{NewApiKey, NewServiceAccount};
-use crate::domain::{
-    AccountId, Action, ApiKeyId, Label, Lifetime, Permission, Rejection, RoleName, ServiceId, UserName,
-};
+use crate::domain::service::NewServiceAccount;
+use crate::domain::{AccountId, Action, Label, Permission, Rejection, RoleName, ServiceId, UserName};
 use crate::secret::Secret;
 
 /// A secret that is shown once.
@@ -134,10 +132,8 @@ impl App {
     ) -> Result<(Option<MintedSecret>, Done), Failure> {
         let minted = self.mint_client_secret(request)?;
         let mut mint = self.mint(&request.step(1))?;
-        let (service, key) = (ServiceId::new(mint.uuid()?), ApiKeyId::new(mint.uuid()?));
-        // Every service account starts with an API key. Nobody sees this one, so it is revoked at once.
-        let hash = token::hash(mint.api_key(ApiKeyForm::Prefixed)?.expose());
-        let unused = NewApiKey { id: key, hash, label: None, lifetime: Lifetime::from_secs(1) };
+        let (service, unused) = (ServiceId::new(mint.uuid()?), unused_api_key(&mut mint)?);
+        let key = unused.id;
         new.secret = Some(NewClientSecret::from(&minted));
         new.settings.push(ClientSetting::ActsAs(Some(service)));
         self.make_openid_keys(caller.account(), request).await?;
@@ -243,7 +239,7 @@ impl App {
 }
 
 /// Only the SHA-256 of a secret is stored, so it must be too long to guess.
-fn check_chosen(secret: &str) -> Result<(), Rejection> {
+pub fn check_chosen(secret: &str) -> Result<(), Rejection> {
     if (32..=256).contains(&secret.len()) && secret.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
         return Ok(());
     }

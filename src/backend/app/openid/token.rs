@@ -100,7 +100,7 @@ pub struct AccessClaims {
 
 impl AccessClaims {
     /// When the token was created, by the time of the log.
-    pub(super) fn made_at(&self) -> Timestamp {
+    pub(in crate::app) fn made_at(&self) -> Timestamp {
         Timestamp(made_at(&self.jti).0)
     }
 

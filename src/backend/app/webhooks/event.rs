@@ -6,14 +6,13 @@ use base64::engine::general_purpose::STANDARD;
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
-use super::associated_data;
 use crate::app::feed::Position;
 use crate::app::outbound::Message;
 use crate::app::{App, Failure};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::AuditRecord;
 use crate::domain::webhook::Webhook;
-use crate::domain::{AccountId, Sealed, Timestamp};
+use crate::domain::{AccountId, Rejection, Sealed, Timestamp};
 use crate::secret::Secret;
 
 /// An event for a receiver.
@@ -56,12 +55,8 @@ impl App {
         webhook: &Webhook,
         event: &Event,
     ) -> Result<Message, Failure> {
-        let (sealer, name, now) = (self.keyring.sealer(), webhook.id.to_string(), self.now(rows));
-        let open = |sealed: &Sealed| {
-            let opened = sealer.open(&associated_data(&account, &name), sealed.as_bytes());
-            opened.map_err(|_| Failure::Internal("cannot decrypt a webhook secret with the key file"))
-        };
-        let secrets = webhook.secrets(now).map(open).collect::<Result<Vec<_>, _>>()?;
+        let open = |sealed: &Sealed| self.open_webhook_secret(account, webhook.id, sealed);
+        let secrets = webhook.secrets(self.now(rows)).map(open).collect::<Result<Vec<_>, _>>()?;
         // Receivers compare this time with their clocks.
         let seconds = self.cluster.wall_time().0 / 1_000;
         let signed = signature(&secrets, &event.id, seconds, &event.body);
@@ -84,6 +79,20 @@ impl App {
 /// A new secret in the format for receivers.
 pub(super) fn shown(secret: &Secret<[u8; 32]>) -> Secret<String> {
     Secret::new(format!("whsec_{}", STANDARD.encode(secret.expose())))
+}
+
+/// Reads that format, with the lengths that Standard Webhooks allows.
+pub(super) fn parse_secret(text: &Secret<String>) -> Result<Secret<Vec<u8>>, Rejection> {
+    let bytes = text
+        .expose()
+        .trim()
+        .strip_prefix("whsec_")
+        .and_then(|rest| STANDARD.decode(rest).ok())
+        .map(Secret::new);
+    let rule = "must be `whsec_` followed by 24 to 64 random bytes in base64";
+    bytes
+        .filter(|bytes| (24..=64).contains(&bytes.expose().len()))
+        .ok_or_else(|| Rejection::invalid("secret", rule))
 }
 
 /// The signatures of an event, one for each secret.

@@ -1,12 +1,12 @@
 //! Validates, seals and opens the custom header of a webhook.
 
-use conclave_cluster::state::View;
 use hyper::header::HeaderValue;
 
 use crate::app::{App, Failure};
 use crate::auth::seal::AssociatedData;
+use crate::auth::token;
 use crate::domain::webhook::{self, Header, HeaderName, WebhookCommand};
-use crate::domain::{AccountId, Rejection, Sealed, WebhookId};
+use crate::domain::{AccountId, Read, Rejection, Sealed, WebhookId};
 use crate::secret::Secret;
 
 /// A custom header before its value is sealed.
@@ -52,10 +52,24 @@ impl App {
         Ok(WebhookCommand::SetHeader { webhook, header: Some(Header { name, value }) })
     }
 
+    /// Whether the webhook has this header already.
+    pub fn has_webhook_header(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        id: WebhookId,
+        header: &NewHeader,
+    ) -> Result<bool, Failure> {
+        Ok(self.open_webhook_header(rows, account, id)?.is_some_and(|(name, value)| {
+            name == header.name.as_str()
+                && token::is_same_secret(value.as_bytes(), header.value.expose().as_bytes())
+        }))
+    }
+
     /// The custom header of a webhook as it is sent.
     pub(super) fn open_webhook_header(
         &self,
-        rows: &View,
+        rows: &dyn Read,
         account: AccountId,
         id: WebhookId,
     ) -> Result<Option<(hyper::header::HeaderName, HeaderValue)>, Failure> {

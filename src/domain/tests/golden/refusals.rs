@@ -45,6 +45,8 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::LastCredential,
         Rejection::NoSmsGateway,
         Rejection::SmsLimit { seconds: 300, is_of_account: true },
+        Rejection::PlanChanged,
+        Rejection::WouldLockOut("text".to_owned()),
     ]
 }
 

@@ -248,6 +248,7 @@ fn later_actions() -> Vec<Action> {
         Action::Import(super::imports::commands().remove(0)),
         Action::Sms(super::sms::commands().remove(0)),
         Action::StatusList(super::status_lists::commands().remove(0)),
+        Action::Configuration(super::configuration::command()),
     ]
 }
 

@@ -51,5 +51,6 @@ pub(super) fn commands() -> Vec<SmsCommand> {
         SmsCommand::SendCode { user: user(), epoch: 300, proven_at: at(), code: code() },
         SmsCommand::RefuseCode { user: user() },
         SmsCommand::RecordError { reason: error().reason },
+        SmsCommand::RecordSent,
     ]
 }

@@ -458,6 +458,8 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::UrlAlreadySet(_)
         | Rejection::ClusterInUse
         | Rejection::ManagedElsewhere
+        | Rejection::PlanChanged
+        | Rejection::WouldLockOut(_)
         | Rejection::GroupCycle
         | Rejection::RevocationPending
         | Rejection::ProviderDenied(_)

@@ -1,7 +1,7 @@
 //! Script verbs for SMS. A label such as `m1` stands for a message and its code.
 
 use super::factor_verbs::Waiting;
-use super::words::{Labels, Words, secret};
+use super::words::{Labels, Words, sealed, secret};
 use crate::factor::FactorCommand;
 use crate::sms::code::NewCode;
 use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
@@ -13,7 +13,7 @@ pub(super) fn action(words: &Words<'_>, labels: &mut Labels, waiting: &Waiting) 
         "set-gateway" => Action::Sms(SmsCommand::SetGateway(Gateway {
             protocol: Protocol::Http,
             url: WebhookUrl::parse("https://sms.example.com").unwrap(),
-            secret: None,
+            secret: Some(sealed("one")),
             prefixes: [Prefix::parse("+44").unwrap()].into(),
             daily_limit: words.option("limit").map_or(1_000, |limit| limit.parse().unwrap()),
         })),

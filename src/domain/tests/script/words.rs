@@ -113,6 +113,7 @@ impl<'l> Words<'l> {
                 secret: match first {
                     "mint-key" => SealedSecret::MintKey,
                     "mail-password" => SealedSecret::MailPassword,
+                    "sms-gateway" => SealedSecret::SmsGatewaySecret,
                     id => SealedSecret::SigningKey(id.to_owned()),
                 },
                 was: sealed(self.option("was").unwrap_or("new")),

@@ -9,11 +9,11 @@ import anyio
 import httpx
 from typing_extensions import Self, Unpack
 
-from ._call import Call, RequestOptions, read_json
+from ._call import Call, RequestOptions, read_field, read_json
 from ._errors import ApiError, ConclaveError, UnavailableError
 from ._events import RECONNECT_PAUSE, Event, EventStream
 from ._failover import Attempts
-from ._process import PerProcess
+from ._process import PerEventLoop
 from ._session import Session
 from ._settings import Configured, Settings, with_environment
 
@@ -22,7 +22,7 @@ class AsyncBaseClient(Configured):
     def __init__(
         self,
         urls: str | Sequence[str],
-        account: str = "main",
+        account: str | None = None,
         *,
         token: str | Callable[[], str | Awaitable[str]] | None = None,
         transport: httpx.AsyncBaseTransport | None = None,
@@ -30,14 +30,15 @@ class AsyncBaseClient(Configured):
     ) -> None:
         """Sends no request yet.
 
-        `urls` are those of the nodes or of their load balancer, and `account` is an ID or a slug. `token` is an access
-        token, or a function that returns the current one. `transport` replaces the network, in tests.
+        `urls` are those of the nodes or of their load balancer. `account` is an ID or a slug: by default that of
+        `session`, or `main`. `token` is an access token, or a function that returns the current one. `transport`
+        replaces the network, in tests.
         """
         super().__init__(urls, account, token, settings)
         self._given_token = token
         self._session = Session(settings)
-        self._refreshing = PerProcess(anyio.Lock)
-        self._http = PerProcess(
+        self._refreshing = PerEventLoop(anyio.Lock)
+        self._http = PerEventLoop(
             lambda: httpx.AsyncClient(verify=settings.get("ssl_context", True), transport=transport)
         )
 
@@ -79,11 +80,11 @@ class AsyncBaseClient(Configured):
     async def _items(self, call: Call) -> AsyncIterator[Any]:
         while True:
             page = await self._json(call)
-            for item in page["items"]:
+            for item in read_field(page, "items", list):
                 yield item
             if not page.get("next"):
                 return
-            call.query["cursor"] = page["next"]
+            call.turn_page(page["next"])
 
     async def _events(self, call: Call) -> AsyncGenerator[Event, None]:
         stream = EventStream(call)
@@ -114,7 +115,7 @@ class AsyncBaseClient(Configured):
             call.authorize(newer)
             response = await self._fail_over(call, deadline)
         if not response.is_success:
-            raise ApiError.from_response(response)
+            raise self._explain(ApiError.from_response(response), call)
         return response
 
     async def _fail_over(self, call: Call, deadline: float) -> httpx.Response:
@@ -148,7 +149,7 @@ class AsyncBaseClient(Configured):
             if session.is_due:
                 session.refreshed(await self._fail_over(session.refresh_call(), session.refresh_deadline(deadline)))
         except ConclaveError as error:
-            session.failed(error, call)
+            session.failed(self._explain(error, call), call)
         finally:
             lock.release()
         return session.token

@@ -1372,6 +1372,59 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.ListedAccount", await self._json(call))
 
+    async def apply_config(self, body: types.ConfigRequest, **options: Unpack[WriteOptions]) -> types.AppliedConfig:
+        """Applies a configuration atomically.
+
+        Each change requires the same permissions and MFA as its own route. The status is 409 with `plan_changed`
+        if `digest` does not match, and with `would_lock_out` if the caller would lose its session or an
+        administrative permission.
+        """
+        call = Call("POST", "/v1/accounts/{account}/config/apply", WriteOptions, options, json=body)
+        return cast("types.AppliedConfig", await self._json(call))
+
+    async def export_config(
+        self,
+        *,
+        name: str | None = None,
+        all_settings: bool | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> dict[str, Any]:
+        """Exports the account's configuration.
+
+        It is sorted, and has no users, IDs, times, defaults or secrets. It also requires the permissions to read
+        roles, groups, service accounts, clients and webhooks. Permission: `iam:settings:read`.
+
+        `name`: The `name` to give the configuration. Default: `default`.
+
+        `all_settings`: Also lists the keys of `settings` and `openid` that have their default, as `null`. A plan
+        then reports a change of them.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/config",
+            ReadOptions,
+            options,
+            query={"name": name, "all_settings": all_settings},
+        )
+        return cast("dict[str, Any]", await self._json(call))
+
+    async def get_config_schema(self, **options: Unpack[CallOptions]) -> dict[str, Any]:
+        """Shows the JSON Schema of a configuration.
+
+        Editors use it to complete and validate configuration files. It requires no authentication.
+        """
+        call = Call("GET", "/v1/config-schema.json", CallOptions, options, authenticated=False)
+        return cast("dict[str, Any]", await self._json(call))
+
+    async def plan_config(self, body: types.ConfigRequest, **options: Unpack[ReadOptions]) -> types.ConfigPlan:
+        """Shows what applying a configuration would change.
+
+        It requires only the permissions to read the listed sections. The body may have 2 MiB. An invalid
+        configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`.
+        """
+        call = Call("POST", "/v1/accounts/{account}/config/plan", ReadOptions, options, json=body)
+        return cast("types.ConfigPlan", await self._json(call))
+
     async def create_directory(
         self,
         body: types.NewDirectory,

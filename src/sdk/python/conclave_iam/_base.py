@@ -9,7 +9,7 @@ from typing import Any
 import httpx
 from typing_extensions import Self, Unpack
 
-from ._call import Call, RequestOptions, read_json
+from ._call import Call, RequestOptions, read_field, read_json
 from ._errors import ApiError, ConclaveError, UnavailableError
 from ._events import RECONNECT_PAUSE, Event, EventStream
 from ._failover import Attempts
@@ -22,7 +22,7 @@ class BaseClient(Configured):
     def __init__(
         self,
         urls: str | Sequence[str],
-        account: str = "main",
+        account: str | None = None,
         *,
         token: str | Callable[[], str] | None = None,
         transport: httpx.BaseTransport | None = None,
@@ -30,8 +30,9 @@ class BaseClient(Configured):
     ) -> None:
         """Sends no request yet.
 
-        `urls` are those of the nodes or of their load balancer, and `account` is an ID or a slug. `token` is an access
-        token, or a function that returns the current one. `transport` replaces the network, in tests.
+        `urls` are those of the nodes or of their load balancer. `account` is an ID or a slug: by default that of
+        `session`, or `main`. `token` is an access token, or a function that returns the current one. `transport`
+        replaces the network, in tests.
         """
         super().__init__(urls, account, token, settings)
         self._given_token = token
@@ -77,10 +78,10 @@ class BaseClient(Configured):
     def _items(self, call: Call) -> Iterator[Any]:
         while True:
             page = self._json(call)
-            yield from page["items"]
+            yield from read_field(page, "items", list)
             if not page.get("next"):
                 return
-            call.query["cursor"] = page["next"]
+            call.turn_page(page["next"])
 
     def _events(self, call: Call) -> Generator[Event, None, None]:
         stream = EventStream(call)
@@ -106,7 +107,7 @@ class BaseClient(Configured):
             call.authorize(newer)
             response = self._fail_over(call, deadline)
         if not response.is_success:
-            raise ApiError.from_response(response)
+            raise self._explain(ApiError.from_response(response), call)
         return response
 
     def _fail_over(self, call: Call, deadline: float) -> httpx.Response:
@@ -137,7 +138,7 @@ class BaseClient(Configured):
             if session.is_due:
                 session.refreshed(self._fail_over(session.refresh_call(), session.refresh_deadline(deadline)))
         except ConclaveError as error:
-            session.failed(error, call)
+            session.failed(self._explain(error, call), call)
         finally:
             lock.release()
         return session.token

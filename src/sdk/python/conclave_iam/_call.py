@@ -4,7 +4,8 @@ import re
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from datetime import datetime, timezone
+from typing import Any, TypeAlias, TypeVar
 from urllib.parse import quote
 
 import httpx
@@ -12,6 +13,8 @@ from typing_extensions import TypedDict
 
 from ._errors import ConclaveError, UnavailableError
 from ._version import __version__
+
+T = TypeVar("T")
 
 Upload: TypeAlias = bytes | Sequence[tuple[str, tuple[str | None, bytes]]]
 """One file, or the parts of a form: `[("file", ("users.csv", content)), ("pepper", (None, pepper))]`."""
@@ -90,7 +93,7 @@ class Call:
 
     def request(self, node: str, account: str, seconds_left: float) -> httpx.Request:
         seconds = _TRANSFER_SILENCE if self.is_transfer else min(self.attempt_timeout, seconds_left)
-        timeout = httpx.Timeout(seconds, connect=min(_CONNECT, seconds), read=_SILENCE if self.is_stream else seconds)
+        timeout = httpx.Timeout(seconds, connect=min(_CONNECT, seconds))
         values = {"account": account, **self.path_values}
         headers = {"User-Agent": f"conclave-iam-python/{__version__}", **self.headers}
         if isinstance(self.upload, bytes):
@@ -98,7 +101,7 @@ class Call:
         return httpx.Request(
             self.method,
             node + re.sub(r"\{(\w+)\}", lambda match: _segment(match[1], values[match[1]]), self.path),
-            params={name: value for name, value in self.query.items() if value is not None} or None,
+            params={name: _parameter(value) for name, value in self.query.items() if value is not None} or None,
             headers=headers,
             json=self.json,
             data=self.form,
@@ -110,6 +113,13 @@ class Call:
     def authorize(self, token: str | None) -> None:
         if token is not None:
             self.headers["Authorization"] = "Bearer " + _header_value("token", token.strip())
+
+    def turn_page(self, cursor: str) -> None:
+        # The audit log's `after` only selects the first page.
+        self.query |= {"cursor": cursor, "after": None}
+
+    def may_have_acted(self) -> None:
+        self.outcome_unknown = self.method != "GET"
 
     def unavailable(self, message: str) -> UnavailableError:
         key = self.headers.get("Idempotency-Key") if self.repeatable else None
@@ -131,6 +141,19 @@ def read_json(response: httpx.Response) -> Any:
         raise ConclaveError(f"The response from {response.url.host} is not JSON. Is that Conclave's URL?") from None
 
 
+def read_field(body: object, name: str, kind: type[T]) -> T:
+    """Returns a field that the SDK itself relies on."""
+    value = body.get(name) if isinstance(body, dict) else None
+    if not isinstance(value, kind):
+        raise ConclaveError(f"The response has no valid {name}. Is the URL that of Conclave?")
+    return value
+
+
+def _parameter(value: Any) -> Any:
+    # RFC 3339 requires an offset. Like Python, this takes a time without one as local.
+    return value.astimezone(timezone.utc).isoformat() if isinstance(value, datetime) else value
+
+
 def _segment(name: str, value: object) -> str:
     text = "" if value is None else str(value)
     # These would lead to another route, even if they were escaped.
@@ -148,7 +171,5 @@ def _header_value(name: str, value: str) -> str:
 
 _HEADERS = {"consistency": "Conclave-Consistency", "idempotency_key": "Idempotency-Key", "if_match": "If-Match"}
 _CONNECT = 1.0
-# An event stream has a heartbeat every 15 seconds.
-_SILENCE = 40.0
 # A node parses the files of an import before it responds.
 _TRANSFER_SILENCE = 120.0

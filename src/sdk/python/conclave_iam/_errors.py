@@ -29,9 +29,11 @@ class ApiError(ConclaveError):
         self.request_id: str | None = body.get("request_id")
         self.retry_after = retry_after
         """The seconds to wait before another request."""
+        self._hint = ""
 
     def __str__(self) -> str:
-        return f"{self.status} {self.code}: {self.detail}"
+        text = f"{self.status} {self.code}: {self.detail}"
+        return f"{text} ({self._hint})" if self._hint else text
 
     @classmethod
     def from_response(cls, response: httpx.Response) -> ApiError:
@@ -41,9 +43,16 @@ class ApiError(ConclaveError):
         except ValueError:
             body = None
         wait = response.headers.get("retry-after", "")
-        return cls(
+        error = cls(
             response.status_code, body if isinstance(body, dict) else {}, int(wait) if wait.isdecimal() else None
         )
+        if response.has_redirect_location:
+            # The query of a proxy's sign-in page can hold secrets.
+            target = response.headers["location"].partition("?")[0]
+            error._hint = f"Redirects are not followed. This one leads to {target}"
+        elif error.status == 404 and error.code in ("unknown", "route_not_found"):
+            error._hint = "Check that the URL is the cluster's, such as https://id.example.com"
+        return error
 
 
 class UnavailableError(ConclaveError):

@@ -12,6 +12,8 @@ from ._errors import ApiError, ConclaveError, log
 from .types import AuditRecord
 
 RECONNECT_PAUSE = 0.5
+# A node sends a heartbeat every 15 seconds.
+_SILENCE = 40.0
 
 
 @dataclass(frozen=True)
@@ -39,6 +41,8 @@ class EventStream:
     def opened(self, response: httpx.Response) -> None:
         if not response.headers.get("content-type", "").startswith("text/event-stream"):
             raise ConclaveError(f"The response from {response.url.host} is no event stream. Is that Conclave's URL?")
+        # Only now, so that a node that sends not even the headers is skipped as quickly as in any other call.
+        response.request.extensions["timeout"]["read"] = _SILENCE
         self._pending, self._was_open = b"", True
 
     def feed(self, chunk: bytes) -> Iterator[Event]:

@@ -6,6 +6,7 @@ repeated only if it certainly was not applied.
 
 import ipaddress
 import random
+import re
 import time
 from collections.abc import Iterator, Sequence
 from urllib.parse import urlsplit
@@ -81,8 +82,12 @@ class Attempts:
         return True
 
     def lost(self, error: httpx.RequestError) -> None:
-        self._call.outcome_unknown |= not isinstance(error, _NOT_SENT)
-        self._failed(error)
+        if not isinstance(error, _NOT_SENT):
+            self._call.may_have_acted()
+        # An attempt that the deadline cuts short must not hide why the node has failed before.
+        is_cut_short = isinstance(error, httpx.TimeoutException) and time.monotonic() >= self._deadline
+        if not (is_cut_short and self._nodes.urls[self._node] in self._failures):
+            self._failed(error)
 
     def error(self) -> ApiError | UnavailableError:
         """The result of a call whose attempts have all failed."""
@@ -102,7 +107,8 @@ class Attempts:
             return
         self._not_before[self._node] = until
         # A response without a code is from a proxy, which cannot know what the node did.
-        self._call.outcome_unknown |= bool(error.body.get("outcome_unknown", "code" not in error.body))
+        if error.body.get("outcome_unknown", "code" not in error.body):
+            self._call.may_have_acted()
         self._failed(error)
 
     def _failed(self, error: Exception) -> None:
@@ -115,8 +121,11 @@ class Attempts:
 
 def _checked(url: str, allow_http: bool) -> str:
     parts = urlsplit(url.strip())
-    if parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0 or set(url) & set("@?#"):
+    # Credentials come first: the error for an invalid port would quote a password with a slash.
+    if set(url) & set("@?#") or parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0:
         raise ValueError("a node's URL must look like https://id.example.com, without credentials or a query")
+    if re.search("/(oidc|v1/accounts)/[^/]+/*$", parts.path):
+        raise ValueError(f"{url} is an account's issuer or API URL: pass the cluster's URL, and the account separately")
     if parts.scheme == "http" and not allow_http and not _is_loopback(parts.hostname):
         raise ValueError(f"{url} is not encrypted: use https, or pass allow_http=True")
     return parts.geturl().rstrip("/")

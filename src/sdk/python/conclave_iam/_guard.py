@@ -6,14 +6,14 @@ revocation cannot be checked.
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import TypeAlias
+from typing import Literal, TypeAlias
 
 import anyio.to_thread
 
 from ._errors import ApiError, ConclaveError, InvalidTokenError, log
 from ._online import check_active, is_allowed
 from ._principal import Claims, Principal
-from ._verifier import Verifier
+from ._verifier import BOUND, Verifier
 from .types import Check
 
 Names: TypeAlias = str | Iterable[str]
@@ -35,8 +35,8 @@ class Caller:
 
     def __init__(self, verifier: Verifier, authorization: str | None) -> None:
         scheme, _, token = (authorization or "").strip().partition(" ")
-        self._verifier = verifier
-        self._bearer = token.strip() if scheme.lower() == "bearer" else ""
+        self._verifier, self._scheme = verifier, scheme.lower()
+        self._bearer = token.strip() if self._scheme == "bearer" else ""
         self._claims: Claims | None = None
 
     def claims(self) -> Claims:
@@ -90,6 +90,8 @@ class Caller:
         raise denied
 
     def _token(self) -> str:
+        if self._scheme == "dpop":
+            raise InvalidTokenError(BOUND)
         if not self._bearer:
             raise AccessDeniedError(401, "no_token", "Send an access token as 'Authorization: Bearer TOKEN'.")
         return self._bearer
@@ -111,7 +113,7 @@ def any_role(names: tuple[Names, ...]) -> Rule:
     def rule(principal: Principal) -> None:
         is_user(principal)
         if principal.roles.isdisjoint(roles):
-            raise AccessDeniedError(403, "forbidden", f"This requires one of the roles: {', '.join(roles)}")
+            raise _missing(principal, "roles", "This requires one of the roles", roles)
 
     return rule
 
@@ -121,7 +123,7 @@ def all_scopes(names: tuple[Names, ...]) -> Rule:
 
     def rule(principal: Principal) -> None:
         if missing := [scope for scope in scopes if scope not in principal.scopes]:
-            raise AccessDeniedError(403, "insufficient_scope", f"Missing scopes: {', '.join(missing)}")
+            raise _missing(principal, "scopes", "Missing scopes", missing)
 
     return rule
 
@@ -131,9 +133,16 @@ def any_scope(names: tuple[Names, ...]) -> Rule:
 
     def rule(principal: Principal) -> None:
         if principal.scopes.isdisjoint(scopes):
-            raise AccessDeniedError(403, "insufficient_scope", f"This requires one of the scopes: {', '.join(scopes)}")
+            raise _missing(principal, "scopes", "This requires one of the scopes", scopes)
 
     return rule
+
+
+def _missing(principal: Principal, kind: Literal["roles", "scopes"], text: str, names: list[str]) -> AccessDeniedError:
+    description = f"{text}: {', '.join(names)}"
+    if principal.claims.get(f"{kind}_omitted"):
+        description += f". The token lists only some of its owner's {kind}."
+    return AccessDeniedError(403, "forbidden" if kind == "roles" else "insufficient_scope", description)
 
 
 def _flatten(names: tuple[Names, ...]) -> list[str]:

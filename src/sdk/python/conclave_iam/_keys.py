@@ -78,16 +78,29 @@ class Keys:
         return self._client._json(call)
 
 
-def _key_id(token: str, typ: str) -> str:
+def is_v1_token(token: str) -> bool:
+    """Reads the issuer without verifying it, so this may only choose the text of an error."""
     try:
-        header = jwt.get_unverified_header(token) if len(token) <= _MAX_TOKEN_BYTES else {}
+        claims = jwt.decode(token, options={"verify_signature": False}) if len(token) <= _MAX_TOKEN_BYTES else {}
+    except (jwt.PyJWTError, ValueError, RecursionError):
+        return False
+    return str(claims.get("iss")).startswith("urn:conclave:")
+
+
+def _key_id(token: str, typ: str) -> str:
+    if len(token) > _MAX_TOKEN_BYTES:
+        raise InvalidTokenError("The token is too long.")
+    try:
+        header = jwt.get_unverified_header(token)
     except (jwt.PyJWTError, ValueError, RecursionError):
         header = {}
     if header.get("alg") == "HS256":
-        raise InvalidTokenError("The token is signed with a shared secret (HS256), which is not supported.")
+        raise InvalidTokenError("The token is signed with the nodes' jwt_secret (HS256), which has no public key.")
     # No node writes other fields, and those that exist (`jwk`, `jku`, `crit`) ask for trust in the sender.
     if header.keys() != {"alg", "typ", "kid"} or header["alg"] not in _ALGORITHMS:
         raise InvalidTokenError("The token is malformed.")
+    if header["typ"] == "JWT":
+        raise InvalidTokenError("The token is an ID token, or has Keycloak's format. Request one with a resource.")
     if header["typ"] != typ:
         raise InvalidTokenError(f"The token's type is not {typ}.")
     return str(header["kid"])

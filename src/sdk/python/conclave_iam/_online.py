@@ -1,6 +1,6 @@
 """Asks the cluster what a verified token cannot tell: whether it is still active, and what its owner may do now."""
 
-from ._call import Call
+from ._call import Call, read_field
 from ._errors import ApiError, InvalidTokenError, RevokedTokenError
 from ._principal import Claims, Principal
 from ._verifier import NO_STATUS, Verifier
@@ -11,7 +11,7 @@ def check_active(verifier: Verifier, token: str, claims: Claims) -> None:
     """Checks the revocation of a token that has no status list."""
     client = verifier.client
     if verifier._profile == "v1":
-        is_active = client.validate_token({"token": token})["valid"]
+        is_active = read_field(client.validate_token({"token": token}), "valid", bool)
     elif verifier._profile == "keystone":
         call = Call("POST", "/api/v1/auth/introspect", json={"token": token}, headers={"X-Account-Id": claims["acct"]})
         is_active = _ask(verifier, call, "active", token)
@@ -38,7 +38,7 @@ def is_allowed(verifier: Verifier, token: str, principal: Principal, check: Chec
         check = {**check, "service_account": f"by-id/{service_account}"}
     else:
         return False
-    return client.check_in_body(check)["allowed"]
+    return read_field(client.check_in_body(check), "allowed", bool)
 
 
 def _ask(verifier: Verifier, call: Call, field: str, token: str | None = None) -> bool:
@@ -46,7 +46,7 @@ def _ask(verifier: Verifier, call: Call, field: str, token: str | None = None) -
     call.authenticated = False
     call.authorize(token)
     try:
-        return verifier.client._json(call)[field] is True
+        return read_field(verifier.client._json(call), field, bool)
     except ApiError as error:
         if token and error.status == 401:
             raise RevokedTokenError from None

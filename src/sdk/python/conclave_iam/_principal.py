@@ -23,15 +23,18 @@ class Principal:
 
     @classmethod
     def from_claims(cls, claims: Claims) -> Principal:
-        # Only OIDC tokens have `azp`. In them, `kind` and `scopes` would be claim mappings with any meaning.
-        if "azp" in claims:
-            is_service, scopes = claims["sub"] == claims["azp"], claims.get("scope", "").split()
+        # In an OIDC token, `kind`, `scopes` and `username` would be claim mappings with any meaning.
+        if claims.get("iss", "").startswith(("https://", "http://")):
+            # Not `sub == client_id`: after a token exchange, a machine's token has another `client_id`.
+            is_service = "auth_time" not in claims
+            scopes, username = claims.get("scope", "").split(), claims.get("preferred_username")
         else:
-            is_service, scopes = claims.get("kind") == "service-account", claims.get("scopes", [])
+            is_service = claims.get("kind") == "service-account"
+            scopes, username = claims.get("scopes", []), claims.get("username")
         return cls(
             id=claims["sub"],
             is_service=is_service,
-            username=claims.get("username", claims.get("preferred_username")),
+            username=username,
             email=claims.get("email"),
             client_id=claims.get("client_id"),
             roles=frozenset(claims.get("roles", [])),

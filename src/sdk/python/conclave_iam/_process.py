@@ -1,8 +1,10 @@
-"""State that must not cross a fork."""
+"""State that must not cross a fork, or pass from one event loop to another."""
 
 import os
 from collections.abc import Callable
 from typing import Generic, TypeVar
+
+from anyio.lowlevel import current_token
 
 T = TypeVar("T")
 
@@ -23,3 +25,20 @@ class PerProcess(Generic[T]):
         if process not in self._values:
             self._values.setdefault(process, self._create())
         return self._values[process]
+
+
+class PerEventLoop(Generic[T]):
+    """A value that is replaced when another event loop uses it, as after each `asyncio.run`.
+
+    Connections and locks work only in their own loop. The garbage collector closes those of a loop that has ended.
+    """
+
+    def __init__(self, create: Callable[[], T]) -> None:
+        self._create = create
+        self._current: tuple[object, T] | None = None
+
+    def get(self) -> T:
+        owner, current = (os.getpid(), current_token()), self._current
+        if current is None or current[0] != owner:
+            current = self._current = owner, self._create()
+        return current[1]

@@ -6,10 +6,12 @@ current token. So a short outage does not affect a client whose token is still v
 
 import time
 import uuid
+from collections.abc import Mapping
+from typing import Any
 
 import httpx
 
-from ._call import Call, read_json
+from ._call import Call, read_field, read_json
 from ._errors import ApiError, ConclaveError, UnavailableError, log
 from ._settings import Settings
 
@@ -26,8 +28,10 @@ class Session:
         self._refresh_token: str | None = None
         self._refresh_at = self._expires_at = 0.0
         self._idempotency_key = ""
-        if tokens := settings.get("session"):
-            self._store(tokens["access_token"], tokens["expires_in"], tokens.get("refresh_token"))
+        given: Mapping[str, Any] = settings.get("session") or {}
+        if given:
+            token = given.get("access_token")
+            self._store(token, given.get("expires_in", 0) if token else 0, given.get("refresh_token"))
 
     @property
     def is_due(self) -> bool:
@@ -57,11 +61,14 @@ class Session:
 
     def refreshed(self, response: httpx.Response) -> None:
         if not response.is_success:
-            if response.is_client_error:
+            error = ApiError.from_response(response)
+            # The cluster would repeat its rejection for the same key. A proxy's says nothing about an earlier attempt.
+            if error.status in (401, 403) and "code" in error.body:
                 self._idempotency_key = str(uuid.uuid4())
-            raise ApiError.from_response(response)
+            raise error
         tokens = read_json(response)
-        self._store(tokens["access_token"], tokens["expires_in"], tokens.get("refresh_token", self._refresh_token))
+        token, lifetime = read_field(tokens, "access_token", str), read_field(tokens, "expires_in", int)
+        self._store(token, lifetime, tokens.get("refresh_token", self._refresh_token))
         if self._on_refresh and self._refresh_token:
             tokens["refresh_token"] = self._refresh_token
             self._on_refresh(tokens)
@@ -82,7 +89,7 @@ class Session:
             self._refresh_at = self._expires_at = 0.0
         return True
 
-    def _store(self, token: str, lifetime: float, refresh_token: str | None) -> None:
+    def _store(self, token: str | None, lifetime: float, refresh_token: str | None) -> None:
         now = time.monotonic()
         self.token, self._refresh_token, self._idempotency_key = token, refresh_token, str(uuid.uuid4())
         self._expires_at, self._refresh_at = now + lifetime, now + 0.8 * lifetime

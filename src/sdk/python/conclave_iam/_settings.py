@@ -2,13 +2,19 @@
 
 import os
 import ssl
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from typing_extensions import TypedDict
 
+from ._call import Call
+from ._errors import ApiError, ConclaveError
 from ._failover import Nodes
 from .types import Tokens
+
+
+class StoredSession(TypedDict):
+    refresh_token: str
 
 
 class Settings(TypedDict, total=False):
@@ -17,8 +23,8 @@ class Settings(TypedDict, total=False):
     client_id: str
     """With `client_secret`: an OIDC client that has API access."""
     client_secret: str
-    session: Tokens
-    """The response of a sign-in. Its refresh token works once, so give it to one client in one process."""
+    session: Tokens | StoredSession
+    """The response of a sign-in, or only its refresh token. That works once, so give it to one client in one process."""
     on_refresh: Callable[[Tokens], object]
     """Gets the new tokens of `session`, to store them."""
     timeout: float
@@ -32,19 +38,30 @@ class Settings(TypedDict, total=False):
 class Configured:
     """The checked settings of a client."""
 
-    def __init__(self, urls: str | Sequence[str], account: str, token: object, settings: Settings) -> None:
+    def __init__(self, urls: str | Sequence[str], account: str | None, token: object, settings: Settings) -> None:
         if unknown := settings.keys() - Settings.__optional_keys__:
             raise TypeError(f"unexpected keyword argument {min(unknown)!r}")
         if bool(settings.get("client_id")) != bool(settings.get("client_secret")):
             raise ValueError("client_id and client_secret are required together")
         if sum(map(bool, [token, *map(settings.get, _CREDENTIALS)])) > 1:
             raise ValueError("only one of token, api_key, client_id and session is allowed")
-        self.account = account
+        if isinstance(token, str) and (mistake := _NOT_TOKENS.get(token.strip()[:4])):
+            raise ValueError(f"token must be an access token, but is {mistake}")
+        session: Mapping[str, Any] = settings.get("session") or {}
+        self.account: str = session.get("account", "main") if account is None else account
+        self._is_account_default = account is None and "account" not in session
         self._nodes = Nodes(urls, allow_http=settings.get("allow_http", False))
         self._timeout = settings.get("timeout", 15.0)
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self._nodes.urls!r}, {self.account!r})"
+
+    def _explain(self, error: ConclaveError, call: Call) -> ConclaveError:
+        """Names the default account in the errors that a wrong account causes."""
+        is_suspect = self._is_account_default and "{account}" in call.path
+        if is_suspect and isinstance(error, ApiError) and error.code in _WRONG_ACCOUNT_CODES:
+            error._hint = "The default account 'main' was tried. Pass account, or set CONCLAVE_ACCOUNT for from_env"
+        return error
 
 
 def with_environment(settings: Settings) -> dict[str, Any]:
@@ -60,3 +77,9 @@ def with_environment(settings: Settings) -> dict[str, Any]:
 
 
 _CREDENTIALS = ("api_key", "client_id", "session")
+_WRONG_ACCOUNT_CODES = ("bad_credentials", "invalid_client", "invalid_token", "not_found")
+_NOT_TOKENS = {
+    "cak_": "an API key: pass it as api_key, or in CONCLAVE_API_KEY",
+    "ccs_": "a client secret: pass it as client_secret, with client_id",
+    "crt_": "a refresh token: pass it as session={'refresh_token': ...}",
+}

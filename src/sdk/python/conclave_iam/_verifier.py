@@ -5,7 +5,7 @@ import anyio.to_thread
 from ._cache import WouldBlock
 from ._client import Client
 from ._errors import InvalidTokenError
-from ._keys import Keys
+from ._keys import Keys, is_v1_token
 from ._principal import Claims
 from ._process import PerProcess
 from ._status import StatusLists
@@ -54,9 +54,16 @@ class Verifier:
             return await anyio.to_thread.run_sync(self.verify, token)
 
     def _verify(self, token: str, *, block: bool) -> Claims:
-        claims = self._keys.get().decode(token.strip(), "at+jwt", self._audience, block=block)
+        if not isinstance(token, str):
+            raise InvalidTokenError("The token is missing, or is not a string.")
+        try:
+            claims = self._keys.get().decode(token.strip(), "at+jwt", self._audience, block=block)
+        except InvalidTokenError:
+            if self._profile != "v1" and is_v1_token(token.strip()):
+                raise InvalidTokenError(_V1_TOKEN) from None
+            raise
         if "cnf" in claims:
-            raise InvalidTokenError("The token is bound to a key (DPoP), and cannot be used as a bearer token.")
+            raise InvalidTokenError(BOUND)
         if "status" in claims:
             self._lists.get().check(claims["status"], block=block)
         elif self._require_status:
@@ -64,4 +71,6 @@ class Verifier:
         return claims
 
 
+BOUND = "The token is bound to a key (DPoP), but only bearer tokens are accepted."
 NO_STATUS = "The token has no status claim. Enable the account setting status_lists, and get a new token."
+_V1_TOKEN = 'The token is from a sign-in at /v1. Only a verifier with audience="conclave" accepts it.'

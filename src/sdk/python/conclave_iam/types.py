@@ -107,6 +107,19 @@ class ApiKeyRequest(TypedDict):
     """A note that tells it apart from others: at most 200 characters."""
 
 
+class AppliedConfig(TypedDict):
+    """A plan that was applied."""
+
+    changes: list[ConfigChange]
+    """The changed objects. Empty if the account matches the configuration."""
+    digest: str
+    """Identifies these changes. It does not depend on the values of secrets."""
+    warnings: list[str]
+    """Who gains or loses rights, what is left to do, and why the caller could not apply the plan."""
+    revision: int
+    """The revision at which all changes took effect."""
+
+
 class AuditHead(TypedDict):
     """The first and the last record of an audit log."""
 
@@ -666,6 +679,50 @@ class Committed(TypedDict):
     """One result for each action, in the same order."""
     revision: int
     """The revision at which the transaction was committed."""
+
+
+class ConfigChange(TypedDict):
+    """A change of one object."""
+
+    action: ConfigAction
+    """What happens to the object."""
+    fields: dict[str, ConfigFieldChange]
+    """The changed fields by name. A created or deleted object has those that differ from their default."""
+    kind: str
+    """Its section, such as `roles`."""
+    name: str
+    """Its name. Empty in a section that is one object, such as `settings`."""
+
+
+class ConfigFieldChange(TypedDict):
+    """The values of a changed field. A secret is shown as `(secret)`."""
+
+    new: Any
+    """The value after the change; `null` if there is none."""
+    old: Any
+    """The value before the change; `null` if there is none."""
+
+
+class ConfigPlan(TypedDict):
+    """What applying a configuration changes."""
+
+    changes: list[ConfigChange]
+    """The changed objects. Empty if the account matches the configuration."""
+    digest: str
+    """Identifies these changes. It does not depend on the values of secrets."""
+    warnings: list[str]
+    """Who gains or loses rights, what is left to do, and why the caller could not apply the plan."""
+
+
+class ConfigRequest(TypedDict):
+    """A configuration to plan or apply."""
+
+    config: dict[str, Any]
+    """The configuration, as in `/v1/config-schema.json`, with values in place of `$env` and `$file`."""
+    digest: NotRequired[str | None]
+    """The `digest` of an earlier plan. The request is rejected if there are other changes now."""
+    prune: NotRequired[bool]
+    """Also deletes the objects that this configuration applied last and no longer lists. Default: `false`."""
 
 
 class Consent(TypedDict):
@@ -3763,6 +3820,10 @@ CharacterClass: TypeAlias = Literal["upper_case", "lower_case", "digit", "specia
 
 
 ClaimsRequest: TypeAlias = Literal["all", "minimal"]
+
+
+ConfigAction: TypeAlias = Literal["create", "update", "delete"]
+"""What happens to an object."""
 
 
 ConsentRequest: TypeAlias = Literal["never", "ask"]

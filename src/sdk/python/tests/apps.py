@@ -102,8 +102,8 @@ def sender(framework, verifier):
     create = {"fastapi": fastapi_app, "flask": flask_app}.get(framework)
     app = create(verifier) if create else django_app(verifier, is_async)
 
-    def send(route, token, order="1001"):
-        url, headers = f"http://app.test/{route}/{order}", {"authorization": f"bearer {token}"} if token else {}
+    def send(route, token, order="1001", scheme="bearer"):
+        url, headers = f"http://app.test/{route}/{order}", {"authorization": f"{scheme} {token}"} if token else {}
         if is_async:
             return asyncio.run(httpx.AsyncClient(transport=httpx.ASGITransport(app)).post(url, headers=headers))
         return httpx.Client(transport=httpx.WSGITransport(app)).post(url, headers=headers)

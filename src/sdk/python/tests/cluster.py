@@ -4,10 +4,13 @@ import json
 import os
 import re
 import signal
+import ssl
 import subprocess
 import sys
+import tempfile
 import time
 from contextlib import contextmanager, suppress
+from pathlib import Path
 
 import httpx
 
@@ -47,10 +50,10 @@ class Cluster:
         for process in self.processes:
             process.wait()
 
-    def spawn(self, *arguments):
+    def spawn(self, *arguments, **environment):
         with self.log.open("a") as log:
-            command = [self.binary, *arguments]
-            self.processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+            streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
+            self.processes.append(subprocess.Popen([self.binary, *arguments], env=os.environ | environment, **streams))
         return self.processes[-1]
 
     def config(self, node):
@@ -76,6 +79,26 @@ class Cluster:
         finally:
             self.pids[node] = self.spawn("start", *self.config(node)).pid
             eventually(lambda: self.http.get(self.urls[node] + "/ready").is_success)
+
+    @contextmanager
+    def tls_node(self):
+        """A cluster of its own, whose one node serves HTTPS. Yields its URL and its CA file."""
+        directory, port = Path(tempfile.mkdtemp(dir=self.directory)), self.port + 11
+        subprocess.run([Path(__file__).parents[4] / "scripts/sdk/certificates.sh", directory], check=True)
+        node = self.spawn(
+            *("start", "--data-dir", directory / "data"),
+            *("--http-listen", f"127.0.0.1:{port}", "--peer-listen", f"127.0.0.1:{port + 1000}"),
+            CONCLAVE_TLS_CERTIFICATE=str(directory / "node.pem"),
+            CONCLAVE_TLS_KEY=str(directory / "node.key"),
+        )
+        url, context = f"https://localhost:{port}", ssl.create_default_context(cafile=directory / "ca.pem")
+        try:
+            eventually(lambda: node.poll() is not None or httpx.get(url + "/ready", verify=context).is_success)
+            assert node.poll() is None, self.log.read_text()
+            yield url, directory / "ca.pem"
+        finally:
+            node.terminate()
+            node.wait()
 
     def new_account(self, email):
         """The tokens of its root user."""

@@ -116,7 +116,8 @@ class Issuer:
 
     def token(self, index=0, header=None, **claims):
         status = {"status_list": {"uri": self.URL + LIST, "idx": index}}
-        usual = {"aud": API, "sub": "mara", "azp": "shop", "exp": self.clock.time() + 900, "status": status}
+        times = {"auth_time": self.clock.start, "exp": self.clock.time() + 900}
+        usual = {"aud": API, "sub": "mara", "azp": "shop", "status": status, **times}
         return self.sign({"typ": "at+jwt"} | (header or {}), usual | claims)
 
     def status_list(self, typ="statuslist+jwt", size=512, bits=1, **claims):

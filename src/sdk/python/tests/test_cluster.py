@@ -3,6 +3,7 @@
 import itertools
 import os
 import re
+import ssl
 import subprocess
 import sys
 import uuid
@@ -15,7 +16,7 @@ import pytest
 from cluster import PASSWORD, PATIENCE, eventually
 from fakes import API, Blocking
 
-from conclave_iam import ApiError, AsyncClient, Client, InvalidTokenError, ResponseInfo, Verifier
+from conclave_iam import ApiError, AsyncClient, Client, InvalidTokenError, ResponseInfo, UnavailableError, Verifier
 
 TESTS = Path(__file__).parent
 SAMPLE = TESTS.parent / "sample"
@@ -61,6 +62,7 @@ def test_administration(cluster, root, new_client):
         client.delete_role("c", if_match=info.etag)
     assert client.get_role("c", consistency=f"as-of={info.revision}")["permissions"] == []
     assert client.delete_role("c") is None
+    assert len(list(client.iter_audit(action="role.create", after=0, limit=2))) == 3
 
     user = client.create_user({"email": "a/b+c@example.com", "first_name": "Zoë", "passwordless": True})
     assert client.get_user("by-name/a/b+c@example.com") == user
@@ -71,6 +73,18 @@ def test_administration(cluster, root, new_client):
         eventually(lambda started=started: client.get_import(started["id"])["state"] != "running")
     report = client.request("GET", f"imports/{started['id']}/report", query={"format": "csv"})
     assert report.headers["content-type"].startswith("text/csv")
+
+
+def test_a_configuration_is_planned_applied_and_exported(admin):
+    config = admin.export_config() | {"roles": {"editor": {"permissions": ["articles:*"]}}}
+    plan, request = admin.plan_config({"config": config}), {"config": config}
+    assert [(one["action"], one["name"]) for one in plan["changes"]] == [("create", "editor")]
+    first, retry = (admin.apply_config(request | {"digest": plan["digest"]}, idempotency_key="k") for _ in range(2))
+    assert first == retry
+    assert admin.export_config()["roles"] == config["roles"]
+    with pytest.raises(ApiError, match="invalid_config") as raised:
+        admin.plan_config({"config": config | {"rolls": {}}})
+    assert "rolls" in str(raised.value.body["errors"])
 
 
 def test_machines_sign_in_again_also_within_a_stream_and_by_a_slug(cluster, admin, new_client):
@@ -176,6 +190,43 @@ def test_helpers_with_the_oidc_token_of_a_user(cluster, admin, status_lists):
     assert send("permission", token).status_code == 403
     admin.end_user_sessions("mara")
     eventually(lambda: "revoked" in send("user", token).text)
+
+
+def test_a_machine_stays_a_machine_after_a_token_exchange(cluster, admin):
+    admin.update_settings({"status_lists": True})
+    front = "https://front.example.com"
+    admin.create_client({"name": "API", "resources": [API]})
+    _, job = machine(admin, "job", "order:read")
+    _, gateway = machine(admin, "gateway", resources=[front], exchange_to=[API])
+    exchange = {
+        "grant_type": "urn:ietf:params:oauth:grant-type:token-exchange",
+        "subject_token_type": "urn:ietf:params:oauth:token-type:access_token",
+        "subject_token": oidc_token(cluster, admin, resource=front, **job),
+    }
+    token = oidc_token(cluster, admin, resource=API, **exchange, **gateway)
+    send = apps.sender("flask", Verifier(admin, audience=API))
+    assert [send(route, token).status_code for route in ("user", "service", "permission")] == [401, 200, 200]
+    admin.disable_service_account("job")
+    eventually(lambda: "revoked" in send("service", token).text)
+
+
+def test_tls_with_a_private_certificate_authority(cluster, new_client, monkeypatch):
+    with cluster.tls_node() as (url, authority):
+        with pytest.raises(UnavailableError, match="CERTIFICATE_VERIFY_FAILED") as raised:
+            new_client(url, timeout=3).create_account({"email": "tls@example.com", "password": PASSWORD})
+        assert not raised.value.outcome_unknown
+
+        settings = {"ssl_context": ssl.create_default_context(cafile=authority), "timeout": PATIENCE}
+        anonymous, login = new_client(url, **settings), {"email": "tls@example.com", "password": PASSWORD}
+        anonymous.create_account(login)
+        client = new_client(url, session=anonymous.sign_in_as_root(login), **settings)
+        client.update_settings({"status_lists": True})
+        assert next(client.follow_events()).name == "heartbeat"
+
+        monkeypatch.setenv("SSL_CERT_FILE", str(authority))
+        root = anonymous.sign_in_as_root(login)
+        with Client(url, root["account"]) as trusting:
+            assert Verifier(trusting, audience="conclave", require_status=True).verify(root["access_token"])
 
 
 def test_forked_workers_of_gunicorn_see_a_revocation(cluster, admin):

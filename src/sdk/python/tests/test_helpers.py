@@ -7,6 +7,7 @@ import httpx
 import pytest
 from fakes import problem
 
+from conclave_iam import Principal
 from conclave_iam.fastapi import require_scopes
 
 ROUTES = ["token", "user", "service", "optional", "roles", "scopes", "any-scope"]
@@ -29,9 +30,12 @@ def test_who_passes_where(send, issuer):
         (issuer.token(kind="service-account", scopes=["read"]), ["mara", "mara", 401, "mara", 403, 403, 403]),
         (issuer.token(roles=["trader"], scope="write"), ["mara", "mara", 401, "mara", "mara", 403, "mara"]),
         (
-            issuer.token(sub="shop", roles=["admin"], scope="write read"),
+            issuer.token(sub="shop", auth_time=None, roles=["admin"], scope="write read"),
             ["shop", 401, "shop", None, 401, "shop", "shop"],
         ),
+        # A machine's token after a token exchange, and a user's from a release without `azp`.
+        (issuer.token(sub="job", auth_time=None, roles=["admin"]), ["job", 401, "job", None, 401, 403, 403]),
+        (issuer.token(azp=None, scope="write", scopes=["read"]), ["mara", "mara", 401, "mara", 403, 403, "mara"]),
     ]:
         responses = [send(route, token) for route in ROUTES]
         assert [one.json()["id"] if one.is_success else one.status_code for one in responses] == expected
@@ -41,6 +45,12 @@ def test_a_rejection_says_why(send, issuer):
     assert send("token", None).headers["www-authenticate"] == "Bearer"
     detail = send("scopes", issuer.token(scope="read")).json()["detail"]
     assert detail == {"error": "insufficient_scope", "error_description": "Missing scopes: write"}
+    assert "only some of its owner's roles" in send("roles", issuer.token(roles_omitted=True)).text
+    assert "DPoP" in send("token", issuer.token(), scheme="DPoP").text
+
+
+def test_a_mapped_claim_is_not_the_username(issuer):
+    assert Principal.from_claims(issuer.verifier().verify(issuer.token(username="root"))).username is None
 
 
 def test_an_outage_is_503_everywhere_and_names_no_node(send, issuer):

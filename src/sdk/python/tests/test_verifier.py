@@ -20,11 +20,9 @@ from conclave_iam import InvalidTokenError, RevokedTokenError, UnavailableError
         {"iss": "https://id"},
         {"exp": None},
         {"nbf": 2**33},
-        {"cnf": {"jkt": "thumbprint"}},
-        {"header": {"typ": "JWT"}},
+        {"header": {"typ": "logout+jwt"}},
         {"header": {"kid": "other"}},
         {"header": {"jku": "https://other.test"}},
-        {"padding": "x" * 8192},
         {"index": -1},
         {"index": 4096},
         {"status": {}},
@@ -41,9 +39,22 @@ def test_a_token_with_one_fault_is_rejected(issuer, change):
 def test_what_the_issuer_did_not_sign_is_rejected(issuer):
     claims, header = issuer.verifier().verify(issuer.token()), {"typ": "at+jwt", "kid": "first"}
     altered = issuer.token(sub="root").rpartition(".")[0] + "." + issuer.token().rpartition(".")[2]
-    unsigned, shared = jwt.encode(claims, None, "none", header), jwt.encode(claims, "k" * 32, "HS256", header)
-    for token in ("", "a.b.c", "ü.\ud800.", altered, unsigned, shared):
+    for token in (None, b"a.b.c", "", "a.b.c", "ü.\ud800.", altered, jwt.encode(claims, None, "none", header)):
         with pytest.raises(InvalidTokenError):
+            issuer.verifier().verify(token)
+
+
+def test_a_token_of_an_unsupported_kind_is_told_the_cause(issuer):
+    for token, cause in [
+        (jwt.encode({}, "k" * 32, "HS256", {"typ": "at+jwt", "kid": "first"}), "jwt_secret"),
+        (issuer.token(cnf={"jkt": "thumbprint"}), "DPoP"),
+        (issuer.token(header={"typ": "JWT"}), "ID token"),
+        (issuer.token(header={"typ": "JWT"}, typ="Bearer"), "Keycloak"),
+        (issuer.token(iss="urn:conclave:c:123", aud="conclave"), 'audience="conclave"'),
+        (issuer.token(iss="urn:conclave:c:123", header={"kid": "of-v1"}), 'audience="conclave"'),
+        (issuer.token(padding="x" * 8192), "too long"),
+    ]:
+        with pytest.raises(InvalidTokenError, match=cause):
             issuer.verifier().verify(token)
 
 

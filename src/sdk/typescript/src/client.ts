@@ -2,7 +2,7 @@ import type { ApiResponse, Call, ConditionalOptions, Operation, ReadOptions } fr
 import { toCall } from "./call.js";
 import { type Credentials, type TokenSource, tokenSource } from "./credentials.js";
 import { headerValue, withQuery } from "./encoding.js";
-import { ApiError, UnavailableError } from "./errors.js";
+import { ApiError, missingField, UnavailableError } from "./errors.js";
 import { type EventOptions, type EventStream, follow } from "./events.js";
 import { Operations } from "./generated/operations.js";
 import { type FetchResponse, newIdempotencyKey, TIMED_OUT, type WebSocketClass, within } from "./platform.js";
@@ -27,8 +27,9 @@ export class Client extends Operations {
 
   constructor(options: ClientOptions) {
     super();
-    this.account = options.account ?? options.session?.account ?? "main";
-    this.transport = new Transport(options);
+    const account = options.account ?? options.session?.account;
+    this.account = account ?? "main";
+    this.transport = new Transport(options, this.account !== account);
     this.tokens = tokenSource(this.transport, this.account, options);
     this.WebSocket = options.WebSocket;
   }
@@ -46,6 +47,7 @@ export class Client extends Operations {
   protected async *items<T>(operation: Operation, options?: ReadOptions): AsyncGenerator<T, void, undefined> {
     for (let { query } = operation; ; ) {
       const page = await this.call<{ items: T[]; next?: string | null }>({ ...operation, query }, options);
+      if (!Array.isArray(page?.items)) throw missingField("items");
       yield* page.items;
       // With a filter, even an empty page can have `next`.
       if (!page.next) return;

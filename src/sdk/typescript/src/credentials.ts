@@ -1,7 +1,7 @@
 // Gets and refreshes access tokens. Secrets live in closures, so that logging a client shows none.
 
 import { form, path } from "./encoding.js";
-import { ApiError } from "./errors.js";
+import { ApiError, missingField } from "./errors.js";
 import { Flight } from "./flight.js";
 import type { RefreshToken, Tokens } from "./generated/types.js";
 import { newIdempotencyKey } from "./platform.js";
@@ -18,7 +18,7 @@ export interface Credentials {
   clientSecret?: string | undefined;
   /** The response of a sign-in, or only its `refresh_token`. That works once, so give it to only one client. */
   session?: Partial<Tokens> | undefined;
-  /** Gets the new tokens of `session`, to store them. */
+  /** Gets the new tokens of `session`, to store them. If it throws, so does the client's next call. */
   onRefresh?: ((tokens: Tokens) => void | Promise<void>) | undefined;
 }
 
@@ -33,6 +33,8 @@ export function tokenSource(transport: Transport, account: string, credentials: 
     throw new TypeError("Pass only one of `token`, `apiKey`, `clientId` and `session`.");
   }
   if (!clientId !== !clientSecret) throw new TypeError("Pass `clientId` and `clientSecret` together.");
+  const mistake = typeof token === "string" && NOT_TOKENS[token.trim().slice(0, 4)];
+  if (mistake) throw new TypeError(`\`token\` must be an access token, but is ${mistake}.`);
 
   const post = (endpoint: string, body: object, key: string): Promise<Tokens> =>
     transport.send<Tokens>({
@@ -44,13 +46,14 @@ export function tokenSource(transport: Transport, account: string, credentials: 
     });
 
   if (token) return typeof token === "string" ? () => token : token;
+  // Secrets from files often end with a newline.
   if (apiKey)
     return refreshing(() => post("service-accounts/sign-in", { api_key: apiKey.trim() }, newIdempotencyKey()));
   if (clientId) {
     const headers = { "content-type": "application/x-www-form-urlencoded" };
     const grant = { grant_type: "client_credentials", scope: "conclave" };
-    const body = form({ ...grant, client_id: clientId, client_secret: clientSecret });
-    return refreshing(() => transport.sendToOidc(account, "token", { method: "POST", headers, body }));
+    const body = form({ ...grant, client_id: clientId, client_secret: clientSecret?.replace(/[\r\n]+$/, "") });
+    return refreshing(() => transport.sendToOidc<Tokens>(account, "token", { method: "POST", headers, body }));
   }
   return session && sessionSource(session, (body, key) => post("tokens/refresh", body, key), onRefresh);
 }
@@ -74,32 +77,50 @@ function sessionSource(
     });
     key = newIdempotencyKey();
     refresh_token = tokens.refresh_token ?? refresh_token;
-    await onRefresh?.(tokens);
-    return tokens;
+    return { ...tokens, refresh_token };
   }
-  return refreshing(refresh, { access_token, expires_in });
+  return refreshing(refresh, { access_token, expires_in: access_token ? expires_in : 0 }, onRefresh);
 }
 
 /**
  * Refreshes a token in the background when a fifth of its lifetime remains. Calls wait only if it has expired, all for
  * the same refresh. That runs to its end even if they are aborted, so that no new refresh token is lost.
  */
-function refreshing(grant: () => Promise<Grant>, first: Grant = { access_token: "", expires_in: 0 }): TokenSource {
-  const flight = new Flight<string>();
+function refreshing(
+  grant: () => Promise<Tokens>,
+  first: Grant = { access_token: "", expires_in: 0 },
+  onRefresh?: Credentials["onRefresh"],
+): TokenSource {
+  const flight = new Flight<void>();
   let held = hold(first, Date.now());
+  // Errors of `onRefresh`. Nobody awaits a refresh in the background, so the next call throws them.
+  const unreported: unknown[] = [];
 
-  async function refresh(): Promise<string> {
+  async function refresh(): Promise<void> {
     const now = Date.now();
     held.refreshAt = now + RETRY_PAUSE_MS;
-    held = hold(await grant(), now);
+    const tokens = await grant();
+    if (typeof tokens?.access_token !== "string") throw missingField("access_token");
+    if (typeof tokens.expires_in !== "number") throw missingField("expires_in");
+    // First, because `onRefresh` may call the client.
+    held = hold(tokens, now);
+    try {
+      await onRefresh?.(tokens);
+    } catch (error) {
+      unreported.push(error);
+    }
+  }
+
+  function current(): string {
+    if (unreported.length > 0) throw unreported.shift();
     return held.token;
   }
 
   return (rejected) => {
     if (rejected === held.token) held.expiresAt = 0;
-    if (Date.now() >= held.expiresAt) return flight.join(refresh);
+    if (Date.now() >= held.expiresAt) return flight.join(refresh).then(current);
     if (Date.now() >= held.refreshAt) void flight.join(refresh);
-    return held.token;
+    return current();
   };
 }
 
@@ -108,4 +129,9 @@ function hold(grant: Grant, issuedAt: number): { token: string; refreshAt: numbe
   return { token: grant.access_token, refreshAt: issuedAt + 0.8 * lifetimeMs, expiresAt: issuedAt + lifetimeMs };
 }
 
+const NOT_TOKENS: Record<string, string> = {
+  cak_: "an API key: pass it as `apiKey`",
+  ccs_: "a client secret: pass it as `clientSecret`, with `clientId`",
+  crt_: "a refresh token: pass it as `session: { refresh_token }`",
+};
 const RETRY_PAUSE_MS = 2000;

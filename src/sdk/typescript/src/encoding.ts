@@ -9,7 +9,7 @@ export function path(parts: TemplateStringsArray, ...values: (string | number)[]
 export function form(fields: object): string {
   return Object.entries(fields)
     .filter(([, value]) => value !== undefined && value !== null)
-    .map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(value)}`)
+    .map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(parameter(name, value))}`)
     .join("&");
 }
 
@@ -31,9 +31,19 @@ export function nodeUrls(url: string | readonly string[], allowHttp = false): st
   if (urls.length === 0 || !urls.every((one) => /^https?:\/\/[^\s/@?#]+(\/[^\s?#]*)?$/i.test(one))) {
     throw new TypeError("`url` must be one or more URLs like https://id.example.com, without credentials or a query.");
   }
+  const ofAccount = urls.find((one) => /[^/]\/(oidc|v1\/accounts)\/[^/]+\/*$/.test(one));
+  if (ofAccount) {
+    throw new TypeError(`${ofAccount} is an account's issuer or API URL. Pass the cluster's URL, and \`account\`.`);
+  }
   const plain = urls.find((one) => /^http:\/\/(?!(localhost|127(\.\d+){3}|\[::1\])(:\d+)?(\/|$))/i.test(one));
   if (plain && !allowHttp) throw new TypeError(`${plain} is not encrypted. Use https, or pass \`allowHttp: true\`.`);
   return urls.map((one) => one.replace(/\/+$/, ""));
+}
+
+function parameter(name: string, value: unknown): string {
+  if (!(value instanceof Date)) return String(value);
+  if (Number.isNaN(value.getTime())) throw new TypeError(`\`${name}\` is an invalid date.`);
+  return value.toISOString();
 }
 
 function segment(value: string | number | undefined): string {

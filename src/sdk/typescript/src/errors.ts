@@ -30,7 +30,7 @@ export class ApiError extends ConclaveError {
     // The second names are OAuth's.
     this.code = asString(problem.code ?? problem.error) ?? "unknown";
     this.detail = asString(problem.detail ?? problem.error_description) ?? "Unexpected response.";
-    this.message = `${status} ${this.code}: ${this.detail}`;
+    this.message = `${status} ${this.code}: ${this.detail}${urlHint(status, this.code, headers.get("location"))}`;
     this.field = asString(problem.field);
     this.requestId = headers.get("x-request-id") ?? undefined;
     const retryAfter = headers.get("retry-after") ?? "";
@@ -43,14 +43,14 @@ export class UnavailableError extends ConclaveError {
   override name = "UnavailableError";
 
   constructor(
-    /** Why the last attempt failed. */
+    /** Why the attempts failed. */
     readonly cause: unknown,
     /** Whether a write may have been applied. */
     readonly outcomeUnknown = false,
     /** Repeat the call with this key, and the write is applied only once. */
     readonly idempotencyKey?: string,
   ) {
-    super(`Conclave is unavailable: ${cause instanceof Error ? cause.message : String(cause)}`);
+    super(`Conclave is unavailable: ${describe(cause)}`);
   }
 }
 
@@ -62,6 +62,27 @@ export class InvalidTokenError extends ConclaveError {
 /** The token is genuine, but its session has ended. */
 export class RevokedTokenError extends InvalidTokenError {
   override name = "RevokedTokenError";
+}
+
+/** For a successful response without a field that the SDK itself relies on. */
+export function missingField(name: string): ConclaveError {
+  return new ConclaveError(`The response has no valid ${name}. Is the URL that of Conclave?`);
+}
+
+/** Node's `fetch` says only "fetch failed". Its `cause` has the reason, such as an untrusted certificate. */
+function describe(error: unknown): string {
+  const text = (one: unknown): string => String(Object(one).message || Object(one).code || one);
+  const { cause } = Object(error);
+  return cause ? `${text(error)}: ${text(cause)}` : text(error);
+}
+
+function urlHint(status: number, code: string, location: string | null): string {
+  // A browser hides the status and the target of a redirect.
+  if (status === 0) return " (Redirects are not followed)";
+  // The query of a proxy's sign-in page can hold secrets.
+  if (location && status < 400) return ` (Redirects are not followed. This one leads to ${location.split("?")[0]})`;
+  const isUnrouted = status === 404 && ["unknown", "route_not_found"].includes(code);
+  return isUnrouted ? " (Check that `url` is the cluster's, such as https://id.example.com)" : "";
 }
 
 function parseProblem(body: string): Record<string, unknown> {

@@ -48,7 +48,10 @@ export class Transport {
   private readonly fetch: Fetch;
   private failures = 0;
 
-  constructor(options: TransportOptions) {
+  constructor(
+    options: TransportOptions,
+    private readonly isAccountDefault: boolean,
+  ) {
     this.nodes = nodeUrls(options.url, options.allowHttp).map((url) => ({ url, lastFailure: 0 }));
     this.timeoutMs = options.timeoutMs ?? 15_000;
     // A node responds within 5 seconds.
@@ -60,7 +63,10 @@ export class Transport {
 
   withTimeouts(timeoutMs: number, attemptTimeoutMs: number): Transport {
     const url = this.nodes.map((node) => node.url);
-    return new Transport({ url, allowHttp: true, fetch: this.fetch, timeoutMs, attemptTimeoutMs });
+    return new Transport(
+      { url, allowHttp: true, fetch: this.fetch, timeoutMs, attemptTimeoutMs },
+      this.isAccountDefault,
+    );
   }
 
   /** The node whose last failure is the longest ago. Calls thus stay with a node until it fails. */
@@ -74,14 +80,15 @@ export class Transport {
 
   async send<T>(request: Request<T>): Promise<T> {
     const { signal, repeatable = true, deadline = Date.now() + this.timeoutMs } = request;
-    // `fetch` does not say whether a failed request was sent. So find a live node before an attempt that is the only
-    // one, or that may take long.
-    if (!repeatable || request.transferMs) {
-      await this.send({ method: "GET", target: "/ping", read: (response) => response.text(), deadline, signal });
-    }
     const notBefore = new Map<Node, number>();
     const outcome = request.outcome ?? { unknown: false };
+    let cause: unknown;
     for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, LONGEST_PAUSE_MS)) {
+      // `fetch` does not say whether a failed request was sent. So find a live node before an attempt that may be the
+      // last one, or that may take long.
+      if ((!repeatable || request.transferMs) && !outcome.unknown) {
+        await this.send({ method: "GET", target: "/ping", read: readPing, deadline, signal });
+      }
       const node = this.current();
       try {
         return await this.attempt(node, request, deadline);
@@ -89,17 +96,20 @@ export class Transport {
         throwIfAborted(signal);
         const response = error instanceof ApiError ? error : undefined;
         if (!response || response.status >= 500) this.avoid(node);
+        if (response && this.isAccountDefault) nameDefaultAccount(response, request.target);
         if (response && !TEMPORARY.includes(response.status)) throw error;
         outcome.unknown ||= request.method !== "GET" && mayHaveActed(response);
 
         const now = Date.now();
+        // An attempt that the deadline cuts short must not hide why the earlier ones have failed.
+        if (!cause || now < deadline - FIRST_PAUSE_MS) cause = error;
         notBefore.set(node, now + 1000 * (response?.retryAfter ?? 0));
         // The random part keeps clients that failed together from returning together.
         const wait = Math.max(pause * (0.5 + Math.random()), (notBefore.get(this.current()) ?? 0) - now);
         if (now + wait >= deadline || (outcome.unknown && !repeatable)) {
           if (response?.status === 429 && !outcome.unknown) throw error;
           const key = repeatable ? request.headers?.["idempotency-key"] : undefined;
-          throw new UnavailableError(error, outcome.unknown, key);
+          throw new UnavailableError(cause, outcome.unknown, key);
         }
         await sleep(wait, signal);
       }
@@ -161,6 +171,16 @@ export async function readJson<T>(response: FetchResponse): Promise<T> {
   }
 }
 
+/** A proxy need not route `/ping`, so only a server error counts against the node. */
+function readPing(response: FetchResponse): Promise<string> {
+  return response.status >= 500 ? readText(response) : response.text();
+}
+
+function nameDefaultAccount(error: ApiError, target: string): void {
+  if (!WRONG_ACCOUNT_CODES.includes(error.code) || !/^\/(oidc|v1\/accounts)\//.test(target)) return;
+  error.message += ' (The default account "main" was tried. Pass `account`, for example from CONCLAVE_ACCOUNT)';
+}
+
 function mayHaveActed(response: ApiError | undefined): boolean {
   if (!response) return true;
   const stated = response.body.outcome_unknown;
@@ -168,6 +188,7 @@ function mayHaveActed(response: ApiError | undefined): boolean {
   return typeof stated === "boolean" ? stated : response.status !== 429 && !response.body.code;
 }
 
+const WRONG_ACCOUNT_CODES = ["bad_credentials", "invalid_client", "invalid_token", "not_found"];
 const TEMPORARY = [429, 502, 503, 504];
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 1000;

@@ -7,6 +7,9 @@ export async function typed(conclave = new Client({ url: "", fetch, WebSocket })
   const names = [role.name];
   for await (const user of conclave.iterUsers({ limit: 5 })) names.push(user.id);
   for await (const { event, data } of conclave.followEvents()) if (event === "message") names.push(data.action);
+  const config = await conclave.exportConfig();
+  const { digest } = await conclave.planConfig({ config });
+  for (const { name } of (await conclave.applyConfig({ config, digest })).changes) names.push(name);
   // @ts-expect-error: a required field is missing.
   await conclave.createRole({});
   // @ts-expect-error: a field is misspelled.

@@ -83,6 +83,7 @@ const TARGETS: &[(&[&str], &str)] = &[
     (&["mail.retry"], "mail/ID"),
     (&["mail-server.set"], "smtps://smtp.example.com"),
     (&["mail-text."], "mail-text/invitation/en"),
+    (&["config.apply"], "NAME"),
     (&["openid-base."], "https://id.example.com"),
     (&["openid-key.reseal"], "openid-key/ID"),
     (&["operator.order"], "remove node/2"),

@@ -702,6 +702,46 @@ export abstract class Operations {
   }
 
   /**
+   * Applies a configuration atomically
+   *
+   * Each change requires the same permissions and MFA as its own route. The status is 409 with `plan_changed` if
+   * `digest` does not match, and with `would_lock_out` if the caller would lose its session or an administrative
+   * permission.
+   */
+  applyConfig(body: t.ConfigRequest, options?: c.WriteOptions): c.Call<t.AppliedConfig> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/config/apply`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Exports the account's configuration
+   *
+   * It is sorted, and has no users, IDs, times, defaults or secrets. It also requires the permissions to read
+   * roles, groups, service accounts, clients and webhooks. Permission: `iam:settings:read`.
+   */
+  exportConfig(query?: t.ExportConfigQuery, options?: c.ReadOptions): c.Call<{ [key: string]: unknown }> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/config`, query, response: "json" }, options);
+  }
+
+  /**
+   * Shows the JSON Schema of a configuration
+   *
+   * Editors use it to complete and validate configuration files. It requires no authentication.
+   */
+  getConfigSchema(options?: c.CallOptions): c.Call<{ [key: string]: unknown }> {
+    return this.call({ method: "GET", path: () => path`/v1/config-schema.json`, response: "json", anonymous: true }, options);
+  }
+
+  /**
+   * Shows what applying a configuration would change
+   *
+   * It requires only the permissions to read the listed sections. The body may have 2 MiB. An invalid
+   * configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`.
+   */
+  planConfig(body: t.ConfigRequest, options?: c.ReadOptions): c.Call<t.ConfigPlan> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/config/plan`, json: body, response: "json" }, options);
+  }
+
+  /**
    * Creates a directory with its first key
    *
    * Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response.

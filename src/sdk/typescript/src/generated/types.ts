@@ -98,6 +98,18 @@ export interface ApiKeyRequest {
   label?: string | null;
 }
 
+/** A plan that was applied. */
+export interface AppliedConfig {
+  /** The changed objects. Empty if the account matches the configuration. */
+  changes: ConfigChange[];
+  /** Identifies these changes. It does not depend on the values of secrets. */
+  digest: string;
+  /** Who gains or loses rights, what is left to do, and why the caller could not apply the plan. */
+  warnings: string[];
+  /** The revision at which all changes took effect. */
+  revision: number;
+}
+
 /** An authenticator assurance level. */
 export type AssuranceLevel = "aal1" | "aal2";
 
@@ -650,6 +662,49 @@ export interface Committed {
   results: StepResult[];
   /** The revision at which the transaction was committed. */
   revision: number;
+}
+
+/** What happens to an object. */
+export type ConfigAction = "create" | "update" | "delete";
+
+/** A change of one object. */
+export interface ConfigChange {
+  /** What happens to the object. */
+  action: ConfigAction;
+  /** The changed fields by name. A created or deleted object has those that differ from their default. */
+  fields: { [key: string]: ConfigFieldChange };
+  /** Its section, such as `roles`. */
+  kind: string;
+  /** Its name. Empty in a section that is one object, such as `settings`. */
+  name: string;
+}
+
+/** The values of a changed field. A secret is shown as `(secret)`. */
+export interface ConfigFieldChange {
+  /** The value after the change; `null` if there is none. */
+  new: unknown;
+  /** The value before the change; `null` if there is none. */
+  old: unknown;
+}
+
+/** What applying a configuration changes. */
+export interface ConfigPlan {
+  /** The changed objects. Empty if the account matches the configuration. */
+  changes: ConfigChange[];
+  /** Identifies these changes. It does not depend on the values of secrets. */
+  digest: string;
+  /** Who gains or loses rights, what is left to do, and why the caller could not apply the plan. */
+  warnings: string[];
+}
+
+/** A configuration to plan or apply. */
+export interface ConfigRequest {
+  /** The configuration, as in `/v1/config-schema.json`, with values in place of `$env` and `$file`. */
+  config: { [key: string]: unknown };
+  /** The `digest` of an earlier plan. The request is rejected if there are other changes now. */
+  digest?: string | null;
+  /** Also deletes the objects that this configuration applied last and no longer lists. Default: `false`. */
+  prune?: boolean;
 }
 
 export interface Consent {
@@ -3877,6 +3932,16 @@ export interface ListAccountsQuery {
 export interface SaveBackupQuery {
   /** Saves only the account with this ID. Default: the whole cluster. */
   account?: string;
+}
+
+export interface ExportConfigQuery {
+  /** The `name` to give the configuration. Default: `default`. */
+  name?: string;
+  /**
+   * Also lists the keys of `settings` and `openid` that have their default, as `null`. A plan then reports a
+   * change of them.
+   */
+  all_settings?: boolean;
 }
 
 export interface ListMailsQuery {

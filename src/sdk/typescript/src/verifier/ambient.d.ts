@@ -2,8 +2,9 @@
 
 // Debian's `jose` comes without its own.
 declare module "jose" {
+  export function decodeJwt(jwt: string): { iss?: unknown };
   export function importJWK(jwk: object, alg: string): Promise<object>;
-  export function decodeProtectedHeader(token: string): { kid?: string };
+  export function decodeProtectedHeader(token: string): { alg?: string; typ?: string; kid?: string };
   export function jwtVerify(
     token: string,
     key: object,

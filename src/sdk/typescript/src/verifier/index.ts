@@ -2,7 +2,7 @@
 
 import type { Client } from "../client.js";
 import { InvalidTokenError, RevokedTokenError } from "../errors.js";
-import { KeySet } from "./keys.js";
+import { isV1Token, KeySet } from "./keys.js";
 import { type StatusClaim, StatusLists } from "./status.js";
 
 export { InvalidTokenError, RevokedTokenError, UnavailableError } from "../errors.js";
@@ -36,9 +36,12 @@ export interface Claims {
   kind?: "root" | "user" | "service-account";
   username?: string;
   email?: string;
+  /** Only the tokens of users have it, not those of machines. */
   auth_time?: number;
   acr?: string;
   amr?: string[];
+  /** After a token exchange: the client that acts for `sub`. */
+  act?: { sub: string };
   status?: StatusClaim;
   [claim: string]: unknown;
 }
@@ -65,8 +68,13 @@ export class Verifier {
   /** Returns the token's claims. Throws `InvalidTokenError` (respond with 401) or `UnavailableError` (503). */
   async verify(token: string): Promise<Claims> {
     if (!token || token.length > MAX_TOKEN_LENGTH) throw new InvalidTokenError("The token is missing or too long.");
-    const claims = await this.keys.verify<Claims>(token, { typ: "at+jwt", audience: this.audience });
-    if (claims.cnf) throw new InvalidTokenError("A DPoP-bound token is not a bearer token.");
+    const audience = this.audience;
+    const claims = await this.keys.verify<Claims>(token, { typ: "at+jwt", audience }).catch((error: unknown) => {
+      const isOfV1 = error instanceof InvalidTokenError && audience !== "conclave" && isV1Token(token);
+      throw isOfV1 ? new InvalidTokenError(V1_TOKEN) : error;
+    });
+    if (claims.cnf)
+      throw new InvalidTokenError("The token is bound to a key (DPoP), but only bearer tokens are accepted.");
     if (claims.status) {
       if (await this.lists.isRevoked(claims.status)) throw new RevokedTokenError("The token is revoked.");
     } else if (this.requireStatus) {
@@ -81,4 +89,5 @@ export class Verifier {
   }
 }
 
+const V1_TOKEN = 'The token is from a sign-in at /v1. Only a verifier with `audience: "conclave"` accepts it.';
 const MAX_TOKEN_LENGTH = 8192;

@@ -1,4 +1,4 @@
-import { decodeProtectedHeader, importJWK, jwtVerify } from "jose";
+import { decodeJwt, decodeProtectedHeader, importJWK, jwtVerify } from "jose";
 import { path } from "../encoding.js";
 import { InvalidTokenError, UnavailableError } from "../errors.js";
 import { Flight } from "../flight.js";
@@ -21,7 +21,8 @@ export class KeySet {
   private fetchedAt = -Infinity;
   /** Apart, so that a routine refresh does not delay the key that replaces a leaked one. */
   private readonly requestedAt = { routine: -Infinity, unknownKey: -Infinity };
-  private failure: unknown;
+  /** Of the last request, if that has failed. */
+  private failure: { error: unknown; at: number } | undefined;
 
   constructor(
     private readonly transport: Transport,
@@ -47,17 +48,20 @@ export class KeySet {
   }
 
   private async find(kid: string): Promise<Key> {
-    const age = (): number => Date.now() - this.fetchedAt;
+    // A request that is under way may have been served before this key existed. If so, a new one follows below.
+    if (this.keys.size > 0 && !this.keys.has(kid)) await this.flight.running;
     // Old keys may include a leaked one, so they serve only while the cluster is unavailable.
-    const isUsable = this.keys.has(kid) && age() < (this.failure ? MAX_AGE_MS : 2 * FRESH_MS);
+    const isOutage = this.failure !== undefined && since(this.failure.at) < FRESH_MS;
+    const isUsable = this.keys.has(kid) && since(this.fetchedAt) < (isOutage ? MAX_AGE_MS : 2 * FRESH_MS);
     const cause = this.keys.size === 0 || this.keys.has(kid) ? "routine" : "unknownKey";
-    if ((!isUsable || age() >= FRESH_MS) && Math.abs(Date.now() - this.requestedAt[cause]) >= PAUSE_MS) {
+    if ((!isUsable || since(this.fetchedAt) >= FRESH_MS) && since(this.requestedAt[cause]) >= PAUSE_MS) {
       this.requestedAt[cause] = Date.now();
       void this.flight.join(() => this.refresh());
     }
     if (!isUsable) await this.flight.running;
-    if (age() >= MAX_AGE_MS) throw unavailable(this.failure);
     const key = this.keys.get(kid);
+    // Without current keys, an unknown one may be new: a 401 would sign its users out.
+    if (since(this.fetchedAt) >= MAX_AGE_MS || (!key && this.failure)) throw unavailable(this.failure?.error);
     if (!key) throw new InvalidTokenError("The token is not signed by a key of this issuer.");
     return key;
   }
@@ -73,7 +77,7 @@ export class KeySet {
       this.fetchedAt = Date.now();
       this.failure = undefined;
     } catch (error) {
-      this.failure = error;
+      this.failure = { error, at: Date.now() };
     }
   }
 
@@ -93,9 +97,34 @@ export function unavailable(cause: unknown): UnavailableError {
   return cause instanceof UnavailableError ? cause : new UnavailableError(cause);
 }
 
-function keyId(jwt: string): string {
+/** A clock that is set back must not make old data look fresh. */
+export function since(time: number): number {
+  return Math.abs(Date.now() - time);
+}
+
+/** Reads the issuer without verifying it, so this may only choose the text of an error. */
+export function isV1Token(jwt: string): boolean {
   try {
-    return decodeProtectedHeader(jwt).kid ?? "";
+    return String(decodeJwt(jwt).iss).startsWith("urn:conclave:");
+  } catch {
+    return false;
+  }
+}
+
+function keyId(jwt: string): string {
+  const { alg, typ, kid = "" } = readHeader(jwt);
+  if (alg === "HS256") {
+    throw new InvalidTokenError("The token is signed with the nodes' jwt_secret (HS256), which has no public key.");
+  }
+  if (typ === "JWT") {
+    throw new InvalidTokenError("The token is an ID token, or has Keycloak's format. Request one with a resource.");
+  }
+  return kid;
+}
+
+function readHeader(jwt: string): ReturnType<typeof decodeProtectedHeader> {
+  try {
+    return decodeProtectedHeader(jwt);
   } catch {
     throw new InvalidTokenError("The token is not a JWT.");
   }

@@ -5,7 +5,7 @@ import { ApiError, InvalidTokenError } from "../errors.js";
 import { Flight } from "../flight.js";
 import type { FetchResponse } from "../platform.js";
 import type { Transport } from "../transport.js";
-import { type KeySet, unavailable } from "./keys.js";
+import { type KeySet, since, unavailable } from "./keys.js";
 
 export interface StatusClaim {
   status_list: { uri: string; idx: number };
@@ -97,8 +97,10 @@ class List {
     this.usedAt = now;
     // A poll is late if a node hangs, or if a serverless host has frozen the process. Once one has failed, callers no
     // longer wait: the last list serves until it expires.
-    const isLate = now - this.requestedAt > FRESH_MS && !this.failure;
+    const isLate = since(this.requestedAt) > FRESH_MS && !this.failure;
     if (isLate || now >= this.snapshot.expiresAt) await this.refresh();
+    // That request was already under way, and began too early for this caller.
+    if (now - this.requestedAt > FRESH_MS && !this.failure) await this.refresh();
     if (Date.now() >= this.snapshot.expiresAt) throw unavailable(this.failure ?? "The status list has expired.");
     return this.snapshot.bits;
   }

@@ -1,10 +1,12 @@
 import { deepEqual, equal, match, notEqual, rejects } from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { promisify } from "node:util";
 import { Client } from "conclave-iam";
 import { InvalidTokenError, RevokedTokenError, Verifier } from "conclave-iam/verifier";
 import WebSocket from "ws";
-import { PASSWORD, start, startCluster } from "./processes.js";
+import { PASSWORD, start, startCluster, startTlsNode } from "./processes.js";
 
 async function eventually(check) {
   for (const deadline = Date.now() + 60_000; ; await setTimeout(20)) {
@@ -15,6 +17,14 @@ async function eventually(check) {
     }
   }
 }
+
+test("over TLS, with a private certificate authority", async (t) => {
+  const { url, authority } = await startTlsNode(t);
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: authority };
+  const { stdout } = await promisify(execFile)(process.execPath, ["tests/cluster/tls.js", url], { env });
+  equal(stdout, "root heartbeat\n");
+  await rejects(new Client({ url, timeoutMs: 3000 }).getAccount(), /unable to verify the first certificate/);
+});
 
 test("on Node", async (t) => {
   const { options, admin, account, killLeader } = await startCluster(t);

@@ -22,6 +22,22 @@ export function start(t, [command, ...args], env, ready) {
   });
 }
 
+/** Starts a node that serves HTTPS with a private certificate authority. */
+export async function startTlsNode(t) {
+  const { BIN, PORT, CERTIFICATES } = process.env;
+  const directory = mkdtempSync(`${process.cwd()}/tls-`);
+  execFileSync(CERTIFICATES, [directory]);
+  const env = {
+    CONCLAVE_DATA_DIR: `${directory}/data`,
+    CONCLAVE_HTTP_LISTEN: `127.0.0.1:${PORT}`,
+    CONCLAVE_PEER_LISTEN: `127.0.0.1:${Number(PORT) + 1000}`,
+    CONCLAVE_TLS_CERTIFICATE: `${directory}/node.pem`,
+    CONCLAVE_TLS_KEY: `${directory}/node.key`,
+  };
+  await start(t, [BIN, "start"], env, /./);
+  return { url: `https://localhost:${PORT}`, authority: `${directory}/ca.pem` };
+}
+
 /** Starts three nodes with an account. The leader is first in `options.url`, so clients use it until it is killed. */
 export async function startCluster(t, env = {}) {
   const { BIN, PORT } = process.env;

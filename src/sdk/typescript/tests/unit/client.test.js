@@ -59,6 +59,23 @@ test("an upload goes to a live node, once", async (t) => {
   );
 });
 
+test("an upload that a node has declined skips a dead node behind a proxy", async (t) => {
+  const { client, requests } = mockClient(({ node, method }) => {
+    if (node === "b") return new Response("", { status: 502 });
+    return node === "a" && method === "POST" ? json({ code: "busy" }, 503) : json({});
+  });
+  await mockTime(t).run(client.startImport("name\n"));
+  equal(requests.map(({ node, method }) => `${method} ${node}`).join(), "GET a,POST a,GET b,GET c,POST c");
+});
+
+test("a network error names its cause, also if the deadline cuts the last attempt short", async (t) => {
+  const failure = new TypeError("fetch failed", { cause: new Error("unable to verify the first certificate") });
+  const { client, requests } = mockClient(({ at }) =>
+    at - requests[0].at < 13_000 ? Promise.reject(failure) : hang(),
+  );
+  await rejects(mockTime(t).run(client.getAccount()), /fetch failed: unable to verify/);
+});
+
 test("a rejection is final, and logging it shows no secret", async () => {
   const problem = { code: "second_factor_required", detail: "Enter a code.", flow: "s3cret" };
   const { client, requests } = mockClient(() => json(problem, 401, { "x-request-id": "r1" }), { apiKey: "s3cret" });
@@ -95,6 +112,45 @@ test("wrong options name their cause", () => {
   ok(new Client({ url: "http://a.test", allowHttp: true }) && new Client({ url: "http://[::1]:8080" }));
   throws(() => mockClient(down, { token: "t", apiKey: "k" }), /only one/);
   throws(() => mockClient(down, { clientId: "c" }), /together/);
+  throws(() => mockClient(down, { token: "cak_key" }), /an API key: pass it as `apiKey`/);
+  for (const url of ["https://a.test/oidc/123/", "https://a.test/v1/accounts/123"])
+    throws(() => new Client({ url }), /issuer or API URL/);
+  ok(new Client({ url: "https://oidc/conclave" }));
+});
+
+test("errors name the account only if it is the default", async () => {
+  for (const credentials of [{ token: "t" }, { apiKey: "k" }, { clientId: "c", clientSecret: "s" }]) {
+    for (const respond of [() => json({ code: "bad_credentials" }, 401), () => json({ error: "not_found" }, 404)]) {
+      await rejects(mockClient(respond, credentials).client.getAccount(), /"main".*CONCLAVE_ACCOUNT/);
+      const { client } = mockClient(respond, { ...credentials, account: "main" });
+      await rejects(client.getAccount(), ({ message }) => !message.includes("main"));
+    }
+  }
+});
+
+test("a response of another server names the cause", async () => {
+  for (const [response, message] of [
+    [json({}, 301, { location: "https://b.test/x?state=secret" }), /leads to https:\/\/b.test\/x\)/],
+    [new Response("<html>", { status: 404 }), /`url` is the cluster's/],
+    [json({}), /no valid access_token/],
+    [json({ access_token: "t" }), /no valid expires_in/],
+  ]) {
+    await rejects(mockClient(() => response, { apiKey: "k" }).client.getAccount(), message);
+  }
+  await rejects(collect(mockClient(() => json({})).client.iterRoles()), /no valid items/);
+});
+
+test("a session without an access token is refreshed first", async () => {
+  const session = { refresh_token: "r", expires_in: 900 };
+  const { client } = mockClient(() => json({ access_token: "new", expires_in: 900 }), { session });
+  equal(await client.accessToken(), "new");
+});
+
+test("a date is sent as RFC 3339", async () => {
+  const { client, requests } = mockClient(() => json({}));
+  await client.listAudit({ since: new Date(0) });
+  match(requests[0].target, /\?since=1970-01-01T00%3A00%3A00.000Z$/);
+  await rejects(client.listAudit({ since: new Date("never") }), TypeError);
 });
 
 test("pagination continues after an empty page, and keeps the filter", async () => {

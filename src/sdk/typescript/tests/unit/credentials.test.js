@@ -45,6 +45,26 @@ test("a refresh token keeps its idempotency key across an outage", async (t) => 
   deepEqual([requests.at(-1).body, stored], ['{"refresh_token":"r1"}', ["r1", "r2"]]);
 });
 
+test("onRefresh may call the client, and gets the refresh token also if it stays the same", async (t) => {
+  const seen = [];
+  const onRefresh = async ({ refresh_token }) => seen.push(refresh_token, await client.accessToken());
+  const respond = () => json({ ...tokens(1), refresh_token: undefined });
+  const { client } = mockClient(respond, { session: { refresh_token: "r0" }, onRefresh });
+  await mockTime(t).run(client.accessToken());
+  deepEqual(seen, ["r0", "a1"]);
+});
+
+test("if onRefresh fails in the background, the next call throws", async (t) => {
+  const time = mockTime(t);
+  const onRefresh = () => Promise.reject(new Error("disk full"));
+  const { client } = mockClient(() => json(tokens(1)), { session: tokens(0), onRefresh });
+  time.skip(80_000);
+  equal(await client.accessToken(), "a0");
+  await setImmediate();
+  await rejects(client.accessToken(), /disk full/);
+  equal(await client.accessToken(), "a1");
+});
+
 test("a rejected token is replaced once", async () => {
   const token = (rejected) => (rejected ? `after-${rejected}` : "first");
   const { client, requests } = mockClient(() => json({ code: "invalid_token" }, 401), { token });
@@ -64,7 +84,8 @@ test("an unknown outcome is remembered when the token expires between attempts",
 
 test("the redirect of a slug does not take the client secret to another host", async () => {
   const responses = [json({}, 307, { location: "https://other.test/oidc/123/token" }), json(tokens(1))];
-  const { client, requests, nodes } = mockClient(() => responses.shift(), { clientId: "c", clientSecret: "s" });
+  const { client, requests, nodes } = mockClient(() => responses.shift(), { clientId: "c", clientSecret: "s\n" });
   equal(await client.accessToken(), "a1");
   deepEqual([nodes(), requests[0].redirect, requests[1].target], ["aa", "manual", "/oidc/123/token"]);
+  equal(new URLSearchParams(requests[1].body).get("client_secret"), "s");
 });

@@ -23,6 +23,16 @@ async function list(bytes, claims = {}, typ = "statuslist+jwt") {
 
 const keys = async (kid) => json({ keys: [{ ...(await exportJWK(pairs[kid].publicKey)), kid, alg: "EdDSA" }] });
 
+/** Holds back the responses of an endpoint, and returns the function that sends one. */
+function delay(cluster, endpoint) {
+  let respond;
+  const response = new Promise((resolve) => {
+    respond = resolve;
+  });
+  cluster[endpoint] = () => response;
+  return respond;
+}
+
 function setUp(t, options = {}) {
   const time = mockTime(t);
   const cluster = { keys: () => keys("old"), list: () => list([0, 0]) };
@@ -42,11 +52,9 @@ test("only a current bearer token of the issuer, for the audience, passes", asyn
     sign({ exp: seconds() }),
     sign({ exp: undefined }),
     sign({ nbf: 2 ** 33 }),
-    sign({ cnf: { jkt: "key" } }),
     sign({ padding: "x".repeat(8192) }),
     sign(status(0, "/elsewhere")),
-    sign({}, { typ: "JWT" }),
-    sign({}, { alg: "HS256" }, new Uint8Array(32)),
+    sign({}, { typ: "logout+jwt" }),
     sign({}, {}, pairs.new.privateKey),
   ];
   for (const token of invalid) await rejects(verifier.verify(await token), { name: "InvalidTokenError" });
@@ -54,6 +62,35 @@ test("only a current bearer token of the issuer, for the audience, passes", asyn
   await rejects(verifyWith({ requireStatus: true }), /status_lists/);
   await rejects(verifyWith({ issuer: "urn:conclave:c:456" }), /wrong iss/);
   throws(() => new Verifier(client, {}), /audience/);
+});
+
+test("a token of an unsupported kind is told the cause", async (t) => {
+  const { verify } = setUp(t);
+  const name = "InvalidTokenError";
+  await rejects(verify({}, { alg: "HS256", kid: "shared" }, new Uint8Array(32)), { name, message: /jwt_secret/ });
+  await rejects(verify({ cnf: { jkt: "key" } }), { name, message: /DPoP/ });
+  await rejects(verify({}, { typ: "JWT" }), { name, message: /ID token/ });
+  await rejects(verify({ typ: "Bearer" }, { typ: "JWT" }), { name, message: /Keycloak/ });
+});
+
+test("a token of /v1 is told the audience that accepts it", async (t) => {
+  const { verify } = setUp(t, { audience: "https://api.test", issuer: "https://id.test" });
+  for (const kid of ["old", "new"])
+    await rejects(verify({}, { kid }), { name: "InvalidTokenError", message: /audience: "conclave"/ });
+  await rejects(verify({ iss: "https://id.test" }), /wrong aud/);
+});
+
+test("a new key works although a request for the old keys is under way", async (t) => {
+  const { time, cluster, verifier, verify } = setUp(t);
+  await verify({});
+  const [old, token] = [await keys("old"), await sign({}, { kid: "new" })];
+  const respond = delay(cluster, "keys");
+  time.skip(30_000);
+  await verify({});
+  cluster.keys = () => keys("new");
+  const verified = verifier.verify(token);
+  respond(old);
+  ok(await verified);
 });
 
 test("a new key works at once, but unknown keys cause one request a second", async (t) => {
@@ -73,6 +110,16 @@ test("a removed key stops working, also after a quiet time", async (t) => {
   await verify({});
   cluster.keys = () => keys("new");
   time.skip(60_000);
+  await rejects(verify({}), /not signed by a key/);
+});
+
+test("in an outage an unknown key is no verdict, and after it a removed key does not pass once more", async (t) => {
+  const { time, cluster, verify } = setUp(t);
+  await verify({});
+  cluster.keys = down;
+  await rejects(time.run(verify({}, { kid: "new" })), UnavailableError);
+  cluster.keys = () => keys("new");
+  time.skip(3_600_000);
   await rejects(verify({}), /not signed by a key/);
 });
 
@@ -97,6 +144,21 @@ test("a revocation counts within a second, even if timers were frozen", async (t
   cluster.list = () => json({ code: "status_list_not_found" }, 404);
   time.skip(801);
   await rejects(verify(status(8)), RevokedTokenError);
+});
+
+test("a poll from before the process was frozen does not count as fresh", async (t) => {
+  const { time, cluster, verifier, verify } = setUp(t);
+  await verify(status(0));
+  const [old, token] = [await list([0]), await sign(status(0))];
+  const respond = delay(cluster, "list");
+  time.fireNext();
+  time.skip(20_000);
+  cluster.list = () => list([1]);
+  // Called directly, so that the check begins before the response arrives.
+  const isRevoked = verifier.lists.isRevoked(status(0).status);
+  respond(old);
+  ok(await isRevoked);
+  await rejects(verifier.verify(token), RevokedTokenError);
 });
 
 test("a list is polled every 500 ms", async (t) => {

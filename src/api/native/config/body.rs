@@ -1,0 +1,63 @@
+//! Reads the body of a plan or an apply. It may be far longer than other bodies, so it is kept only for an authenticated caller.
+
+use std::time::Duration;
+
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+use crate::api::Api;
+use crate::api::access::{Access, Authorized, Need};
+use crate::api::call::Call;
+use crate::api::signed::Signed;
+use crate::http::json;
+use crate::http::problem::Problem;
+
+/// A caller, and its request with the whole body.
+pub(super) struct Uploaded {
+    pub(super) signed: Signed,
+    pub(super) call: Call,
+}
+
+const MAX_BODY_BYTES: usize = 2 * 1024 * 1024;
+/// For each of the authentication, the upload, and the work. The deadline of an upload is meant for backups.
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+impl Authorized for Uploaded {
+    const ACCESS: Access = Access::Bearer(Need::Nothing);
+
+    async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
+        let mut call = call.clone();
+        call.context.deadline = Instant::now() + TIMEOUT;
+        let signed = Signed::authorize(api, &call).await;
+        // A client that is still sending would see a broken connection, and not that its token has expired.
+        let body = tokio::time::timeout(TIMEOUT, read(&call, signed.is_ok())).await;
+        let signed = signed?;
+        call.set_body(body.map_err(|_| incomplete())??.into());
+        call.context.deadline = Instant::now() + TIMEOUT;
+        Ok(Self { signed, call })
+    }
+}
+
+impl Uploaded {
+    pub(super) fn json<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+        json::check_content_type(self.call.headers())?;
+        json::parse_up_to(self.call.raw_body(), MAX_BODY_BYTES)
+    }
+}
+
+async fn read(call: &Call, is_kept: bool) -> Result<Vec<u8>, Problem> {
+    let mut parts = call.context.upload.as_ref().ok_or_else(incomplete)?.into_parts();
+    let (mut body, mut length) = (Vec::new(), 0);
+    while let Some(part) = parts.recv().await {
+        let part = part.map_err(|_| incomplete())?;
+        length += part.len();
+        if is_kept && length <= MAX_BODY_BYTES {
+            body.extend_from_slice(&part);
+        }
+    }
+    if length > MAX_BODY_BYTES { Err(Problem::too_large(MAX_BODY_BYTES)) } else { Ok(body) }
+}
+
+fn incomplete() -> Problem {
+    Problem::bad_request("invalid_body", "The body did not arrive completely.")
+}

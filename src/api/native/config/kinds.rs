@@ -1,0 +1,32 @@
+//! The sections of a configuration. A new kind of object implements [`Kind`] and joins [`KINDS`].
+
+mod clients;
+mod directories;
+mod email_templates;
+mod grants;
+mod groups;
+mod password_source;
+mod providers;
+mod roles;
+mod service_accounts;
+mod settings;
+mod sms;
+mod webhooks;
+
+use super::kind::Kind;
+
+/// Each kind follows those that it refers to.
+pub(super) const KINDS: [&dyn Kind; 12] = [
+    &roles::Roles,
+    &groups::Groups,
+    &service_accounts::ServiceAccounts,
+    &clients::Clients,
+    &providers::Providers,
+    &directories::Directories,
+    &webhooks::Webhooks,
+    &email_templates::EmailTemplates,
+    &sms::Sms,
+    &password_source::PasswordSource,
+    &settings::OpenId,
+    &settings::Settings,
+];

@@ -1,0 +1,90 @@
+//! The secrets of a client: the field `client_secret`, and private keys that are in `jwks` by mistake.
+
+use serde::Deserialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use crate::api::native::config::kind::{Scope, new_id};
+use crate::app::Failure;
+use crate::app::openid::clients::check_chosen;
+use crate::auth::token;
+use crate::domain::openid::OpenIdCommand;
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret};
+use crate::domain::{Rejection, SecretHash};
+use crate::secret::Secret;
+
+#[derive(Deserialize, ToSchema)]
+#[serde(untagged, expecting = "expected a string, or a list of two")]
+pub(super) enum ClientSecrets {
+    #[schema(value_type = String)]
+    One(Secret<String>),
+    #[schema(value_type = Vec<String>)]
+    Several(Vec<Secret<String>>),
+}
+
+impl ClientSecrets {
+    pub(super) fn hashes(self) -> Result<Vec<SecretHash>, Rejection> {
+        let secrets = match self {
+            Self::One(secret) => vec![secret],
+            Self::Several(secrets) if (1..=2).contains(&secrets.len()) => secrets,
+            Self::Several(_) => {
+                return Err(Rejection::invalid("client_secret", "a list must have one or two secrets"));
+            }
+        };
+        secrets.iter().try_for_each(|secret| check_chosen(secret.expose()))?;
+        let mut hashes: Vec<_> = secrets.iter().map(|secret| token::hash(secret.expose())).collect();
+        hashes.dedup();
+        Ok(hashes)
+    }
+}
+
+/// The IDs of the valid secrets, if there are any.
+pub(super) fn read(scope: Scope<'_>, client: &ClientId) -> Result<Option<Vec<u8>>, Rejection> {
+    let valid =
+        secret::list(scope.rows, scope.account, client)?.into_iter().filter(|one| one.is_good(scope.now));
+    Ok(Some(valid.flat_map(|one| one.id.0.into_bytes()).collect::<Vec<_>>()).filter(|ids| !ids.is_empty()))
+}
+
+/// The commands after which exactly these secrets are valid. `None` keeps the stored ones.
+pub(super) fn replace(
+    scope: Scope<'_>,
+    client: &ClientId,
+    hashes: Option<Vec<SecretHash>>,
+) -> Result<Vec<OpenIdCommand>, Failure> {
+    let Some(hashes) = hashes else { return Ok(Vec::new()) };
+    let mut stored = secret::list(scope.rows, scope.account, client)?;
+    stored.retain(|one| one.is_good(scope.now));
+    let revoked = stored.iter().filter(|one| !hashes.iter().any(|hash| token::is_same(&one.hash, hash)));
+    let mut commands: Vec<_> =
+        revoked.map(|one| OpenIdCommand::RevokeSecret { client: client.clone(), secret: one.id }).collect();
+    for hash in hashes.into_iter().filter(|hash| !stored.iter().any(|one| token::is_same(&one.hash, hash))) {
+        commands.push(OpenIdCommand::AddSecret { client: client.clone(), secret: new_secret(hash)? });
+    }
+    Ok(commands)
+}
+
+/// A plan masks secrets, so it cannot show which step of a rotation this is.
+pub(super) fn warning(replacement: &[OpenIdCommand]) -> Option<String> {
+    match replacement.iter().filter(|command| matches!(command, OpenIdCommand::RevokeSecret { .. })).count() {
+        0 => None,
+        1 => Some("1 secret will be revoked".to_owned()),
+        count => Some(format!("{count} secrets will be revoked")),
+    }
+}
+
+/// Removes the private members of RFC 7518, which the API stores like any others. Returns whether there were any.
+pub(super) fn remove_private_keys(jwks: Option<&mut Value>) -> bool {
+    let keys = jwks.and_then(|jwks| jwks.get_mut("keys")?.as_array_mut()).into_iter().flatten();
+    let mut is_found = false;
+    for key in keys.filter_map(Value::as_object_mut) {
+        for member in ["d", "p", "q", "dp", "dq", "qi", "oth", "k"] {
+            is_found |= key.remove(member).is_some();
+        }
+    }
+    is_found
+}
+
+pub(super) fn new_secret(hash: SecretHash) -> Result<NewClientSecret, Failure> {
+    Ok(NewClientSecret { id: ClientSecretId(new_id()?), hash })
+}

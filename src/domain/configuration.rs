@@ -1,0 +1,115 @@
+//! Configuration as code: one command that runs all actions of a plan, or none.
+//!
+//! Each action is authorized and audited as if it were sent by hand. The API layer derives the actions from a file, on a
+//! [`Draft`] of the rows.
+//!
+//! # Why a fingerprint, and not an expectation for each object
+//! A plan also depends on rows without a revision of their own in the API, such as the roles of a group, and on rows that do not
+//! exist, such as a second webhook with the same URL.
+
+mod draft;
+mod fingerprint;
+mod lockout;
+mod object;
+
+use serde::{Deserialize, Serialize};
+
+use crate::apply::perform;
+use crate::authority::Me;
+use crate::mail::outbox::MailCommand;
+use crate::rule::{Callers, Rule, Spec};
+use crate::{Action, Context, Label, Rejection, Reply, level, nesting};
+pub use draft::{Draft, rehearse};
+pub use fingerprint::fingerprint;
+use lockout::Rights;
+pub(crate) use object::forget;
+pub use object::{Object, Ownership, list_owned, owner_of, ownership_of};
+
+/// New variants go at the end: the log stores variants by their number.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ConfigurationCommand {
+    Apply(Plan),
+}
+
+/// What it takes to make an account match a configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Plan {
+    /// The name of the configuration.
+    pub name: Label,
+    /// The objects that the configuration owns afterwards.
+    pub listed: Vec<Object>,
+    /// The objects that it no longer owns.
+    pub pruned: Vec<Object>,
+    /// The [`fingerprint`] of the rows from which the actions were derived.
+    pub fingerprint: [u8; 32],
+    #[serde(deserialize_with = "nesting::actions")]
+    pub actions: Vec<Action>,
+}
+
+/// The most actions of a plan.
+pub const MAX_ACTIONS: usize = 1_000;
+/// The most objects that a configuration lists.
+pub const MAX_OBJECTS: usize = 5_000;
+
+impl Rule for ConfigurationCommand {
+    fn spec(&self) -> Spec {
+        let Self::Apply(plan) = self;
+        let level = plan.actions.iter().map(Action::level).fold(level::CONFIGURATION, u32::max);
+        Spec::new(level, Callers::SignedIn).standalone("a configuration is applied by a command of its own")
+    }
+
+    /// Each action is authorized when it runs: an earlier one may create its target.
+    fn authorize(&self, _: &Me<'_>) -> Result<(), Rejection> {
+        Ok(())
+    }
+
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(false)
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+        let Self::Apply(plan) = self;
+        plan.check(context)?;
+        let rights = Rights::of_caller(context)?;
+        let performed = plan.actions.iter().try_for_each(|action| perform(context, action).map(drop));
+        // An earlier action may have removed the permission that a later one requires.
+        if let (Some(rights), Ok(()) | Err(Rejection::Forbidden(_))) = (rights, &performed) {
+            rights.must_remain(context)?;
+        }
+        performed?;
+        Ok(Reply::Changed(object::record_owners(context, plan)? || !plan.actions.is_empty()))
+    }
+
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
+        let Self::Apply(plan) = self;
+        ("config.apply", plan.name.to_string())
+    }
+}
+
+impl Plan {
+    fn check(&self, context: &Context<'_>) -> Result<(), Rejection> {
+        let objects = self.listed.len().max(self.pruned.len());
+        for (what, count, limit) in
+            [("actions", self.actions.len(), MAX_ACTIONS), ("objects", objects, MAX_OBJECTS)]
+        {
+            if count > limit {
+                return Err(Rejection::LimitReached {
+                    what: format!("{what} in a plan"),
+                    limit: limit as u64,
+                });
+            }
+        }
+        for action in &self.actions {
+            // Templates are standalone only because all email commands are.
+            let is_template =
+                matches!(action, Action::Mail(MailCommand::SetText { .. } | MailCommand::ResetText { .. }));
+            if let Some(why) = action.spec().standalone.filter(|_| !is_template) {
+                return Err(Rejection::Misplaced(why.to_owned()));
+            }
+        }
+        if fingerprint(context.rows, context.account, &self.listed, &self.pruned)? != self.fingerprint {
+            return Err(Rejection::PlanChanged);
+        }
+        Ok(())
+    }
+}

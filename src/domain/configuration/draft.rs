@@ -1,0 +1,66 @@
+//! Runs the real rules on rows whose changes stay in the memory of one node.
+
+use super::MAX_ACTIONS;
+use crate::apply::dispatch;
+use crate::authority::{self, Caller};
+use crate::rows::overlay::{Changes, Overlay};
+use crate::{AccountId, Action, Command, Context, Origin, Read, Rejection, Reply, Timestamp, level};
+
+/// What some actions would change.
+#[derive(Debug, Default)]
+pub struct Draft {
+    changes: Changes,
+    /// The actions that had an effect.
+    pub actions: Vec<Action>,
+}
+
+/// Newer than every stored row.
+const REVISION: u64 = u64::MAX;
+
+impl Draft {
+    /// `base` with the changes.
+    pub fn rows<'r>(&'r mut self, base: &'r dyn Read) -> impl Read + 'r {
+        Overlay { base, changes: &mut self.changes, revision: REVISION }
+    }
+
+    /// Runs actions on `base`, even those that the caller may not run: a reader can plan too. Also returns the first denial.
+    /// It stops once there are more actions than a plan can have.
+    pub fn of(
+        base: &dyn Read,
+        (account, caller): (AccountId, &Caller),
+        at: Timestamp,
+        actions: Vec<Action>,
+    ) -> Result<(Self, Option<Rejection>), Rejection> {
+        let (mut draft, mut denial) = (Self::default(), None);
+        let mut rows = Overlay { base, changes: &mut draft.changes, revision: REVISION };
+        let (level, origin) = (level::of(base)?, &Origin::default());
+        let mut context = Context { rows: &mut rows, level, account, at, revision: REVISION, caller, origin };
+        for action in actions {
+            let decision = authority::refused(context.rows, account, caller, &action);
+            if dispatch(&mut context, &action)? != Reply::Changed(false) {
+                denial = denial.or(decision.err());
+                draft.actions.push(action);
+            }
+            if draft.actions.len() > MAX_ACTIONS {
+                break;
+            }
+        }
+        Ok((draft, denial))
+    }
+
+    /// Adds a draft that was made on the rows of this one.
+    pub fn append(&mut self, later: Self) {
+        self.changes.append(later.changes);
+        self.actions.extend(later.actions);
+    }
+}
+
+/// The reply that the command would get.
+pub fn rehearse(base: &dyn Read, at: Timestamp, command: &Command) -> Result<Reply, Rejection> {
+    crate::apply(
+        &mut Overlay { base, changes: &mut Changes::default(), revision: REVISION },
+        at,
+        REVISION,
+        command,
+    )
+}

@@ -1,0 +1,88 @@
+//! A hash of the rows that a plan depends on. It leaves out what changes all day, such as users, the members of groups, and
+//! the bindings that applications create.
+
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+
+use super::{Object, ownership_of};
+use crate::binding::{self, BindingKey, Filter, Grantee, Target};
+use crate::group::{self, nested};
+use crate::openid::secret;
+use crate::rows::{encode, tables};
+use crate::{AccountId, Principal, Read, Rejection, Resource, directory, service, webhook};
+
+/// Covers the settings of the account and these objects, whether they exist or not.
+pub fn fingerprint(
+    rows: &dyn Read,
+    account: AccountId,
+    listed: &[Object],
+    pruned: &[Object],
+) -> Result<[u8; 32], Rejection> {
+    let mut state = State { rows, account, hash: Sha256::new() };
+    state.add_revision(&Resource::Settings)?;
+    state.add_revision(&Resource::OpenIdSettings)?;
+    // These tables have a small limit.
+    state.add(&[
+        tables::PROVIDER.revisions(rows, account),
+        tables::DIRECTORY.revisions(rows, account),
+        tables::WEBHOOK.revisions(rows, account),
+        tables::WEBHOOK_HEADER.revisions(rows, account),
+        tables::MAIL_TEXT.revisions(rows, account),
+        tables::SMS_GATEWAY.revisions(rows, account),
+        tables::PASSWORD_SOURCE.revisions(rows, account),
+    ])?;
+    listed.iter().chain(pruned).try_for_each(|object| state.add_object(object))?;
+    Ok(state.hash.finalize().into())
+}
+
+struct State<'r> {
+    rows: &'r dyn Read,
+    account: AccountId,
+    hash: Sha256,
+}
+
+impl State<'_> {
+    fn add_object(&mut self, object: &Object) -> Result<(), Rejection> {
+        let (rows, account) = (self.rows, self.account);
+        self.add(&ownership_of(rows, account, object)?)?;
+        match object {
+            Object::Role(name) => self.add_revision(&Resource::Role(name.clone())),
+            Object::Group(id) => {
+                // Not the revision, which a directory changes with each member.
+                self.add(
+                    &group::find(rows, account, *id)?.map(|row| (row.value.name, row.value.description)),
+                )?;
+                self.add(&directory::groups::manager_of(rows, account, *id)?)?;
+                self.add(&nested::children_of(rows, account, *id)?)?;
+                self.add(&group::members_of(rows, account, *id, None, 1)?.is_empty())?;
+                self.add_roles(Grantee::Group(*id))
+            }
+            Object::ServiceAccount(id) => {
+                self.add(&service::find(rows, account, *id)?.map(|row| row.value.is_active))?;
+                self.add_roles(Grantee::Principal(Principal::Service(*id)))
+            }
+            Object::Client(id) => {
+                self.add_revision(&Resource::Client(id.clone()))?;
+                self.add(&secret::list(rows, account, id)?)
+            }
+            Object::Webhook(id) => self.add(&webhook::state(rows, account, *id)?.map(|state| state.status)),
+            Object::Provider(_) | Object::Directory(_) | Object::EmailTemplate(..) => Ok(()),
+        }
+    }
+
+    fn add_roles(&mut self, grantee: Grantee) -> Result<(), Rejection> {
+        let filter = Filter { on: Some(Target::all()), ..Filter::of_grantee(grantee) };
+        let all = binding::list(self.rows, self.account, &filter, None, usize::MAX)?;
+        let permanent = all.into_iter().filter(|one| one.validity.expires_at.is_none());
+        self.add(&permanent.map(|one| one.key).collect::<Vec<BindingKey>>())
+    }
+
+    fn add_revision(&mut self, resource: &Resource) -> Result<(), Rejection> {
+        self.add(&resource.revision(self.rows, self.account)?)
+    }
+
+    fn add(&mut self, value: &impl Serialize) -> Result<(), Rejection> {
+        self.hash.update(encode(value)?);
+        Ok(())
+    }
+}

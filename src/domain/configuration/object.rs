@@ -1,0 +1,138 @@
+//! The objects that a configuration can list, and which configuration applied each one last. Only that one may prune it.
+
+use serde::{Deserialize, Serialize};
+
+use super::Plan;
+use crate::authority::{self, Caller, Me};
+use crate::console::ConsoleCommand;
+use crate::directory::DirectoryCommand;
+use crate::federation::{FederationCommand, ProviderRef};
+use crate::group::GroupCommand;
+use crate::mail::outbox::MailCommand;
+use crate::mail::text::TextKind;
+use crate::openid::OpenIdCommand;
+use crate::openid::client::ClientId;
+use crate::rows::{encode, tables};
+use crate::webhook::WebhookCommand;
+use crate::{
+    AccountId, Action, Context, GroupId, Label, Principal, Read, Rejection, RoleName, ServiceId, WebhookId,
+};
+
+/// New variants go at the end: they are part of row keys.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Object {
+    Role(RoleName),
+    Group(GroupId),
+    ServiceAccount(ServiceId),
+    Client(ClientId),
+    Provider(ProviderRef),
+    Directory(ServiceId),
+    Webhook(WebhookId),
+    /// By kind and language.
+    EmailTemplate(TextKind, Label),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ownership {
+    pub object: Object,
+    /// The name of the configuration.
+    pub owner: Label,
+    /// Anybody can use the name of a configuration. So a caller that does not manage all roles and groups adopts the object only
+    /// for itself.
+    pub only_for: Option<Principal>,
+}
+
+impl Ownership {
+    /// Whether this configuration may give the object rights, without a new look at who holds it.
+    pub fn is_adopted_by(&self, configuration: &Label, caller: Principal) -> bool {
+        self.owner == *configuration && self.only_for.is_none_or(|principal| principal == caller)
+    }
+}
+
+impl Object {
+    /// Anybody may list an unchanged object, and the next prune of its owner would delete it. So the caller must be allowed to do that.
+    pub fn may_be_owned_by(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        caller: &Caller,
+    ) -> Result<bool, Rejection> {
+        is_allowed(authority::may(rows, account, caller, &self.deletion()))
+    }
+
+    /// The action that deletes the object.
+    pub fn deletion(&self) -> Action {
+        match self.clone() {
+            Self::Role(role) => Action::DeleteRole { role },
+            Self::Group(group) => Action::Group(GroupCommand::Delete { group }),
+            Self::ServiceAccount(service) => Action::DeleteServiceAccount { service },
+            Self::Client(client) => Action::OpenId(OpenIdCommand::DeleteClient { client }),
+            Self::Provider(provider) => Action::Federation(FederationCommand::DeleteProvider { provider }),
+            Self::Directory(directory) => Action::Directory(DirectoryCommand::Delete { directory }),
+            Self::Webhook(webhook) => {
+                Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Delete { webhook }))
+            }
+            Self::EmailTemplate(kind, language) => Action::Mail(MailCommand::ResetText { kind, language }),
+        }
+    }
+}
+
+/// The name of the configuration that applied the object last.
+pub fn owner_of(rows: &dyn Read, account: AccountId, object: &Object) -> Result<Option<Label>, Rejection> {
+    Ok(ownership_of(rows, account, object)?.map(|one| one.owner))
+}
+
+pub fn ownership_of(
+    rows: &dyn Read,
+    account: AccountId,
+    object: &Object,
+) -> Result<Option<Ownership>, Rejection> {
+    Ok(tables::OWNERSHIP.get(rows, account, &encode(object)?)?.map(|row| row.value))
+}
+
+/// The objects of all configurations. After a restore, some of them may not exist.
+pub fn list_owned(rows: &dyn Read, account: AccountId) -> Result<Vec<Ownership>, Rejection> {
+    let found = tables::OWNERSHIP.scan(rows, account, &[], None, usize::MAX)?;
+    Ok(found.into_iter().map(|(_, row)| row.value).collect())
+}
+
+/// Forgets a deleted object, so that a new one with its name is not pruned.
+pub(crate) fn forget(context: &mut Context<'_>, object: &Object) -> Result<(), Rejection> {
+    tables::OWNERSHIP.set(context.rows, context.account, &encode(object)?, None)
+}
+
+/// Makes the configuration of a plan the owner of its objects. Returns whether anything has changed.
+pub(super) fn record_owners(context: &mut Context<'_>, plan: &Plan) -> Result<bool, Rejection> {
+    let Some(me) = Me::of_caller(context)? else { return Ok(false) };
+    let caller = *me.principal();
+    let only_for = if is_allowed(me.manage_all())? { None } else { Some(caller) };
+    let mut is_changed = false;
+    for object in &plan.listed {
+        let new = Ownership { object: object.clone(), owner: plan.name.clone(), only_for };
+        let old = ownership_of(context.rows, context.account, object)?;
+        if !old.is_some_and(|old| old == new || (old.owner == new.owner && old.only_for.is_none())) {
+            is_changed |= set(context, object, Some(&new))?;
+        }
+    }
+    for object in &plan.pruned {
+        if owner_of(context.rows, context.account, object)?.is_some() {
+            is_changed |= set(context, object, None)?;
+        }
+    }
+    Ok(is_changed)
+}
+
+fn set(context: &mut Context<'_>, object: &Object, row: Option<&Ownership>) -> Result<bool, Rejection> {
+    let may_own = object.may_be_owned_by(context.rows, context.account, context.caller)?;
+    if may_own {
+        tables::OWNERSHIP.set(context.rows, context.account, &encode(object)?, row)?;
+    }
+    Ok(may_own)
+}
+
+fn is_allowed(decision: Result<(), Rejection>) -> Result<bool, Rejection> {
+    match decision {
+        Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),
+        other => other.map(|()| true),
+    }
+}

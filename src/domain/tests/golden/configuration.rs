@@ -1,0 +1,30 @@
+//! Samples of configuration as code.
+
+use super::samples::{group, label, role, service};
+use crate::configuration::{ConfigurationCommand, Object, Ownership, Plan};
+use crate::mail::text::TextKind;
+use crate::openid::client::ClientId;
+use crate::{Principal, WebhookId};
+
+pub(super) fn objects() -> Vec<Object> {
+    vec![
+        Object::Role(role()),
+        Object::Group(group()),
+        Object::ServiceAccount(service()),
+        Object::Client(ClientId::parse("shop").unwrap()),
+        Object::Provider(super::federation::reference()),
+        Object::Directory(service()),
+        Object::Webhook(WebhookId::new(uuid::Uuid::from_u128(9))),
+        Object::EmailTemplate(TextKind::Invitation, label()),
+    ]
+}
+
+pub(super) fn command() -> ConfigurationCommand {
+    let (listed, pruned) = (vec![Object::Group(group())], vec![Object::Role(role())]);
+    let actions = pruned.iter().map(Object::deletion).collect();
+    ConfigurationCommand::Apply(Plan { name: label(), listed, pruned, fingerprint: [7; 32], actions })
+}
+
+pub(super) fn ownership() -> Ownership {
+    Ownership { object: Object::Role(role()), owner: label(), only_for: Some(Principal::Service(service())) }
+}
