@@ -26,8 +26,6 @@ mod overview;
 mod providers;
 mod recipes;
 mod roles;
-mod saml;
-mod saml_providers;
 mod services;
 mod settings;
 mod setup;

@@ -104,9 +104,7 @@ pub(super) struct ClientView {
 
 impl ClientView {
     pub(super) fn new(rows: &dyn Read, account: AccountId, client: &Client) -> Result<Self, Rejection> {
-        let mut view = Self::with_options(client, &options::of(rows, account, &client.id)?);
-        view.options.locate(account, &client.id);
-        Ok(view)
+        Ok(Self::with_options(client, &options::of(rows, account, &client.id)?))
     }
 
     pub(super) fn with_options(client: &Client, options: &Options) -> Self {

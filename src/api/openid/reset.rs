@@ -11,7 +11,6 @@ use super::visit::{MessagePage, Visit};
 use super::{redirect, way_back};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
-use crate::domain::directory::ldap;
 use crate::domain::mail;
 use crate::leader::Gate;
 
@@ -44,7 +43,7 @@ fn reset_page(
     let page = OneField {
         frame,
         title: t.forgot,
-        text: if ldap::holds_passwords(&visit.view, visit.account)? { t.password_in_directory } else { "" },
+        text: "",
         action: "reset",
         hidden: &hidden,
         field: "login",

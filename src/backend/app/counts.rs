@@ -112,7 +112,6 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::Password(_)
         | Failure::WeakPassword(_)
         | Failure::PasswordExpired { .. }
-        | Failure::DirectoryPasswordExpired
         | Failure::Locked { .. }
         | Failure::Disabled
         | Failure::WrongCode

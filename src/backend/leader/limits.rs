@@ -94,8 +94,6 @@ pub enum Gate {
     Register,
     /// Signing in on a page.
     Page,
-    /// A failed LDAP bind.
-    Bind,
 }
 
 impl Gate {
@@ -107,7 +105,6 @@ impl Gate {
             Self::Service => "service",
             Self::Register => "register",
             Self::Page => "page",
-            Self::Bind => "ldap",
         }
     }
 }

@@ -4,6 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::command::CAUSE;
 use super::users::{self, ManagedUser};
 use super::{Directory, ExternalName, handover, leavers};
 use crate::address::is_same;
@@ -134,12 +135,7 @@ pub(super) fn update(
     is_changed |= confirm_if_trusted(context, directory, &wanted)?;
     if has_new_attributes {
         attributes::replace(context, id, &state.attributes)?;
-        audit::append_beside(
-            context,
-            "user.set-attributes",
-            Principal::User(id).to_string(),
-            directory.cause(),
-        )?;
+        audit::append_beside(context, "user.set-attributes", Principal::User(id).to_string(), CAUSE)?;
     }
     if has_new_ids && wanted == *before {
         audit::append_beside(

@@ -135,7 +135,6 @@ pub(crate) fn conclude(context: &mut Context<'_>) -> Result<(), Rejection> {
     for id in deleted {
         user::delete(context, id)?;
     }
-    super::ldap::note_work(context)?;
     index::note_work(context)
 }
 

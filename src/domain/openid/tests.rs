@@ -4,7 +4,6 @@ mod clients;
 mod factors;
 mod logouts;
 mod revocations;
-mod saml;
 mod tokens;
 
 use uuid::Uuid;

@@ -98,7 +98,6 @@ scripts!(
     operators,
     provider_mfa,
     providers,
-    saml_providers,
     roles,
     self_service,
     services,

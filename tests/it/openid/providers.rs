@@ -7,7 +7,6 @@ mod kinds;
 mod linking;
 mod mock;
 mod requests;
-mod saml;
 
 use std::sync::Arc;
 

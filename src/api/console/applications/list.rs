@@ -5,7 +5,6 @@ use serde::Deserialize;
 
 use super::access::summary;
 use super::kind::Kind;
-use super::saml;
 use super::secrets::SecretRow;
 use crate::api::Answer;
 use crate::api::console::frame::{Frame, Section};
@@ -13,7 +12,6 @@ use crate::api::console::listed::{ListQuery, Listed, MAX_ROWS};
 use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
 use crate::app::permit::ReadClients;
-use crate::domain::Rejection;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{self, Client, ClientId, ClientKeys};
 use crate::domain::openid::{access, cli_client};
@@ -65,9 +63,10 @@ struct Chip {
 }
 
 impl Filter {
-    fn matches(&self, kind: Kind, client: &Client) -> bool {
+    fn matches(&self, client: &Client) -> bool {
         let status = if client.is_enabled { "active" } else { "disabled" };
-        ["", kind.about().name].contains(&self.kind.as_str()) && ["", status].contains(&self.status.as_str())
+        ["", Kind::of(client).about().name].contains(&self.kind.as_str())
+            && ["", status].contains(&self.status.as_str())
     }
 
     fn chips(&self, q: &str) -> [Chip; 2] {
@@ -100,19 +99,15 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     let (query, filter) = (page.call.query::<ListQuery>()?, page.call.query::<Filter>()?);
     let found = client::list(rows, account, None, MAX_ROWS + 1)?;
     let (is_empty, is_cut) = (found.is_empty(), found.len() > MAX_ROWS);
-    let all = found.into_iter().map(|row| Ok((Kind::of(rows, account, &row.value)?, row.value)));
-    let mut matching = all.collect::<Result<Vec<_>, Rejection>>()?;
-    matching.retain(|(kind, client)| filter.matches(*kind, client));
+    let matching = found.into_iter().map(|row| row.value).filter(|client| filter.matches(client));
     // Several applications may have the same name. The search finds them by their ID too.
-    let named =
-        matching.into_iter().map(|(kind, client)| (format!("{} {}", client.name, client.id), kind, client));
-    let list = Listed::sorted(&page.call.path(), &query, named.collect(), |(key, ..)| key.as_str());
-    let mut list = list.show(|(_, kind, client)| {
-        let secrets = SecretRow::list(rows, account, &client.id, now)?;
+    let named = matching.map(|client| (format!("{} {}", client.name, client.id), client));
+    let list = Listed::sorted(&page.call.path(), &query, named.collect(), |(key, _)| key.as_str());
+    let mut list = list.show(|(_, client)| {
         Ok(ApplicationRow {
             name: client.name.to_string(),
-            kind,
-            status: status(&client, &secrets, saml::Status::of(page, rows, &client)?),
+            kind: Kind::of(&client),
+            status: status(&client, &SecretRow::list(rows, account, &client.id, now)?),
             host: host(&client),
             access: summary(access::of(rows, account, &client.id)?),
             created: Moment::new(client.created_at, now),
@@ -135,7 +130,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     page.show(&template)
 }
 
-fn status(client: &Client, secrets: &[SecretRow], saml: saml::Status) -> (&'static str, &'static str) {
+fn status(client: &Client, secrets: &[SecretRow]) -> (&'static str, &'static str) {
     let needs_secret = !secrets.is_empty() && client.keys == ClientKeys::None;
     if !client.is_enabled {
         ("off", "Disabled")
@@ -143,8 +138,6 @@ fn status(client: &Client, secrets: &[SecretRow], saml: saml::Status) -> (&'stat
         ("bad", "Secret expired")
     } else if needs_secret && secrets.iter().all(|secret| secret.expires_soon) {
         ("warn", "Secret expires")
-    } else if saml == saml::Status::Incomplete {
-        ("warn", "Setup incomplete")
     } else {
         ("", "Active")
     }

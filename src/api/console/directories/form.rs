@@ -64,8 +64,7 @@ impl DirectoryInput {
 impl DirectoryForm {
     fn new(page: &Page<'_>, edited: Option<ServiceId>, input: DirectoryInput) -> Result<Self, Problem> {
         let title = if edited.is_some() { "Edit directory" } else { "Create directory" };
-        let providers =
-            provider::list(page.view, page.account)?.into_iter().filter(|row| row.value.ldap().is_none());
+        let providers = provider::list(page.view, page.account)?.into_iter();
         Ok(Self {
             frame: Frame::new(page, Section::Directories, title)?,
             here: page.call.path(),

@@ -5,7 +5,6 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 use warp::http::header::{CACHE_CONTROL, HeaderValue};
 
-use super::app_passwords::AppPasswords;
 use super::frame::Frame;
 use super::{Me, Tab, When};
 use crate::api::Answer;
@@ -26,7 +25,6 @@ struct ApplicationsPage {
     q: String,
     tiles: Vec<Tile>,
     applications: Vec<Connected>,
-    app_passwords: Option<AppPasswords>,
 }
 
 struct Connected {
@@ -70,7 +68,6 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
         q,
         tiles,
         applications,
-        app_passwords: AppPasswords::of(me)?,
     })
 }
 

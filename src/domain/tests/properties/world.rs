@@ -173,7 +173,6 @@ impl World {
                 | Proof::PasswordAndMore { .. }
                 | Proof::Passkey { .. }
                 | Proof::Provider(_)
-                | Proof::Ldap(_)
                 | Proof::MailCode { .. } => {}
             }
         }

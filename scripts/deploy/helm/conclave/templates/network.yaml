@@ -23,10 +23,6 @@ spec:
         {{- end }}
       ports:
         - port: http
-        {{- if .Values.ldap.enabled }}
-        - port: ldap
-        - port: ldaps
-        {{- end }}
   egress:
     - to:
         - podSelector:

@@ -62,12 +62,6 @@ spec:
               containerPort: 8080
             - name: peers
               containerPort: 9080
-            {{- if .Values.ldap.enabled }}
-            - name: ldap
-              containerPort: 1389
-            - name: ldaps
-              containerPort: 1636
-            {{- end }}
           startupProbe:
             httpGet:
               path: /health
@@ -102,11 +96,6 @@ spec:
             - name: secrets
               mountPath: /run/secrets/conclave
               readOnly: true
-            {{- if .Values.ldap.enabled }}
-            - name: ldap-tls
-              mountPath: /run/secrets/ldap-tls
-              readOnly: true
-            {{- end }}
             {{- if .Values.caBundle.configMap }}
             - name: ca-bundle
               mountPath: /run/ca-bundle
@@ -121,12 +110,6 @@ spec:
             secretName: {{ quote .Values.existingSecret }}
             # 0440 in decimal, because YAML parsers disagree about a leading zero.
             defaultMode: 288
-        {{- if .Values.ldap.enabled }}
-        - name: ldap-tls
-          secret:
-            secretName: {{ quote .Values.ldap.tlsSecret }}
-            defaultMode: 288
-        {{- end }}
         {{- if .Values.caBundle.configMap }}
         - name: ca-bundle
           configMap:

@@ -1,2 +1,0 @@
-# shellcheck shell=bash
-varying_fields certificate
