@@ -26,7 +26,7 @@
 #   SESSIONS  with which the load begins (12000; at most 1000 for scale_users)
 #
 # burst makes CHANGES (470000), restarts the node two days later, and watches its memory for at most REST_S (600). For
-# that clock, BIN must be linked dynamically, as `cargo build --release` does.
+# that clock, BIN must be linked dynamically, as `cargo build --release --features jemalloc` does.
 #
 # groups also compares checks of a user without groups with those of an earlier release, if OLD=FILE is its binary.
 # bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
@@ -92,7 +92,7 @@ if runs introspect; then examples+=(--example eddsa); fi
 if runs oidc saml; then examples+=(--example signatures); fi
 if runs history; then examples+=(--example history); fi
 if runs plot; then examples+=(--example plot); fi
-[ "${#examples[@]}" -eq 0 ] || (cd "$here" && cargo build --quiet --release --locked "${examples[@]}")
-if runs ldap; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --example ldap_load); fi
+[ "${#examples[@]}" -eq 0 ] || (cd "$here" && cargo build --quiet --release --locked -p conclave --features bench,jemalloc "${examples[@]}")
+if runs ldap; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --features bench --example ldap_load); fi
 export BIN=${BIN:-$here/target/release/conclave}
 exec python3 "$here/scripts/bench/main.py" "$@"

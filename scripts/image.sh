@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the container image: one static binary, nothing pulled. Needs Docker, the Rust toolchain, a C compiler and Python 3.
+# Builds the container image: one static binary, nothing pulled. Needs Docker, the Rust toolchain, a C compiler, make and Python 3.
 #
 #   scripts/image.sh [NAME]     builds the image NAME [conclave], tagged with the version and `latest`
 #   scripts/image.sh binary     only the binary, target/release/conclave
@@ -18,7 +18,8 @@ find_record() {
   host=$(rustc --print host-tuple)
   # The record that fits: names of functions differ between versions of the program, of the compiler and of all crates that
   # the program is built from.
-  crates=$(cargo tree --locked --edges normal,build --prefix none --format '{p} {f}' | sed 's/ (.*)//' | LC_ALL=C sort -u | cksum)
+  crates=$(cargo tree --locked -p conclave --features jemalloc --edges normal,build --prefix none --format '{p} {f}' |
+    sed 's/ (.*)//' | LC_ALL=C sort -u | cksum)
   near=$PWD/scripts/profile/$(cargo pkgid | sed 's/.*[#@]/conclave-/')-rustc-$(rustc --version | cut -d ' ' -f 2)
   record=$near-crates-${crates%% *}.profdata
 }
@@ -28,7 +29,8 @@ build() {
   local flags; flags=$(printf '%s\x1f' "$@" -C target-feature=+crt-static)
   # One arena of the allocator a core, four are usual, and free pages go back after a second, not ten: a fifth less memory.
   JEMALLOC_SYS_WITH_MALLOC_CONF=narenas_ratio:1,dirty_decay_ms:1000 \
-    CARGO_ENCODED_RUSTFLAGS=${flags%$'\x1f'} cargo build --profile shipped --locked --bin conclave --target "$host"
+    CARGO_ENCODED_RUSTFLAGS=${flags%$'\x1f'} \
+    cargo build --profile shipped --locked -p conclave --bin conclave --features jemalloc --target "$host"
 }
 
 build_by_record() {

@@ -55,6 +55,31 @@ from_conda() {
 # use_conda COMMAND PACKAGE=VERSION: the same, unless the command exists.
 use_conda() { command -v "$1" > /dev/null || from_conda "$2"; }
 
+# Sets $bin and $BIN to the binary under test. Unless BIN names one, cargo brings the development build up to date.
+use_binary() {
+  [ -n "${BIN:-}" ] || BIN=$("$here/tests/run" --binary)
+  bin=$(realpath -e "$BIN")
+  export BIN=$bin
+}
+
+# install_python_packages PIP_ARGUMENT...: sets $venv to a virtual environment with these packages. It is created once for
+# each list of arguments and contents of requirements files.
+install_python_packages() {
+  local checksum
+  checksum=$(for argument in "$@"; do cat -- "$argument" 2> /dev/null || say "$argument"; done | cksum)
+  venv=$here/target/python/${checksum%% *}
+  mkdir -p "$here/target/python"
+
+  (
+    # Suites that run side by side may need the same environment.
+    flock 9
+    [ ! -e "$venv/ready" ] || exit 0
+    python3 -m venv --clear "$venv" &&
+      "$venv/bin/pip" install --quiet --disable-pip-version-check "$@" >&2 &&
+      touch "$venv/ready"
+  ) 9> "$venv.lock" || die "pip cannot install $*"
+}
+
 now_ms() { date +%s%3N; }
 
 # up PORT [NODES]: starts a cluster under $work; its URLs are in $urls.

@@ -11,7 +11,7 @@ FUNCTIONS = ["apply a new role, 1000 users", "apply a new role, 100000 users", "
 
 def functions(bench):
     table = Table("functions", "single functions that requests use, on one thread, as measured by `cargo bench`")
-    run("cargo", "bench", "--quiet", "--locked", "--bench", "functions", cwd=HERE)
+    run("cargo", "bench", "--quiet", "--locked", "-p", "conclave", "--features", "bench,jemalloc", "--bench", "functions", cwd=HERE)
     for name in FUNCTIONS:
         told = json.loads((HERE / "target" / "criterion" / name / "new" / "estimates.json").read_text())
         table.add(name, ratio=told["median"]["point_estimate"] / 1000, unit="µs")

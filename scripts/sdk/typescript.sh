@@ -64,16 +64,14 @@ quick() {
 run_tests() { node --no-warnings --experimental-vm-modules --test --test-reporter spec --test-timeout 600000 "$@"; }
 
 on_cluster() {
-  command -v chromium-headless-shell > /dev/null ||
-    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends chromium-headless-shell; }
-  BIN=$bin PORT=${PORT:-18780} CERTIFICATES=$here/scripts/sdk/certificates.sh \
+  command -v chromium-headless-shell > /dev/null || die "this needs the Debian package chromium-headless-shell"
+  PORT=${PORT:-18780} CERTIFICATES=$here/scripts/sdk/certificates.sh \
     run_tests --test-concurrency 1 tests/cluster/*.test.js
 }
 
 case ${1:-all} in
   all)
-    [ -x "$bin" ] || (cd "$here" && cargo build --release)
-    bin=$(realpath "$bin")
+    use_binary
     quick
     on_cluster
     ;;

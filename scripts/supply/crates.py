@@ -20,7 +20,8 @@ class Graph:
 
 def load(target: str) -> Graph:
     command = ["cargo", "metadata", "--format-version", "1", "--locked", "--filter-platform", target]
-    metadata = json.loads(subprocess.check_output(command, cwd=ROOT))
+    shipped_features = ["--features", "conclave/jemalloc"]
+    metadata = json.loads(subprocess.check_output(command + shipped_features, cwd=ROOT))
     packages = {package["id"]: package for package in metadata["packages"]}
     nodes = {node["id"]: node for node in metadata["resolve"]["nodes"]}
     root = next(crate for crate, package in packages.items() if package["name"] == "conclave")

@@ -1,7 +1,7 @@
 //! Every decoder and parser, over its seeds and some thousands of mutations of them.
 //!
 //! The targets are in `conclave_cluster::fuzzing` and `conclave::fuzzing`; their seeds in `tests/fuzz/seeds`, one a
-//! line. `scripts/fuzz.sh` runs the same guided by coverage, for hours if wanted; what it finds becomes a seed.
+//! line. `tests/run fuzz` runs the same guided by coverage, for hours if wanted; what it finds becomes a seed.
 //! `FUZZ_SEED=<number>` runs the mutations of another seed, `FUZZ_TIMES=<number>` so many times as many,
 //! `FUZZ_TARGET=<name>` one target only. An input at which the process dies (a stack that is used up) is the content
 //! of `target/debug/deps/fuzzed.last`.

@@ -91,7 +91,9 @@ fn pages_show_nothing_of_the_harness() {
 fn pages_named_in_code_exist() {
     let pages = pages();
     let (mut named, mut wrong) = (0, Vec::new());
-    for file in files(&["src", "cluster", "scripts", ".ci", "Cargo.toml", "docker-compose.cluster.yml"]) {
+    let code =
+        ["src", "cluster", "scripts", "tests/suites", ".ci", "Cargo.toml", "docker-compose.cluster.yml"];
+    for file in files(&code) {
         let text = fs::read_to_string(&file).unwrap_or_default();
         for word in
             text.split(|c: char| !(c.is_ascii_lowercase() || c.is_ascii_digit() || "/-_.#".contains(c)))

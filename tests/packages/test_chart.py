@@ -1,4 +1,4 @@
-"""What the chart renders. Needs no server; scripts/deploy/check.sh runs it."""
+"""What the chart renders. Needs no server; tests/run deploy runs it."""
 
 import re
 import tomllib

@@ -4,7 +4,7 @@
 //! again, sealed data that was altered does not open, and no value is longer than its bytes.
 //!
 //! This module is compiled only for tests and with the feature `fuzzing`, which no build of the program has.
-//! `src/fuzzing/tests.rs` runs the targets over their seeds with mutations, and `scripts/fuzz.sh` runs them
+//! `src/fuzzing/tests.rs` runs the targets over their seeds with mutations, and `tests/run fuzz` runs them
 //! guided by coverage.
 
 mod certificates;

@@ -11,8 +11,8 @@
 //! tests below; with the feature `testing`, crates that use this one add more, with a machine of their own.
 //!
 //! A seed determines all random numbers of the simulation and of openraft. tokio and hash maps take other seeds from
-//! the system: so under `cargo test`, runs with the same seed may differ. `scripts/simulate.sh [SEEDS] [FIRST]` fixes
-//! those as well, and then a seed replays exactly: `scripts/simulate.sh 1 7`. (So it does with `RUSTFLAGS="--cfg
+//! the system: so under `cargo test`, runs with the same seed may differ. `tests/run simulation -- [SEEDS] [FIRST]` fixes
+//! those as well, and then a seed replays exactly: `tests/run simulation -- 1 7`. (So it does with `RUSTFLAGS="--cfg
 //! tokio_unstable"`, which means building everything again.)
 //!
 //! `CONCLAVE_SIM_SEED=7 cargo test -p conclave-cluster simulation_loses` runs one seed, `CONCLAVE_SIM_SEEDS=1000` runs

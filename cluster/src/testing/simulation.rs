@@ -113,7 +113,11 @@ fn simulation_loses_nothing_that_was_acknowledged() {
             Ok(_) => {}
         }
     }
-    assert!(failed.is_empty(), "scripts/simulate.sh 1 SEED runs one of them again\n{}", failed.join("\n"));
+    assert!(
+        failed.is_empty(),
+        "tests/run simulation -- 1 SEED runs one of them again\n{}",
+        failed.join("\n")
+    );
     assert!(void.len() * 10 <= outcomes.len().max(10), "nothing got through with {void:?}");
 }
 

@@ -1,5 +1,5 @@
 # Alerts for one cluster whose nodes are scraped as the job `conclave`. `page` wakes somebody, `ticket` waits for the
-# morning. Each names the part of the operator's guide that says what to do. scripts/deploy/check.sh holds them against
+# morning. Each names the part of the operator's guide that says what to do. tests/run deploy holds them against
 # the metrics of a running node, and tries each with made-up figures (alerts_test.yml).
 groups:
   - name: conclave

@@ -1,4 +1,4 @@
-# Each alert with figures that raise it, and with figures close by that do not. Run by scripts/deploy/check.sh with
+# Each alert with figures that raise it, and with figures close by that do not. Run by tests/run deploy with
 # `promtool test rules`.
 rule_files: [alerts.yml]
 evaluation_interval: 15s

@@ -2,8 +2,8 @@
 needs slapd ldapwhoami openssl
 
 prepare() {
-  # shellcheck source=scripts/ldap_source/slapd.sh
-  source "$PROJECT/scripts/ldap_source/slapd.sh"
+  # shellcheck source=tests/suites/ldap_source/slapd.sh
+  source "$PROJECT/tests/suites/ldap_source/slapd.sh"
   mkdir directory
   {
     person amara KettleOnShelf9

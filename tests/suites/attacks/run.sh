@@ -2,7 +2,7 @@
 # Attacks whose figures depend on the machine, against three real nodes on loopback. What can be told without a clock is
 # in tests/security.
 #
-#   scripts/attacks.sh [timing|storm|slow|swaps|races|schema]...      all but schema without arguments
+#   tests/run attacks -- [timing|storm|slow|swaps|races|schema]...    all but schema without arguments; `full` is all
 #
 # timing   500 sign-ins of users that exist and 500 of others, in turns: can the time tell them apart? The same for mails with
 #          a new password, and with a code to sign in
@@ -10,12 +10,16 @@
 # slow     1000 slow connections for SPAN seconds (40): /health, and when each is cut
 # swaps    ten thousand requests of one account that name things of another (takes minutes, builds the tests)
 # races    ten thousand times nine uses of one refresh token at once, on three nodes (the same)
-# schema   requests made up from /openapi.json by schemathesis, which is installed beside the data; CASES (20) a route
+# schema   requests made up from /openapi.json by schemathesis; CASES (20) a route
 #
-# BIN is the program, target/release/conclave by default. Needs Python 3, and pip for schema.
+# For figures, use an optimized build on an idle machine: tests/run --release attacks
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-command -v python3 > /dev/null || die "this needs Python 3"
+if [ "$*" = full ]; then
+  # Generated requests get a cluster of their own.
+  "$0"
+  exec "$0" schema
+fi
+source "$(dirname "$0")/../../../scripts/lib.sh"
 
 # What is attacked is the work, not the limits on it.
 export CONCLAVE_RATE_LIMIT_LOGIN=off CONCLAVE_RATE_LIMIT_REFRESH=off CONCLAVE_RATE_LIMIT_SERVICE=off
@@ -24,8 +28,8 @@ export PYTHONDONTWRITEBYTECODE=1
 
 prepare() {
   [ -z "${account:-}" ] || return 0
-  [ -x "$bin" ] || (cd "$here" && cargo build --release)
-  up "${PORT:-18280}"
+  use_binary
+  up "${PORT:-18230}"
   root='{"email":"root@attacks.test","password":"correct horse battery staple"}'
   account=$(expect 201 POST "${urls[0]}/iam/v1/SignUpAsRootUser" '' "$root" | member accountId)
   token=$(expect 200 POST "${urls[0]}/iam/v1/SignInAsRootUser" '' "$root" | member access_token)
@@ -69,13 +73,11 @@ races() { (cd "$here" && CONCLAVE_RACES=${RACES:-10000} cargo test --locked --te
 
 schema() {
   prepare
-  python3 -m pip --version > /dev/null 2>&1 || die "this needs pip"
-  python3 -m pip install --quiet --no-warn-conflicts --disable-pip-version-check --root-user-action=ignore \
-    --target "$work/site" 'schemathesis==4.32.5'
+  install_python_packages 'schemathesis==4.32.5'
   known
   # Not those that stop a node, change who votes, have no end, or end what this is done with.
   # It leaves what it saw in the folder where it runs.
-  cd "$work" && PYTHONPATH=$work/site python3 -m schemathesis.cli run "${urls[0]}/openapi.json" --url "${urls[0]}" \
+  cd "$work" && "$venv/bin/python3" -m schemathesis.cli run "${urls[0]}/openapi.json" --url "${urls[0]}" \
     --max-examples "${CASES:-20}" --workers 1 --no-color \
     --checks not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance \
     --exclude-path-regex '^/v1/cluster/|/events$|/sessions|/auth/(logout|revoke)$|/tokens/revoke$|/keys/rotate$|password$' --suppress-health-check=all

@@ -1,4 +1,4 @@
-"""A user's shell, terminal and browser, and a proxy that loses responses. scripts/cli.sh starts the cluster."""
+"""A user's shell, terminal and browser, and a proxy that loses responses. tests/run cli starts the cluster."""
 
 import base64
 import hmac

@@ -1,15 +1,13 @@
 #!/usr/bin/env bash
 # The examples of docs/migrate/, for clients of older systems, against a fresh cluster of three real processes, each
 # page once on each node. Fails on any difference from what a page says is printed.
-# Needs jq, and Python 3 with pip: the clients themselves (httpx, auth) are installed beside the cluster's data.
+# The clients themselves (httpx, auth) come from PyPI.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
-python3 -m pip --version > /dev/null 2>&1 || die "this needs Python 3 with pip"
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
 
 # The versions that the pages were written for; 2.0.0 is the last auth whose client is the README's.
-python3 -m pip install --quiet --no-warn-conflicts --disable-pip-version-check --root-user-action=ignore \
-  --target "$work/site" 'httpx==0.28.1' 'auth==2.0.0'
+install_python_packages 'httpx==0.28.1' 'auth==2.0.0'
 
 export CONCLAVE_BOOTSTRAP_ADMIN_USERNAME=boss CONCLAVE_BOOTSTRAP_ADMIN_EMAIL=boss@example.com
 CONCLAVE_BOOTSTRAP_ADMIN_PASSWORD=$(od -An -N18 -tx1 /dev/urandom | tr -d ' \n')Aa!
@@ -31,7 +29,7 @@ CONCLAVE_URLS=$(IFS=,; printf '%s' "${urls[*]}")
 export CONCLAVE_API_KEY CONCLAVE_URLS
 say "three nodes, their first administrator, and a key for a program"
 
-export PYTHONPATH=$work/site:$here/scripts/coming_from PYTHONDONTWRITEBYTECODE=1
+export PATH=$venv/bin:$PATH PYTHONPATH=$here/scripts/coming_from PYTHONDONTWRITEBYTECODE=1
 python3 "$here/scripts/guide/main.py" --binary "$bin" --port "$port" --running-nodes 3 \
   "$here"/docs/migrate/{katamari-iam,keystone,rodmena-auth,root-and-iam-user}.md
 say "coming from older systems: all pages hold on all nodes"

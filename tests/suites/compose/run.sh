@@ -5,10 +5,11 @@
 # `down --volumes`.
 #
 # Needs a Docker engine with Compose, and curl. Without an engine nothing of this can be shown, so it fails, unless
-# NO_DOCKER=ok says that this is known. Builds its own image from target/release/conclave, or from BIN=FILE; a cluster
+# NO_DOCKER=ok says that this is known. Builds its own image from the static binary in BIN; a cluster
 # or image of yours is not touched. PORT [18480] and the two above must be free.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
+source "$(dirname "$0")/../../../scripts/lib.sh"
+: "${BIN:?run this suite with tests/run compose}"
 
 if ! docker version > /dev/null 2>&1; then
   printf '%s\n' '' \

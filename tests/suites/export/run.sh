@@ -7,16 +7,14 @@
 #   - a node is killed with `kill -9` while it imports USERS [100000] users, and the same file finishes the import;
 #   - the export of these users is equal after an import into an empty account, and breaks off when its session is revoked.
 #
-# Needs jq, Python 3 with pip, and Debian's slapd, slapd-contrib and ldap-utils. BIN=FILE selects the binary. PORT [18780] to PORT + 2, and the
-# ports 1000 above, must be free.
+# PORT [18530] to PORT + 2, and the ports 1000 above, must be free.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
 PATH=$PATH:/usr/sbin
 for tool in jq slapadd slapd ldapwhoami; do command -v $tool > /dev/null || die "this needs $tool"; done
-python3 -m pip install --quiet --no-warn-conflicts --disable-pip-version-check --root-user-action=ignore \
-  --target "$work/site" 'argon2-cffi==25.1.0'
-export PYTHONPATH=$work/site PYTHONDONTWRITEBYTECODE=1
+install_python_packages 'argon2-cffi==25.1.0'
+export PATH=$venv/bin:$PATH PYTHONDONTWRITEBYTECODE=1
 
 users=${USERS:-100000}
 password_a=KettleOnShelf9 password_b=Grüße-aus-Köln-7 root_password='correct horse battery staple'
@@ -48,7 +46,7 @@ check_formats() {
     "$bin" export --out "$work/$file" --with-passwords 2> /dev/null
     [ "$(stat -c %a "$work/$file")" = 600 ] || die "others can read $file"
   done
-  python3 "$here/scripts/export/hashes.py" "$work" ines "$password_b"
+  python3 "$here/tests/suites/export/hashes.py" "$work" ines "$password_b"
 }
 
 check_openldap() {
@@ -74,7 +72,7 @@ check_openldap() {
 
 check_terminal() {
   new_account terminal
-  python3 "$here/scripts/export/terminal.py" "$bin" "$work"
+  python3 "$here/tests/suites/export/terminal.py" "$bin" "$work"
 }
 
 check_crash() {
@@ -129,7 +127,7 @@ check_revocation() {
   fi
 }
 
-up "${PORT:-18780}"
+up "${PORT:-18530}"
 url=${urls[1]}
 CONCLAVE_URL=$(IFS=,; printf '%s' "${urls[*]}")
 export CONCLAVE_URL CONCLAVE_ACCOUNT CONCLAVE_TOKEN

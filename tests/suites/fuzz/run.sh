@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Fuzzes decoders and parsers, guided by coverage.
 #
-#   scripts/fuzz.sh                       every target, 60 seconds each
-#   scripts/fuzz.sh all 3600              every target, an hour each: before a release
-#   scripts/fuzz.sh command 600           one target
-#   scripts/fuzz.sh again command FILE    one input, for a debugger or to see it mended
-#   scripts/fuzz.sh list
+#   tests/run fuzz                          every target, FUZZ_SECONDS [60] each
+#   tests/run fuzz -- all 3600              every target, an hour each: before a release
+#   tests/run fuzz -- command 600           one target
+#   tests/run fuzz -- again command FILE    one input, for a debugger or to see it mended
+#   tests/run fuzz -- list
 #
 # Begins with the seeds in tests/fuzz/seeds and what earlier runs have found (target/fuzz/corpus), which is kept as
 # small as its coverage allows. An input that a target does not like is shown as a line: mend what is wrong, and add
@@ -16,7 +16,7 @@
 # without a sanitizer, because there is no unsafe code of ours to watch. `--no-cfg-fuzzing`: some crates would
 # weaken their checks under it.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../../.."
 
 VERSION=0.13.2
 FOLDER=$PWD/target/fuzz
@@ -32,7 +32,6 @@ build() {
   if ! cargo fuzz --version > /dev/null 2>&1; then
     (unset RUSTC_BOOTSTRAP && cargo install --locked "cargo-fuzz@$VERSION")
   fi
-  command -v c++ > /dev/null || { apt-get update -qq && apt-get install -y -qq g++; }
   # The same versions as in the program; cargo adds what only fuzzing needs.
   cp Cargo.lock tests/fuzz/Cargo.lock
   cargo_fuzz build one
@@ -76,7 +75,7 @@ case ${1:-all} in
     build
     failed=0
     for target in $(python3 scripts/fuzz/seeds.py targets); do
-      run "$target" "${2:-60}" || failed=1
+      run "$target" "${2:-${FUZZ_SECONDS:-60}}" || failed=1
     done
     exit "$failed"
     ;;

@@ -2,13 +2,10 @@
 # Imports files that htpasswd, mkpasswd, slapcat and Django write here, and signs each of their users in: with a wrong password,
 # with the imported hash, and with the hash that has replaced it.
 #
-#   scripts/import.sh [htpasswd|shadow|ldif|django ...]    all by default
-#
-# Needs jq, Python 3 with pip, and Debian's apache2-utils, whois and slapd. Django is installed beside the cluster's data.
-# BIN=FILE takes another binary.
+#   tests/run import -- [htpasswd|shadow|ldif|django ...]    all by default
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
 PATH=$PATH:/usr/sbin
 export LC_ALL=C.UTF-8
 
@@ -123,9 +120,8 @@ from_ldif() {
 }
 
 from_django() {
-  python3 -m pip install --quiet --no-warn-conflicts --disable-pip-version-check --root-user-action=ignore \
-    --target site 'django==5.2.20' 'argon2-cffi==25.1.0' 'bcrypt==5.0.0'
-  PYTHONPATH=site python3 -B "$here/scripts/import/django_users.py" "$password" > django.json
+  install_python_packages 'django==5.2.20' 'argon2-cffi==25.1.0' 'bcrypt==5.0.0'
+  "$venv/bin/python3" -B "$here/tests/suites/import/django_users.py" "$password" > django.json
   logins=(django-{pbkdf2_sha256,pbkdf2_sha1,argon2,bcrypt_sha256,bcrypt,scrypt,md5})
   check django 9 '{"administrator_not_copied":1}' django.json
   is_locked_out django-inactive
@@ -137,7 +133,7 @@ need jq jq
 export CONCLAVE_BOOTSTRAP_ADMIN_USERNAME=boss CONCLAVE_BOOTSTRAP_ADMIN_EMAIL=boss@example.com
 CONCLAVE_BOOTSTRAP_ADMIN_PASSWORD=$(od -An -N18 -tx1 /dev/urandom | tr -d ' \n')Aa!
 export CONCLAVE_BOOTSTRAP_ADMIN_PASSWORD
-up "${PORT:-18480}" 1
+up "${PORT:-18430}" 1
 base=${urls[0]}/v1/accounts/default
 is_ready() { (sign_in 200 boss "$CONCLAVE_BOOTSTRAP_ADMIN_PASSWORD"); }
 until_ok 20 is_ready || die "the first administrator does not sign in"

@@ -1,9 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# Dovecot signs users in to IMAP with the configuration of docs/connect/ldap.md. Sourced by scripts/ldap.sh.
+# Dovecot signs users in to IMAP with the configuration of docs/connect/ldap.md. Sourced by run.sh.
 
 part_dovecot() {
-  need /usr/lib/dovecot/modules/auth/libauthdb_ldap.so dovecot-ldap
-  need /usr/lib/dovecot/imap dovecot-imapd
   local folder=$work/dovecot imap=$((port + 2011)) created own
   mkdir -p "$folder/home" && chown nobody "$folder/home" && chmod a+x "$work"
   cat > "$folder/ldap.conf" << END

@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# Loads our entries into slapd, whose schema checks them, and compares the results of searches. Sourced by scripts/ldap.sh.
+# Loads our entries into slapd, whose schema checks them, and compares the results of searches. Sourced by run.sh.
 
 part_reference() {
-  need /usr/sbin/slapd slapd
   local folder=$work/slapd url=ldap://127.0.0.1:$((port + 2010)) count=0 scope from filter
   local staff=cn=Staff,ou=groups,$base
   mkdir -p "$folder/data"

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Runs real LDAP clients against the LDAP server of a new three-node cluster, on loopback.
 #
-#   scripts/ldap.sh quick     ldapsearch, ldapwhoami, ldapcompare and ldapmodify, also with TLS and while the leader is killed
-#   scripts/ldap.sh           also slapd with the same entries as a reference, Dovecot, and SSSD with NSS and PAM
-#   scripts/ldap.sh PART ...  of: tools reference dovecot sssd failover
+#   tests/run ldap -- quick     ldapsearch, ldapwhoami, ldapcompare and ldapmodify, also with TLS and while the leader is killed
+#   tests/run ldap              also slapd with the same entries as a reference, Dovecot, and SSSD with NSS and PAM
+#   tests/run ldap -- PART ...  of: tools reference dovecot sssd failover
 #
-# Installs missing Debian packages with apt-get. Dovecot and SSSD need root; SSSD runs in a mount namespace of its own.
-# BIN=FILE selects the binary, PORT [18380] its first port. The ports 1000 and 2000 above must be free too.
+# Dovecot and SSSD need root; SSSD runs in a mount namespace of its own.
+# PORT [18380] is the first port. The ports 1000 and 2000 above must be free too.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
 
 case ${1:-all} in
   quick) parts=(tools failover) ;;
@@ -20,13 +20,6 @@ password='seven kettles on a shelf'
 daemons=()
 declare -A groups
 trap 'for pid in "${daemons[@]}"; do kill "$pid" 2> /dev/null && wait "$pid" || true; done; down' EXIT
-
-# need FILE PACKAGE...: installs the packages unless the file exists.
-need() {
-  [ -e "$1" ] && return
-  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${@:2}"; } > /dev/null ||
-    die "apt-get does not install ${*:2}"
-}
 
 # same WHAT EXPECTED ACTUAL
 same() { [ "$2" = "$3" ] || die "$1: expected \"$2\", got \"$3\""; }
@@ -52,8 +45,6 @@ app_password() {
 
 # The application `mail` admits Staff: ann, and ben through Team. cleo is only in Sales.
 start_cluster() {
-  need /usr/bin/ldapsearch ldap-utils
-  need /usr/bin/openssl openssl
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=127.0.0.1 \
     -addext subjectAltName=IP:127.0.0.1 -keyout "$work/ldap.key" -out "$work/ldap.pem" 2> /dev/null
   export CONCLAVE_LDAP_TLS_CERTIFICATE=$work/ldap.pem CONCLAVE_LDAP_TLS_KEY=$work/ldap.key LDAPTLS_CACERT=$work/ldap.pem
@@ -109,9 +100,9 @@ part_failover() {
   say "ldap-utils: the next URL takes over from a killed leader; ldaps:// works"
 }
 
-source "$here/scripts/ldap/reference.sh"
-source "$here/scripts/ldap/dovecot.sh"
-source "$here/scripts/ldap/sssd.sh"
+source "$here/tests/suites/ldap/reference.sh"
+source "$here/tests/suites/ldap/dovecot.sh"
+source "$here/tests/suites/ldap/sssd.sh"
 
 start_cluster
 for part in "${parts[@]}"; do "part_$part"; done

@@ -1,9 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# SSSD resolves users and groups, and signs users in, with the configuration of docs/connect/ldap.md. Sourced by scripts/ldap.sh.
+# SSSD resolves users and groups, and signs users in, with the configuration of docs/connect/ldap.md. Sourced by run.sh.
 
 part_sssd() {
-  need /usr/share/doc/sssd-ldap sssd-ldap
-  need /usr/bin/pamtester pamtester
   local folder=$work/sssd modules=$here/target/ldap/sss pid number
   # Installing these two would change how this machine resolves and signs in its users.
   if [ ! -d "$modules" ]; then

@@ -1,26 +1,19 @@
 #!/usr/bin/env bash
 # Signs in and syncs against real directories, with three nodes and each request to the next.
 #
-#   scripts/ldap_source.sh quick    OpenLDAP: StartTLS, failover, paging, nested groups, ppolicy, an outage, a successor
-#   scripts/ldap_source.sh          also Samba as Active Directory, in a network namespace of its own. This needs root.
+#   tests/run ldap_source -- quick    OpenLDAP: StartTLS, failover, paging, nested groups, ppolicy, an outage, a successor
+#   tests/run ldap_source             also Samba as Active Directory, in a network namespace of its own. This needs root.
 #
-# Installs Debian's slapd, ldap-utils and Samba if they are missing. BIN=FILE selects the binary. PORT [18880] to PORT + 5, and the
-# ports 1000 and 2000 above, must be free.
+# PORT [18130] to PORT + 5, and the ports 1000 and 2000 above, must be free.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-source "$here/scripts/ldap_source/slapd.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
+source "$(dirname "$0")/../../../scripts/lib.sh"
+source "$here/tests/suites/ldap_source/slapd.sh"
+use_binary
 PATH=$PATH:/usr/sbin
-first_port=${PORT:-18880}
+first_port=${PORT:-18130}
 password='Kettle on shelf 9'
 # Samba exits with a failure when it is stopped, which must not end the cleanup.
 trap 'set +e; down' EXIT
-
-install() {
-  dpkg -s "$@" > /dev/null 2>&1 && return
-  apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "$@" > /dev/null
-}
 
 # Starts the cluster, and creates an account with the provider `corp`, from the settings on standard input.
 start_conclave() {
@@ -68,7 +61,6 @@ run_sync() {
 is_in() { api 200 GET "/users/$1/groups" | holds "[.items[].name] | sort == $2"; }
 
 with_openldap() {
-  install jq openssl slapd ldap-utils
   local plain=ldap://127.0.0.1:$((first_port + 3)) secure=ldaps://127.0.0.1:$((first_port + 4))
   local people=ou=people,dc=example,dc=com groups=ou=groups,dc=example,dc=com number ann old
   local admin=(-x -H "$plain" -D 'cn=admin,dc=example,dc=com' -w admin)
@@ -140,7 +132,7 @@ start_samba() {
     --host-ip=127.0.0.1 --dns-backend=NONE --adminpass="$password" "${options[@]/#/--option=}" > "$work/provision.log" 2>&1 ||
     die "Samba was not provisioned: $(tail -n 20 "$work/provision.log")"
   samba_conf=$work/samba/etc/smb.conf
-  /usr/bin/python3 "$here/scripts/ldap_source/load_samba.py" "$samba_conf" "$password"
+  /usr/bin/python3 "$here/tests/suites/ldap_source/load_samba.py" "$samba_conf" "$password"
   samba -i -M single -s "$samba_conf" > "$work/samba.out" 2>&1 < /dev/null &
   printf '%s' "$!" > "$work/pid-5"
   until_ok 60 ldapsearch -x -H ldap://127.0.0.1 -s base || die "Samba did not start: $(cat "$work/samba.out")"
@@ -193,7 +185,6 @@ case ${1:-} in
   in-namespace) with_samba ;;
   '')
     with_openldap
-    install iproute2 samba samba-ad-dc samba-ad-provision samba-dsdb-modules samba-vfs-modules
     # Samba listens on fixed ports.
     unshare --net "$0" in-namespace
     ;;

@@ -1,21 +1,21 @@
 #!/usr/bin/env bash
 # Changes src/domain and src/backend/auth one small thing at a time, and sees whether a fast test fails.
 #
-#   scripts/mutants.sh                                     all files: about 1700 mutants, an hour and a half on two cores
-#   scripts/mutants.sh src/backend/auth/token.rs ...       these files
-#   AGAIN=1 scripts/mutants.sh src/backend/auth/token.rs   only what survived the last time
+#   tests/run mutants                                        all files: about 1700 mutants, an hour and a half on two cores
+#   tests/run mutants -- src/backend/auth/token.rs ...       these files
+#   AGAIN=1 tests/run mutants -- src/backend/auth/token.rs   only what survived the last time
 #
 # Works on copies of the repository, as many at once as JOBS says (default: the cores), and builds only what is mutated.
 # The tests of the same folder judge a mutant, and the first that fails ends it. Survivors that change nothing anybody
-# could see are listed, each with its reason, in scripts/mutants/equivalent.toml; any other needs a test.
+# could see are listed, each with its reason, in tests/suites/mutants/equivalent.toml; any other needs a test.
 #
 # Installs cargo-mutants and cargo-nextest where they are missing.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../../.."
 
 FOLDER=$PWD/target/mutants
 JOBS=${JOBS:-$(nproc)}
-export CARGO_TERM_COLOR=never CARGO_PROFILE_DEV_DEBUG=none
+export CARGO_TERM_COLOR=never
 declare -A PACKAGE=([auth]=conclave-backend [domain]=conclave-domain)
 
 cargo mutants --version > /dev/null 2>&1 || cargo install --locked cargo-mutants@27.1.0
@@ -40,8 +40,8 @@ prepare() {
     git ls-files -z | xargs -0 cp --parents -t "$place/judge"
     # auth needs none of these, and they would be built for each mutant.
     sed -i -E '/^pub mod (app|leader|replica|telemetry|tenants);/d' "$place/judge/src/backend/lib.rs"
-    cp scripts/mutants/equivalent.toml "$place/judge/"
-    cp scripts/mutants/nextest.toml "$place/judge/.config/"
+    cp tests/suites/mutants/equivalent.toml "$place/judge/"
+    cp tests/suites/mutants/nextest.toml "$place/judge/.config/"
     # What the first has built of others' crates serves all.
     [ -d "$place/target" ] || [ "$job" = 0 ] || cp -a "$FOLDER/$layer-0/target" "$place/target"
     # Must pass as it is, or every mutant would be taken for killed.

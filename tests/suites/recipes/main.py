@@ -1,4 +1,4 @@
-"""Checks the recipes that the arguments name against one cluster. `scripts/recipes.sh` installs the products and runs this."""
+"""Checks the recipes that the arguments name against one cluster. `tests/run recipes` installs the products and runs this."""
 
 import sys
 import time

@@ -2,13 +2,13 @@
 # Runs real products on loopback, one at a time, with the configuration that the console shows for their recipes. Each signs a
 # user in and, as far as it can, maps a group to a role, sees the user leave the group, and signs out.
 #
-#   scripts/recipes.sh [RECIPE ...]    all tested recipes by default
+#   tests/run recipes -- [RECIPE ...]    all tested recipes by default
 #
-# Needs Python 3 with venv, HAProxy and OpenSSL. Programs that are not on PATH are installed from conda-forge with micromamba,
-# and Python packages from PyPI, into target/recipes. BIN=FILE takes another binary, and VENV=DIRECTORY an existing environment.
+# Programs that are not on PATH are installed from conda-forge with micromamba, into target/recipes. VENV=DIRECTORY uses an
+# existing Python environment.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
 tools=$here/target/recipes
 
 names=("$@")
@@ -30,13 +30,8 @@ for name in "${names[@]}"; do
   esac
 done
 
-wanted=$here/scripts/recipes/requirements.txt
-site=${VENV:-$tools/$(cksum < "$wanted" | cut -d ' ' -f 1)}
-if [ -z "${VENV:-}" ] && [ ! -x "$site/bin/ready" ]; then
-  python3 -m venv "$site"
-  "$site/bin/pip" install --quiet --disable-pip-version-check -r "$wanted"
-  ln -s python3 "$site/bin/ready"
-fi
+venv=${VENV:-}
+[ -n "$venv" ] || install_python_packages -r "$here/tests/suites/recipes/requirements.txt"
 
-BIN=$(realpath "$bin") PATH=$site/bin:$PATH PYTHONPATH=$here/scripts PYTHONDONTWRITEBYTECODE=1 \
-  python3 "$here/scripts/recipes/main.py" "${names[@]}"
+PATH=$venv/bin:$PATH PYTHONPATH=$here/scripts PYTHONDONTWRITEBYTECODE=1 \
+  python3 "$here/tests/suites/recipes/main.py" "${names[@]}"

@@ -1,4 +1,4 @@
-"""Compares the crate `conclave-saml` with xmlsec1, in both directions. See scripts/saml_xml.sh."""
+"""Compares the crate `conclave-saml` with xmlsec1, in both directions. See tests/run saml_xml."""
 
 import itertools
 import re

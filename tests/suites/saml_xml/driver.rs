@@ -1,4 +1,4 @@
-//! Runs the crate `conclave-saml` on files, for `scripts/saml_xml.sh`.
+//! Runs the crate `conclave-saml` on files, for `tests/run saml_xml`.
 //!
 //! `saml_xml COMMAND KEY.der CERTIFICATE.pem FILE...` prints one line for each file: the result, or the error.
 

@@ -2,21 +2,14 @@
 # Runs scim2-tester, a foreign conformance check of SCIM 2.0, against a follower of a new three-node cluster: once with a
 # directory that ignores passwords, once with one that sets them. Fails unless every check succeeds.
 #
-# Needs Python 3 with pip and venv; installs scripts/scim/requirements.txt from PyPI into target/scim. BIN=FILE selects the
-# binary, PORT [18280] its first port. VERBOSE=1 prints every check.
+# PORT [18580] is the first port. VERBOSE=1 prints every check.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
 
-wanted=$here/scripts/scim/requirements.txt
-site=$here/target/scim/$(cksum < "$wanted" | cut -d ' ' -f 1)
-if [ ! -x "$site/bin/ready" ]; then
-  python3 -m venv "$site"
-  "$site/bin/pip" install --quiet --disable-pip-version-check -r "$wanted"
-  ln -s python3 "$site/bin/ready"
-fi
+install_python_packages -r "$here/tests/suites/scim/requirements.txt"
 
-up "${PORT:-18280}"
+up "${PORT:-18580}"
 url=${urls[$(leader) % 3]}
 root='{"email":"alice@example.com","password":"seven kettles on a shelf"}'
 account=$(expect 201 POST "$url/iam/v1/SignUpAsRootUser" '' "$root" | member accountId)
@@ -26,7 +19,7 @@ for passwords in false true; do
   settings="{\"name\":\"passwords-$passwords\",\"passwords\":$passwords}"
   key=$(expect 201 POST "$url/v1/accounts/$account/directories" "$token" "$settings" | member api_key)
   # Its exit status is 1 for every result but SUCCESS, so also for ERROR and DEVIATION.
-  if ! SCIM_CLI_HEADERS="Authorization: Bearer $key" "$site/bin/scim2" --url "$url/scim/v2" test > "$work/report" 2>&1; then
+  if ! SCIM_CLI_HEADERS="Authorization: Bearer $key" "$venv/bin/scim2" --url "$url/scim/v2" test > "$work/report" 2>&1; then
     awk '/^[^ ]/ { is_shown = $1 != "SUCCESS" } is_shown' "$work/report"
     die "scim2-tester, with passwords=$passwords"
   fi

@@ -1,39 +1,31 @@
 #!/usr/bin/env bash
 # Tests the Python SDK.
 #
-#   scripts/sdk/python.sh          all: ruff, mypy and all tests; then `oldest`
-#   scripts/sdk/python.sh quick    ruff, mypy, the unit tests, and the sample application while the leader is killed
-#   scripts/sdk/python.sh oldest   installs the last commit from its git URL, and tests it with the oldest Python and
-#                                  libraries that pyproject.toml allows
-#   scripts/sdk/python.sh format   formats the sources
+#   tests/suites/sdk/python.sh          all: ruff, mypy and all tests; then `oldest`
+#   tests/suites/sdk/python.sh quick    ruff, mypy, the unit tests, and the sample application while the leader is killed
+#   tests/suites/sdk/python.sh oldest   installs the last commit from its git URL, and tests it with the oldest Python and
+#                                       libraries that pyproject.toml allows
+#   tests/suites/sdk/python.sh format   formats the sources
 #
 # Needs Python 3 with pip, OpenSSL, and micromamba for `oldest`. BIN=FILE selects the binary. PORT [18880] to PORT + 29, and
 # the ports 1000 above, must be free.
 set -euo pipefail
-# shellcheck source=scripts/lib.sh
-source "$(dirname "$0")/../lib.sh"
-BIN=$(realpath -m "$bin")
-export BIN PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_ROOT_USER_ACTION=ignore RUFF_NO_CACHE=true
+source "$(dirname "$0")/../../../scripts/lib.sh"
+[ "${1:-}" = format ] || use_binary
+export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_ROOT_USER_ACTION=ignore RUFF_NO_CACHE=true
 # Otherwise each process of the tests compiles the frameworks again.
 unset PYTHONDONTWRITEBYTECODE
-requirements=$here/scripts/sdk/requirements.txt
-tools=$here/target/python-sdk
 pytest_options=(-q -p no:cacheprovider --basetemp "$work/tests")
 cd "$here/src/sdk/python"
 
-install_tools() {
-  ! cmp -s "$requirements" "$tools/requirements.txt" || return 0
-  python3 -m venv --clear --without-pip "$tools"
-  python3 -m pip --python "$tools/bin/python" install --quiet --no-compile -r "$requirements"
-  cp "$requirements" "$tools"
-}
+install_tools() { install_python_packages --no-compile -r "$here/tests/suites/sdk/requirements.txt"; }
 
 check() {
   install_tools
-  "$tools/bin/ruff" check
-  "$tools/bin/ruff" format --check
-  "$tools/bin/mypy" --cache-dir "$tools/mypy-cache"
-  PYTHONPATH=$PWD "$tools/bin/pytest" "${pytest_options[@]}" "$@"
+  "$venv/bin/ruff" check
+  "$venv/bin/ruff" format --check
+  "$venv/bin/mypy" --cache-dir "$venv/mypy-cache"
+  PYTHONPATH=$PWD "$venv/bin/pytest" "${pytest_options[@]}" "$@"
 }
 
 oldest() {
@@ -49,6 +41,6 @@ case ${1:-all} in
   all) check; oldest ;;
   quick) check -k 'not test_cluster or leader_dies' ;;
   oldest) oldest ;;
-  format) install_tools; "$tools/bin/ruff" format ;;
+  format) install_tools; "$venv/bin/ruff" format ;;
   *) die "usage: $0 [quick | oldest | format]" ;;
 esac

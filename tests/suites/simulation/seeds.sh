@@ -1,18 +1,16 @@
 #!/usr/bin/env bash
-# Runs the simulation of the cluster from many seeds, on all cores: scripts/simulate.sh [SEEDS] [FIRST]
+# Runs the simulation of the cluster from many seeds, on all cores: tests/run simulation -- SEEDS [FIRST]
 #
 # Each seed has a process of its own, in which even what the system would draw at random is fixed (a shim under
-# getrandom: tokio and hash maps take their seeds from there). So a seed replays exactly: `scripts/simulate.sh 1 SEED`,
+# getrandom: tokio and hash maps take their seeds from there). So a seed replays exactly: `tests/run simulation -- 1 SEED`,
 # with the same build. Prints a table of all runs to OUT (default: target/simulation.tsv), the sums, and the seeds that
-# failed; fails when one did. Needs the Rust toolchain and a C compiler, which is installed where apt is there.
+# failed; fails when one did. Needs the Rust toolchain and a C compiler.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../../.."
 
 SEEDS=${1:-200} FIRST=${2:-1} JOBS=${JOBS:-$(nproc)}
 OUT=${OUT:-target/simulation.tsv}
 TEST=testing::simulation::simulation_loses_nothing_that_was_acknowledged
-
-command -v cc > /dev/null || { apt-get update -qq && apt-get install -y -qq gcc libc6-dev; }
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -29,13 +27,8 @@ ssize_t getrandom(void *buffer, size_t length, unsigned flags) {
 C
 cc -shared -fPIC -O1 -o "$work/fixed.so" "$work/fixed.c"
 
-binary=${BIN:-}
-if [ -z "$binary" ]; then
-    # SCOPE=--workspace takes what `cargo test --workspace` has built.
-    cargo test "${SCOPE:---package=conclave-cluster}" --lib --locked --no-run \
-        --message-format=json-render-diagnostics > "$work/built"
-    binary=$(sed -n 's/.*"executable":"\([^"]*\/conclave_cluster-[^"]*\)".*/\1/p' "$work/built" | tail -n 1)
-fi
+cargo test --workspace --lib --locked --no-run --message-format=json-render-diagnostics > "$work/built"
+binary=$(sed -n 's/.*"executable":"\([^"]*\/conclave_cluster-[^"]*\)".*/\1/p' "$work/built" | tail -n 1)
 
 # One line for each seed: seed, ok or failed, what it came to.
 cat > "$work/one.sh" << 'ONE'

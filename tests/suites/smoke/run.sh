@@ -2,8 +2,8 @@
 # The main story against three real processes: sign up through a follower, sign in on the third node, check,
 # kill -9 the leader, go on, revoke on one node, refused on all, restart, equal digests.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
-[ -x "$bin" ] || (cd "$here" && cargo build --release)
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
 
 # A new node shows its setup link on a terminal, which `script` provides. It stops when the pipe closes.
 mkdir "$work/terminal"

@@ -4,16 +4,15 @@
 # after, old audit records go into files and the log stays whole, and the old program does not start on what the new one
 # wrote.
 #
-# OLD and NEW are two binaries. By default NEW is built from this tree, and OLD from the commit of the last release
+# OLD and NEW are two binaries. By default NEW is BIN, and OLD from the commit of the last release
 # (scripts/build_release.sh). If OLD is 0.3.0 or later, users also sign in with OIDC, MFA and email links at every stage.
 # SAME_LEVEL=1 if both have the same feature level: then nothing is new to OLD. Needs bash, curl and Python 3.
 set -euo pipefail
-source "$(dirname "$0")/lib.sh"
+source "$(dirname "$0")/../../../scripts/lib.sh"
 
 if [ -z "${NEW:-}" ]; then
-  # The example is along for its dependencies: with it they are built as for the tests, that is, mostly not again.
-  (cd "$here" && cargo build --locked --bin conclave --example bare >&2)
-  NEW=$here/target/debug/conclave
+  use_binary
+  NEW=$bin
 fi
 [ -n "${OLD:-}" ] || OLD=$("$here/scripts/build_release.sh" last)
 # The nodes run in another directory.
@@ -27,7 +26,7 @@ level=$(sed -n 's/^pub const LEVEL: u32 = \(.*\);/\1/p' "$here/src/domain/level.
 is_before_openid() { [ "$("$OLD" --version | cut -d' ' -f2)" = 0.2.0 ]; }
 stop_all() { touch "$work/enough"; [ -z "${load_pid:-}" ] || wait "$load_pid" || true; down; }
 trap stop_all EXIT
-port=${PORT:-18180} nodes=3
+port=${PORT:-18330} nodes=3
 urls=()
 for i in 0 1 2; do urls+=("http://127.0.0.1:$((port + i))"); done
 

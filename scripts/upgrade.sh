@@ -1,0 +1,2 @@
+#!/usr/bin/env bash
+BIN=${NEW:-${BIN:-}} exec "$(dirname "$0")/../tests/run" upgrade -- "$@"

@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# The commands of the page on containers. Needs Docker.
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+: "${BIN:?run this suite with tests/run containers}"
+
+scripts/guide.sh docs/operate/containers.md

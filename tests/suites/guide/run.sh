@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# The commands of the manual, except the page on containers and those of coming_from.
+#
+#   tests/run guide -- quick       the README, the quick start, and one page after the setup that the manual gives
+#   tests/run guide -- PAGE ...    these pages; scripts/guide.sh describes how they run
+set -euo pipefail
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
+cd "$here"
+
+check_first_pages() {
+  python3 -B scripts/guide/test_compare.py
+  scripts/guide.sh README.md docs/get-started/quick-start.md
+  scripts/guide.sh --setup docs/connect/machine-to-machine.md
+}
+
+check_all_pages() {
+  local pages
+  mapfile -t pages < <(git ls-files README.md 'docs/*.md' ':!docs/migrate/' ':!docs/operate/containers.md')
+  # Debian has no Traefik.
+  use_conda traefik traefik
+
+  scripts/guide.sh "${pages[@]}"
+  scripts/guide.sh --setup
+}
+
+case $* in
+  quick) check_first_pages ;;
+  '') check_all_pages ;;
+  *) scripts/guide.sh "$@" ;;
+esac

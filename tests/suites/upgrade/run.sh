@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# Rolling upgrades from earlier releases.
+#
+#   tests/run upgrade         from 0.2.0 and from the last release
+#   tests/run upgrade --      only from the last release, or from OLD=FILE
+#
+# rolling.sh says when to set SAME_LEVEL.
+set -euo pipefail
+source "$(dirname "$0")/../../../scripts/lib.sh"
+use_binary
+cd "$here"
+
+if [ "$*" = full ]; then
+  oldest=$(scripts/build_release.sh 0.2.0)
+  last=$(scripts/build_release.sh last)
+
+  OLD=$oldest NEW=$BIN SAME_LEVEL='' tests/suites/upgrade/rolling.sh
+  OLD=$oldest tests/formats/clusters.py "$BIN"
+  OLD=$last NEW=$BIN tests/suites/upgrade/rolling.sh
+else
+  tests/suites/upgrade/rolling.sh
+fi
