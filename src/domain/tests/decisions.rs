@@ -3,7 +3,7 @@
 //! Nodes of two releases apply the same log. As long as the cluster has the feature level of the older release, the newer
 //! one must give the same replies and write exactly the same rows, or the nodes fence each other.
 //!
-//! `decisions/released.bin` contains histories of commands of every kind, and for each command a hash of the reply and the
+//! `decisions/released.bin.gz` contains histories of commands of every kind, and for each command a hash of the reply and the
 //! rows of the last release. Each release writes this file again: `CONCLAVE_GOLDEN=release cargo test --lib decisions`.
 //! `decisions/changed.txt` lists the intended differences from the next level on. After a change of a rule,
 //! `CONCLAVE_GOLDEN=write cargo test --lib decisions` writes it again, and its difference shows the effect on all other
@@ -12,9 +12,13 @@
 pub(crate) mod recorder;
 
 use std::collections::BTreeMap;
+use std::io;
 use std::ops::ControlFlow;
 use std::path::Path;
 
+use flate2::Compression;
+use flate2::read::GzDecoder;
+use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -137,7 +141,14 @@ fn rows_at(level: u32) -> MemoryRows {
 }
 
 fn released() -> Released {
-    postcard::from_bytes(include_bytes!("decisions/released.bin")).unwrap()
+    let mut bytes = Vec::new();
+    io::copy(&mut GzDecoder::new(&include_bytes!("decisions/released.bin.gz")[..]), &mut bytes).unwrap();
+    postcard::from_bytes(&bytes).unwrap()
+}
+
+fn write_released(released: &Released) {
+    let encoder = postcard::to_io(released, GzEncoder::new(Vec::new(), Compression::best())).unwrap();
+    write("released.bin.gz", &encoder.finish().unwrap());
 }
 
 fn command_of(history: &History, number: usize) -> Command {
@@ -202,7 +213,7 @@ fn a_release_records_its_decisions() {
         }
     }
     if is_released {
-        write("released.bin", &postcard::to_stdvec(&Released { levels, histories }).unwrap());
+        write_released(&Released { levels, histories });
         write("changed.txt", heading(level::LEVEL).as_bytes());
     }
 }
