@@ -24,6 +24,7 @@ use criterion::{BatchSize, Criterion};
 use uuid::Uuid;
 
 /// As in the program.
+#[cfg(feature = "jemalloc")]
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

@@ -4,7 +4,7 @@ use std::future::IntoFuture;
 
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
 use base64::Engine;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use conclave::auth::jws;
 use conclave::clock::{Clock, SystemClock};
 use conclave::domain::openid::key::Algorithm::Rs256;
@@ -47,10 +47,8 @@ impl Key {
                 let pair = jws::generate(Rs256).unwrap();
                 let jwk = jws::jwk("", Rs256, &pair.public).unwrap();
                 let jwk = json!({"kty": "RSA", "n": jwk["n"], "e": jwk["e"]});
-                let private = STANDARD.encode(pair.private.expose());
-                let kind = "PRIVATE KEY";
-                let pem = format!("-----BEGIN {kind}-----\n{private}\n-----END {kind}-----\n");
-                (EncodingKey::from_rsa_pem(pem.as_bytes()).unwrap(), jwk)
+                // For RSA keys of this size, PKCS #8 is a header of 26 bytes before PKCS #1.
+                (EncodingKey::from_rsa_der(&pair.private.expose()[26..]), jwk)
             }
             other => panic!("no test has a key for {other}"),
         };

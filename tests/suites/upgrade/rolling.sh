@@ -24,6 +24,8 @@ export CONCLAVE_ARGON2_MEMORY_KIB=7168 CONCLAVE_ARGON2_ITERATIONS=1
 level=$(sed -n 's/^pub const LEVEL: u32 = \(.*\);/\1/p' "$here/src/domain/level.rs")
 # OIDC, groups and the reopening of accounts are new only to 0.2.0.
 is_before_openid() { [ "$("$OLD" --version | cut -d' ' -f2)" = 0.2.0 ]; }
+# Role bindings, access rules, SAML, LDAP and SMS are new to 0.3.0.
+is_before_bindings() { [ "$("$OLD" --version | cut -d' ' -f2)" = 0.3.0 ]; }
 stop_all() { touch "$work/enough"; [ -z "${load_pid:-}" ] || wait "$load_pid" || true; down; }
 trap stop_all EXIT
 port=${PORT:-18330} nodes=3
@@ -218,7 +220,7 @@ if ! is_before_openid; then
   team=$(expect 201 POST "${urls[0]}$there/groups" "$carol" '{"name":"Team"}' | member id)
   expect 200 PUT "${urls[1]}$there/groups/$team/members/users/$leaver" "$carol" > /dev/null
   expect 201 POST "${urls[2]}$there/clients" "$carol" '{"id":"wiki","name":"Wiki"}' > /dev/null
-  if [ -z "${SAME_LEVEL:-}" ]; then
+  if is_before_bindings; then
     at_new=${urls[order[0] - 1]}$there
     expect 503 POST "$at_new/bindings" "$carol" "{\"principal\":\"groups/$team\",\"role\":\"ops\",\"on\":\"*\"}" > /dev/null
     expect 503 PATCH "$at_new/clients/wiki" "$carol" '{"access":{"groups":["Team"]}}' > /dev/null

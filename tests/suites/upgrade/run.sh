@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Rolling upgrades from earlier releases.
 #
-#   tests/run upgrade         from 0.2.0 and from the last release
+#   tests/run upgrade         from each release since 0.2.0
 #   tests/run upgrade --      only from the last release, or from OLD=FILE
 #
 # rolling.sh says when to set SAME_LEVEL.
@@ -12,10 +12,12 @@ cd "$here"
 
 if [ "$*" = full ]; then
   oldest=$(scripts/build_release.sh 0.2.0)
+  second=$(scripts/build_release.sh 0.3.0)
   last=$(scripts/build_release.sh last)
 
   OLD=$oldest NEW=$BIN SAME_LEVEL='' tests/suites/upgrade/rolling.sh
   OLD=$oldest tests/formats/clusters.py "$BIN"
+  OLD=$second NEW=$BIN SAME_LEVEL='' tests/suites/upgrade/rolling.sh
   OLD=$last NEW=$BIN tests/suites/upgrade/rolling.sh
 else
   tests/suites/upgrade/rolling.sh
