@@ -67,10 +67,11 @@ impl Call {
         self.parameters.iter().find(|(has, _)| *has == name).map_or("", |(_, text)| text.as_str())
     }
 
-    /// Replaces a parameter of the path.
-    pub(super) fn set_parameter(&mut self, name: &str, value: &str) {
-        if let Some((_, text)) = self.parameters.iter_mut().find(|(has, _)| *has == name) {
-            value.clone_into(text);
+    /// Replaces or adds a parameter of the path.
+    pub(super) fn set_parameter(&mut self, name: &'static str, value: &str) {
+        match self.parameters.iter_mut().find(|(has, _)| *has == name) {
+            Some((_, text)) => value.clone_into(text),
+            None => self.parameters.push((name, value.to_owned())),
         }
     }
 

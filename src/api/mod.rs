@@ -65,7 +65,12 @@ impl Api {
         let docs = self.filter(docs::routes())?;
         let well_known = self.filter(openid::well_known_routes())?;
         let console = self.filter(console::routes())?;
-        Ok(Router::new()
+        let aliases = self.filter(openid::root::routes())?;
+        let create_surface =
+            |path| Surface::new(path, aliases.clone()).render(openid::render).shared(openid::is_shared);
+
+        let router = openid::root::PATHS.into_iter().map(create_surface).fold(Router::new(), Router::with);
+        Ok(router
             .with(
                 Surface::new("/v1", self.filter(native::routes())?)
                     .uploads(native::takes_upload)

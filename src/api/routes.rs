@@ -22,6 +22,7 @@ use warp::reply::{Reply, Response};
 use super::access::{Access, Authorized};
 use super::call::Call;
 use super::limits::LimitClass;
+use super::openid::root;
 use super::seen::DenialRecorder;
 use super::{Answer, Api, slugs};
 use crate::app::admit::Left;
@@ -186,6 +187,8 @@ impl Routes {
                 // Boxed, so that the future of every request does not grow.
                 let early = if slugs::is_named(&call) {
                     Box::pin(slugs::resolve(&api, &mut call)).await.transpose()
+                } else if root::is_alias(&route) {
+                    Box::pin(root::resolve(&api, &mut call, route.pattern)).await.transpose()
                 } else {
                     None
                 };

@@ -18,6 +18,7 @@ mod proofs;
 mod providers;
 mod refusals;
 mod remembered;
+mod root_issuer;
 mod saml;
 mod settings;
 mod signing_out;
@@ -269,7 +270,7 @@ async fn rubbish_gets_an_answer_in_the_form_of_the_endpoint() {
     let world = World::new();
     let account = world.account().await;
     let application = Application::make(&world, &account).await;
-    let routes = [openid::routes(), openid::well_known_routes()].concat();
+    let routes = [openid::routes(), openid::well_known_routes(), openid::root::routes()].concat();
     for (node, route) in routes.iter().enumerate() {
         for account in [account.id.as_str(), "100000000009", "%3Cscript%3E"] {
             let path = route.pattern.replace("{account}", account).replace("{provider}", "google");

@@ -29,6 +29,7 @@ mod registration;
 mod remembered;
 mod reset;
 pub(in crate::api) mod rights;
+pub mod root;
 pub(in crate::api) mod saml;
 mod sign_in;
 mod step_up;

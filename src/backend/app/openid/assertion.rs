@@ -73,7 +73,8 @@ impl App {
         let now = self.now(view);
         let is_for = |audience: &str| {
             audience == place.issuer
-                || (client.row.names_endpoint && audience == format!("{}/token", place.endpoints))
+                || (client.row.names_endpoint
+                    && place.locate_endpoint("token").iter().any(|url| url == audience))
         };
         let is_for_us = match &said.aud {
             OneOrMore::One(one) => is_for(one),

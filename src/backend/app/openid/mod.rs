@@ -91,6 +91,11 @@ impl IssuerUrls {
         let issuer = if base.root == Some(id) { base.address.to_string() } else { endpoints.clone() };
         Self { issuer, endpoints }
     }
+
+    /// The URL of an endpoint as discovery names it, and below the issuer. They differ only for the root account.
+    fn locate_endpoint(&self, endpoint: &str) -> [String; 2] {
+        [&self.endpoints, &self.issuer].map(|base| format!("{base}/{endpoint}"))
+    }
 }
 
 impl App {

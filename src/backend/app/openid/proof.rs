@@ -73,7 +73,7 @@ impl App {
             verify_slices_are_equal(shown.as_bytes(), hash.as_bytes()).is_ok()
         });
         let is_good = said.htm == method
-            && normalized(&said.htu) == normalized(&format!("{}/{endpoint}", place.endpoints))
+            && place.locate_endpoint(endpoint).iter().any(|url| normalized(url) == normalized(&said.htu))
             && made.0.abs_diff(now.0) <= WITHIN_MS
             && is_for_token;
         if is_good && settings::of(view, account)?.needs_nonce {
