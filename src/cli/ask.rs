@@ -14,6 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::rustls::pki_types::ServerName;
+use uuid::Uuid;
 use zeroize::Zeroizing;
 
 use super::{Failure, pinned};
@@ -40,7 +41,10 @@ const MAX_ANSWER_BYTES: usize = 1024 * 1024;
 /// Longer than a node takes to use a certificate that has replaced another.
 const REPLACED_WITHIN: Duration = Duration::from_secs(5);
 
-/// Pause between two attempts to connect with the new certificate.
+/// How long one request is repeated for a busy node.
+const SERVED_WITHIN: Duration = Duration::from_mins(2);
+
+/// Pause between two attempts.
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
 /// Sends a request over plain HTTP to a node on this machine and waits for the answer, at most 10 s.
@@ -61,6 +65,33 @@ pub async fn ask_as(
 ) -> io::Result<Answer> {
     let node = reachable(node);
     send(node, request(node, method, path, token, json)?).await
+}
+
+/// As [`ask_as`], but repeats the request while the node is too busy to serve it. An idempotency key makes a write happen once.
+pub async fn ask_until_served(
+    node: SocketAddr,
+    method: &str,
+    path: &str,
+    token: Option<&Secret<String>>,
+    json: Option<&str>,
+) -> io::Result<Answer> {
+    let node = reachable(node);
+    let key = HeaderValue::from_str(&Uuid::new_v4().to_string()).map_err(io::Error::other)?;
+    let deadline = Instant::now() + SERVED_WITHIN;
+
+    loop {
+        let mut request = request(node, method, path, token, json)?;
+        request.headers_mut().insert("idempotency-key", key.clone());
+        let result = send(node, request).await;
+        let is_busy = match &result {
+            Ok(response) => response.status == 503,
+            Err(error) => error.kind() == io::ErrorKind::TimedOut,
+        };
+        if !is_busy || Instant::now() >= deadline {
+            return result;
+        }
+        sleep(LOOK_AGAIN).await;
+    }
 }
 
 /// As [`ask`], with a form as the body.

@@ -63,7 +63,6 @@ use crate::telemetry::Telemetry;
 use backup::BackupCommand;
 
 pub use configuration::ConfigSchema;
-pub use openid::set_issuers;
 pub use stop::{Stop, end_in_time};
 
 /// Conclave, a self-hosted identity provider: single sign-on (OIDC), MFA and role-based access control.

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use clap::Subcommand;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{Failure, PlaceArgs, operator};
 use crate::config::Config;
@@ -33,22 +33,10 @@ pub(super) async fn run(config: &Config, command: &OpenIdCliCommand) -> Result<(
     let OpenIdCliCommand::Base { address, root, passkey_domain, confirm, .. } = command;
     let base = (address != "none").then_some(address.trim_end_matches('/'));
     let body = json!({"base": base, "root": root, "passkey_domain": passkey_domain, "confirm": confirm});
-    send(config, &body).await?;
+    operator::send(config, "PUT", "/v1/cluster/openid", Some(&body.to_string())).await?;
     let said = match base {
         Some(base) => format!("issuers are {base}/oidc/ACCOUNT"),
         None => "OpenID Connect is off".to_owned(),
     };
     Ok(writeln!(io::stdout(), "{said}")?)
-}
-
-/// Sets the address that all issuers begin with, on the node of these settings, and replaces an earlier one.
-///
-/// # Errors
-/// The node's reason for a refusal, or why it does not answer.
-pub async fn set_issuers(config: &Config, base: &str) -> Result<(), Failure> {
-    send(config, &json!({"base": base, "confirm": true})).await
-}
-
-async fn send(config: &Config, body: &Value) -> Result<(), Failure> {
-    operator::send(config, "PUT", "/v1/cluster/openid", Some(&body.to_string())).await.map(drop)
 }

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use super::company::{ALL_STAFF, MAYA, ROLES, TEAMS, WEB_APPLICATIONS, redirect_uri};
 use crate::api::recipes::Recipe;
 use crate::cli::Failure;
-use crate::cli::ask::{ask, ask_as};
+use crate::cli::ask::ask_until_served;
 use crate::http::json::set;
 use crate::secret::Secret;
 
@@ -29,7 +29,8 @@ impl Administrator {
         let body = json!({"login": MAYA.username(), "password": password.expose()}).to_string();
         let deadline = Instant::now() + READY_WITHIN;
         loop {
-            let response = ask(node, "POST", &format!("{ACCOUNT}/sign-in"), Some(&body)).await?;
+            let response =
+                ask_until_served(node, "POST", &format!("{ACCOUNT}/sign-in"), None, Some(&body)).await?;
             let body: Value = serde_json::from_str(&response.body)?;
             match body.get("access_token").and_then(Value::as_str) {
                 Some(token) => return Ok(Self { node, token: Secret::new(token.to_owned()) }),
@@ -133,7 +134,7 @@ pub(super) async fn send_as(
     path: &str,
     body: Option<&str>,
 ) -> Result<Value, Failure> {
-    let response = ask_as(node, method, path, Some(token), body).await?;
+    let response = ask_until_served(node, method, path, Some(token), body).await?;
     match response.status {
         200..=299 => Ok(serde_json::from_str(&response.body)?),
         status => Err(format!("{method} {path}: {status}: {}", response.body).into()),

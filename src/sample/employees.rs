@@ -40,7 +40,7 @@ use crate::domain::{
 const ACCOUNT: AccountId = AccountId::DEFAULT;
 const SESSION: Lifetime = Lifetime::from_secs(12 * 3_600);
 const ACCESS_TOKEN: Lifetime = Lifetime::from_secs(900);
-const TIMEOUT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The device, and the `User-Agent` of its browser.
 const DEVICES: [(&str, &str); 3] = [
@@ -104,13 +104,20 @@ impl<'a> Staff<'a> {
         self.act(by, Action::AssignRole { principal, role }).await
     }
 
-    /// What an employee does in a slot, which is mostly nothing.
-    pub(super) async fn work(&self, employee: Employee, slot: Slot) -> Result<(), Failure> {
+    /// Lets the few employees who are active in a slot sign in and open an application.
+    pub(super) async fn play_slot(&self, slot: Slot) -> Result<(), Failure> {
         let Some(chance) = chance_per_million(slot) else { return Ok(()) };
         let days_ago = slot.ago / DAY_MINUTES;
-        if employee.roll("works", slot.ago, 1_000_000) >= chance || days_ago > employee.hired_days_ago() {
-            return Ok(());
-        }
+        let is_active = |employee: &Employee| {
+            employee.roll("works", slot.ago, 1_000_000) < chance && days_ago <= employee.hired_days_ago()
+        };
+
+        let active = (1..EMPLOYEES).map(Employee).filter(is_active);
+        try_join_all(active.map(|employee| self.work(employee, slot))).await.map(drop)
+    }
+
+    async fn work(&self, employee: Employee, slot: Slot) -> Result<(), Failure> {
+        let days_ago = slot.ago / DAY_MINUTES;
         if self.user(employee)?.is_none() {
             let ben = self.administrator(BEN).await?;
             self.create(ben, employee).await?;

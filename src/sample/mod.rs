@@ -14,8 +14,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
-
 use crate::cli::Failure;
 use crate::clock::{Clock, LogTime, SystemClock};
 use crate::config::Config;
@@ -23,7 +21,7 @@ use crate::node::Node;
 use crate::secret::Secret;
 use crate::telemetry::Metrics;
 use administrator::Administrator;
-use company::{CHANGES, EMPLOYEES, Employee};
+use company::CHANGES;
 use employees::Staff;
 
 /// The length of the history: two periods of the statistics, so that they can be compared.
@@ -51,11 +49,11 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     while ago > 0 {
         // The newest records are the ones that visitors read, so they get times of their own.
         let minutes = if ago > DAY_MINUTES { 97 } else { 7 }.min(ago);
+        report_progress(ago, ago - minutes);
         ago -= minutes;
         clock.advance_to(ago);
         let slot = Slot { ago, minutes, at: clock.now() };
-        let employees = (1..EMPLOYEES).map(Employee);
-        try_join_all(employees.map(|employee| staff.work(employee, slot))).await?;
+        staff.play_slot(slot).await?;
         while let Some((_, change)) = changes.next_if(|(minutes_ago, _)| *minutes_ago >= ago) {
             staff.change(change).await?;
         }
@@ -64,6 +62,14 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     administrator.provision_contractors().await?;
     administrator.rehearse_import().await?;
     administrator.leave_open_tasks().await
+}
+
+/// Prints a line whenever a step completes another quarter of the history. Both times are minutes before the present.
+fn report_progress(from: u64, to: u64) {
+    let count_quarters = |ago: u64| (DAYS * DAY_MINUTES - ago) * 4 / (DAYS * DAY_MINUTES);
+    if count_quarters(to) > count_quarters(from) {
+        println!("conclave dev: {DAYS} days of sign-ins: {} %", count_quarters(to) * 25);
+    }
 }
 
 /// A part of a day, during which the clock is not moved.

@@ -1,6 +1,7 @@
 //! The demo application: a client of the development cluster, and a page where users sign in with it.
 //!
 //! The page uses the nodes in turn, like an application behind a load balancer: one shows the sign-in, the next redeems the code.
+//! It skips a node that is down.
 
 use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};
@@ -25,7 +26,7 @@ use warp::{Filter, Reply};
 use super::inbox::Inbox;
 use super::parsed_mail::ParsedMail;
 use super::{good, random_password};
-use crate::ask::{ask, ask_as, ask_by_form};
+use crate::ask::{Answer, ask_as, ask_by_form, ask_until_served};
 use crate::domain::openid::cli_client;
 use crate::http::query::{decode, encode};
 use crate::secret::Secret;
@@ -68,8 +69,8 @@ impl Application {
         password: &Secret<String>,
     ) -> io::Result<Self> {
         let body = json!({ "login": login, "password": password.expose() }).to_string();
-        let signed_in =
-            good(&ask(node, "POST", &format!("/v1/accounts/{account}/sign-in"), Some(&body)).await?)?;
+        let path = format!("/v1/accounts/{account}/sign-in");
+        let signed_in = good(&ask_until_served(node, "POST", &path, None, Some(&body)).await?)?;
         let token = Secret::new(text(&signed_in, "access_token"));
         let uris =
             CALLBACKS.map(|path| ["localhost", "127.0.0.1"].map(|host| format!("http://{host}{path}")));
@@ -78,13 +79,14 @@ impl Application {
             "logout_uris": ["http://localhost/", "http://127.0.0.1/"],
         });
         let path = format!("/v1/accounts/{account}/clients");
-        let made = good(&ask_as(node, "POST", &path, Some(&token), Some(&body.to_string())).await?)?;
+        let made =
+            good(&ask_until_served(node, "POST", &path, Some(&token), Some(&body.to_string())).await?)?;
         let cli = json!({
             "id": cli_client::ID, "name": cli_client::NAME, "type": "public", "groups_claim": "groups",
             "grant_types": ["refresh_token", "device_code"], "api_access": {"user": ["*"]},
         });
         // The response is 409 if the setup has created it.
-        ask_as(node, "POST", &path, Some(&token), Some(&cli.to_string())).await?;
+        ask_until_served(node, "POST", &path, Some(&token), Some(&cli.to_string())).await?;
         let (client, secret) = (text(&made, "id"), text(&made, "client_secret"));
         let application = Self { account: account.to_owned(), client, secret };
         let mut file =
@@ -303,17 +305,14 @@ impl Site {
             ("client_id", &self.application.client),
             ("client_secret", &self.application.secret),
         ]);
-        let path = format!("/oidc/{}", self.application.account);
-        let failed = |error: io::Error| error.to_string();
-        let node =
-            |at: usize| self.nodes.get(at % self.nodes.len().max(1)).copied().ok_or("There is no node.");
-        let tokens = ask_by_form(node(1)?, &format!("{path}/token"), &form)
-            .await
-            .and_then(|answer| good(&answer))
-            .map_err(failed)?;
+        let path = format!("/oidc/{}/token", self.application.account);
+        let tokens = self.call_nodes(1, |node| ask_by_form(node, &path, &form)).await?;
+
         let token = Secret::new(text(&tokens, "access_token"));
-        let userinfo = ask_as(node(2)?, "GET", &format!("{path}/userinfo"), Some(&token), None).await;
-        let userinfo = members(&userinfo.and_then(|response| good(&response)).map_err(failed)?);
+        let path = format!("/oidc/{}/userinfo", self.application.account);
+        let userinfo = self.call_nodes(2, |node| ask_as(node, "GET", &path, Some(&token), None)).await?;
+        let userinfo = members(&userinfo);
+
         let id_token = text(&tokens, "id_token");
         let claims = members(&payload(&id_token).ok_or("The token response has no valid ID token.")?);
         let visitor = Visitor { verifier: String::new(), id_token, claims, userinfo };
@@ -323,6 +322,21 @@ impl Site {
         visitors.remove(&state);
         visitors.insert(id.clone(), visitor);
         Ok(id)
+    }
+
+    /// Sends a request to one node after the other, from the index `first` on, until one is available.
+    async fn call_nodes<F>(&self, first: usize, send: impl Fn(SocketAddr) -> F) -> Result<Value, String>
+    where
+        F: Future<Output = io::Result<Answer>>,
+    {
+        for node in self.nodes.iter().cycle().skip(first).take(self.nodes.len()) {
+            if let Ok(response) = send(*node).await
+                && response.status != 503
+            {
+                return good(&response).map_err(|error| error.to_string());
+            }
+        }
+        Err("No node is available. The cluster needs more than half of its nodes.".to_owned())
     }
 }
 

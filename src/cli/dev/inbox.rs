@@ -17,11 +17,11 @@ use tokio::io::{
 };
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 use super::good;
 use super::parsed_mail::ParsedMail;
-use crate::ask::ask_as;
+use crate::ask::ask_until_served;
 use crate::auth::kek::Kek;
 use crate::config::Config;
 
@@ -41,8 +41,6 @@ const MAX_CONNECTIONS: usize = 20;
 const LINE_TIMEOUT: Duration = Duration::from_mins(5);
 /// The sender of a development cluster's emails. It distinguishes this SMTP server setting from that of an operator.
 const SENDER: &str = "Conclave <mails@dev.conclave.internal>";
-/// How long an upgraded cluster may take to accept the SMTP server setting.
-const SET_TIMEOUT: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(500);
 
 impl Inbox {
@@ -160,7 +158,7 @@ async fn send_here(config: &Config, url: &str) -> io::Result<()> {
     const PATH: &str = "/v1/cluster/mail";
     let token = Kek::read_file(&config.key_file).map_err(io::Error::other)?.operator_token();
     let node = config.http_listen;
-    let now = good(&ask_as(node, "GET", PATH, Some(&token), None).await?)?;
+    let now = good(&ask_until_served(node, "GET", PATH, Some(&token), None).await?)?;
     let of_server = |member: &str| now.pointer(&format!("/server/{member}")).and_then(Value::as_str);
     if let Some(other) = of_server("url")
         && of_server("from") != Some(SENDER)
@@ -168,15 +166,8 @@ async fn send_here(config: &Config, url: &str) -> io::Result<()> {
         return Err(io::Error::other(format!("the cluster sends them to {other}")));
     }
     let server = json!({"url": url, "from": SENDER}).to_string();
-    let until = Instant::now() + SET_TIMEOUT;
-    loop {
-        let answer = ask_as(node, "PUT", PATH, Some(&token), Some(&server)).await?;
-        // An upgraded cluster accepts this setting only after all its nodes have agreed on the new feature level.
-        if answer.status != 503 || Instant::now() >= until {
-            return good(&answer).map(drop);
-        }
-        sleep(PAUSE).await;
-    }
+    // An upgraded cluster responds with 503 until all its nodes have agreed on the new feature level.
+    good(&ask_until_served(node, "PUT", PATH, Some(&token), Some(&server)).await?).map(drop)
 }
 
 #[cfg(test)]

@@ -17,6 +17,7 @@ mod folder;
 mod inbox;
 mod nodes;
 mod parsed_mail;
+mod progress;
 mod sample;
 
 use std::fmt::Write as _;
@@ -30,7 +31,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use clap::Args;
 use serde_json::{Value, json};
 
-use crate::ask::{Answer, ask, ask_as};
+use crate::ask::{Answer, ask_until_served};
 use crate::auth::kek::Kek;
 use crate::clock::SystemClock;
 use crate::config::{Config, Flags};
@@ -116,8 +117,8 @@ pub enum DevError {
         /// The last lines of the log.
         tail: String,
     },
-    /// A node runs, but is not ready in time.
-    #[error("node {node} is not ready after {} s; see {}", READY_WITHIN.as_secs(), log.display())]
+    /// A node runs, but is not ready and makes no progress.
+    #[error("node {node} is not ready, and has made no progress for {} s; see {}", STALLED_AFTER.as_secs(), log.display())]
     NotReady {
         /// The node.
         node: u16,
@@ -143,8 +144,8 @@ pub enum DevError {
 
 /// The difference between the port of the demo application and the HTTP port of the first node.
 const DEMO_ABOVE: u16 = 20;
-/// Joining nodes first apply the whole history of the sample company, which is slow in a debug build.
-const READY_WITHIN: Duration = Duration::from_mins(4);
+/// How long a start may make no progress. The transfer of a snapshot shows none until it is complete.
+const STALLED_AFTER: Duration = Duration::from_mins(4);
 const ROOT_EMAIL: &str = "root@dev.conclave.internal";
 
 /// Runs the cluster until `stop`.
@@ -158,6 +159,12 @@ pub async fn run(options: Options, fill_sample: FillSample, mut stop: Stop) -> R
     check_free(&ports)?;
     let needs_sample = options.sample && sample::is_missing(&folder)?;
     folder.prepare(&ports, &SystemClock)?;
+    if cfg!(debug_assertions) {
+        println!(
+            "conclave dev: this build is not optimized; for measurements, use `cargo run --release -- dev`"
+        );
+    }
+
     let mut sample_password = None;
     if needs_sample {
         println!("conclave dev: creating the sample company");
@@ -200,7 +207,7 @@ async fn live(
     folder: &Path,
     sample_password: Option<Secret<String>>,
 ) -> Result<(), DevError> {
-    nodes.ready(READY_WITHIN).await?;
+    nodes.ready(STALLED_AFTER).await?;
     let first = nodes.started().first().ok_or(DevError::AllGone)?.http;
     let (credentials, application) = if sample_password.is_some() || sample::exists(folder) {
         sample::credentials(first, folder, sample_password).await?
@@ -231,7 +238,7 @@ async fn show(
     let issuers = format!("http://localhost:{}", first.port());
     let config = Config::load(Flags::default(), Some(&nodes.first()?.settings), Vec::new()).ok();
     let are_issuers_set = match &config {
-        Some(config) => crate::set_issuers(config, &issuers).await.is_ok(),
+        Some(config) => set_cluster_url(first, &config.key_file, &issuers).await.is_ok(),
         None => false,
     };
     let Some(config) = config.filter(|_| are_issuers_set) else {
@@ -266,11 +273,18 @@ async fn show(
     Some(application::serve(listener, application, issuers, nodes, inbox.ok()))
 }
 
+/// Sets the URL that all issuers begin with, and replaces that of an earlier start.
+async fn set_cluster_url(node: SocketAddr, key_file: &Path, url: &str) -> io::Result<()> {
+    let token = Kek::read_file(key_file).map_err(io::Error::other)?.operator_token();
+    let body = json!({"base": url, "confirm": true}).to_string();
+    good(&ask_until_served(node, "PUT", "/v1/cluster/openid", Some(&token), Some(&body)).await?).map(drop)
+}
+
 /// Requests a link that signs the root user of an account in to the console. Access to the key file is sufficient for it.
 async fn sign_in_link(node: SocketAddr, key_file: &Path, account: &str) -> io::Result<String> {
     let token = Kek::read_file(key_file).map_err(io::Error::other)?.operator_token();
     let path = format!("/console/{account}/sign-in-link");
-    let made = good(&ask_as(node, "POST", &path, Some(&token), None).await?)?;
+    let made = good(&ask_until_served(node, "POST", &path, Some(&token), None).await?)?;
     let link = made.get("link").and_then(Value::as_str);
     link.map(str::to_owned).ok_or_else(|| io::Error::other("unexpected response"))
 }
@@ -286,6 +300,9 @@ async fn watch(nodes: &mut Nodes) -> Result<(), DevError> {
         );
         if nodes.are_all_gone() {
             return Err(DevError::AllGone);
+        }
+        if ended.node == 1 {
+            println!("  Until then, browsers cannot sign in: the cluster's URL has the port of node 1.");
         }
     }
 }
@@ -312,7 +329,7 @@ fn table(nodes: &[Started]) -> String {
 async fn sign_up(node: SocketAddr, folder: &Path) -> Result<(String, Option<Application>), DevError> {
     let password = random_password()?;
     let body = json!({ "email": ROOT_EMAIL, "password": password.expose() }).to_string();
-    let answer = ask(node, "POST", "/iam/v1/SignUpAsRootUser", Some(&body))
+    let answer = ask_until_served(node, "POST", "/iam/v1/SignUpAsRootUser", None, Some(&body))
         .await
         .map_err(|error| DevError::SignUp(error.to_string()))?;
     match answer.status {

@@ -1,5 +1,6 @@
 //! Starts, watches and stops the processes of the nodes.
 
+use std::collections::VecDeque;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::net::SocketAddr;
@@ -7,12 +8,13 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use futures_util::future::select_all;
+use futures_util::future::{join_all, select_all};
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::folder::Folder;
+use super::progress::{Progress, Stage};
 use super::{DevError, Ports};
 use crate::ask::ask;
 use crate::config;
@@ -105,29 +107,31 @@ impl Nodes {
         self.running.is_empty()
     }
 
-    /// Waits until every node answers that it is ready.
-    pub(super) async fn ready(&mut self, within: Duration) -> Result<(), DevError> {
-        let deadline = Instant::now() + within;
-        for node in self.started.clone() {
-            loop {
-                if let Some((dead, status)) = self.ended_already()? {
-                    return Err(DevError::Died {
-                        node: dead.node,
-                        status,
-                        tail: tail(&dead.log).unwrap_or_default(),
-                        log: dead.log,
-                    });
-                }
-                let answer = ask(node.http, "GET", "/ready", None).await;
-                if answer.is_ok_and(|answer| answer.status == 200) {
-                    break;
-                }
-                if Instant::now() >= deadline {
-                    return Err(DevError::NotReady { node: node.node, log: node.log });
-                }
-                // A process does not report when it begins to listen, so ask again.
-                sleep(Duration::from_millis(50)).await;
+    /// Waits until every node is ready. Fails once those that are not have made no progress for `patience`.
+    pub(super) async fn ready(&mut self, patience: Duration) -> Result<(), DevError> {
+        let mut waiting = VecDeque::from(self.started.clone());
+        let mut progress = Progress::new(Instant::now());
+
+        while let Some(node) = waiting.front() {
+            if let Some((dead, status)) = self.ended_already()? {
+                let tail = tail(&dead.log).unwrap_or_default();
+                return Err(DevError::Died { node: dead.node, status, tail, log: dead.log });
             }
+
+            let response = ask(node.http, "GET", "/ready", None).await;
+            if response.is_ok_and(|response| response.status == 200) {
+                say(&format!("conclave dev: node {} is ready", node.node));
+                waiting.pop_front();
+                continue;
+            }
+
+            // A node also waits for the later ones, which it needs for a quorum.
+            let stages = join_all(waiting.iter().map(Stage::read)).await;
+            if progress.record_stages(stages, Instant::now()) >= patience {
+                return Err(DevError::NotReady { node: node.node, log: node.log.clone() });
+            }
+            // A process does not report when it begins to listen, so ask again.
+            sleep(Duration::from_millis(100)).await;
         }
         Ok(())
     }

@@ -34,8 +34,12 @@ struct Dev {
 
 impl Dev {
     fn start(folder: &Path, port: u16) -> Self {
+        Self::start_nodes(folder, port, 1)
+    }
+
+    fn start_nodes(folder: &Path, port: u16, nodes: u16) -> Self {
         let mut command = program();
-        command.current_dir(folder).args(["dev", "--nodes", "1", "--port", &port.to_string()]);
+        command.current_dir(folder).args(["dev", "--nodes", &nodes.to_string(), "--port", &port.to_string()]);
         let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut output = BufReader::new(process.stdout.take().unwrap()).lines();
         let mut greeting = String::new();
@@ -89,12 +93,8 @@ fn cookie(reply: &Reply) -> &str {
     reply.header("set-cookie").unwrap().split(';').next().unwrap()
 }
 
-#[tokio::test]
-async fn the_demo_application_signs_its_users_in() {
-    let folder = tempfile::tempdir().unwrap();
-    // The other test runs at the same time.
-    let port = port() + 5;
-    let dev = Dev::start(folder.path(), port);
+/// Signs the root user in to the demo, in a new browser.
+async fn sign_in_to_demo(dev: &Dev, port: u16) {
     let [cluster, demo] = [port, port + 20].map(|port| format!("http://localhost:{port}"));
     assert!(text(&dev.site.get(0, "/").await.is(200)).contains("href=\"/sign-in\""));
     let begun = dev.site.get(0, "/sign-in").await.is(303);
@@ -118,12 +118,42 @@ async fn the_demo_application_signs_its_users_in() {
         page.contains("<code>aud</code></dt><dd><code>demo</code>"),
         "the claims of the ID token: {page}"
     );
+}
+
+#[tokio::test]
+async fn the_demo_application_signs_its_users_in_also_without_node_2_or_3() {
+    let folder = tempfile::tempdir().unwrap();
+    // The other test runs at the same time.
+    let port = port() + 5;
+    let dev = Dev::start_nodes(folder.path(), port, 3);
+    let cluster = format!("http://localhost:{port}");
+    sign_in_to_demo(&dev, port).await;
+
+    let mut restarted = Vec::new();
+    for node in [2, 3] {
+        let pid = dev.said(&format!("{node} ")).split_whitespace().nth(2).unwrap();
+        send_signal(pid.parse().unwrap(), rustix::process::Signal::KILL);
+        sign_in_to_demo(&dev, port).await;
+
+        let mut command = program();
+        let config = format!("conclave-dev/node-{node}.toml");
+        command.current_dir(folder.path()).args(["start", "--with-dev", "--config", &config]);
+        restarted.push(command.stderr(Stdio::null()).spawn().unwrap());
+        let client = Client::new(vec![SocketAddr::from(([127, 0, 0, 1], port + node - 1))]);
+        eventually("the node is back", async || {
+            client.get(0, "/ready").send().await.ok().filter(|response| response.status == 200)
+        })
+        .await;
+    }
 
     // The way into the console.
     let link = dev.said(&format!("{cluster}/console/"));
     let page = text(&dev.node.get(0, format!("/console/{link}")).await.is(200));
     assert!(page.contains("<button"), "{page}");
     dev.stop().await;
+    for mut node in restarted {
+        node.wait().unwrap();
+    }
 }
 
 #[tokio::test]
