@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use crate::client::Client;
 use crate::clock::Forward;
 use crate::harness::{Account, Member, PASSWORD, eventually, free_address};
-use crate::processes::{Processes, SETTINGS, program};
+use crate::processes::{Processes, SETTINGS, SHORT_TIMEOUT, program};
 use crate::status_lists::{self, Bit};
 
 /// Runs the program, which must succeed, and reads what it prints.
@@ -87,7 +87,7 @@ pub(crate) fn settings_beside(of: &Path, folder: &Path, name: &str) -> PathBuf {
     let path = folder.join(format!("{name}.toml"));
     let lines = format!(
         "data_dir = '{}'\nhttp_listen = '{}'\npeer_listen = '{}'\nkey_file = '{}'\nargon2_memory_kib = 7168\n\
-         argon2_iterations = 1\nrate_limit_login = 'off'\n{SETTINGS}",
+         argon2_iterations = 1\nrate_limit_login = 'off'\nrequest_timeout = '30s'\n{SETTINGS}",
         folder.join(name).display(),
         free_address(),
         free_address(),
@@ -412,7 +412,7 @@ async fn a_node_saves_backups_by_itself_and_keeps_some() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_majority_is_survived_by_one_node_and_the_others_stay_outside() {
-    let mut cluster = Processes::start("rate_limit_login = 'off'\n").await;
+    let mut cluster = Processes::start(SHORT_TIMEOUT).await;
     let client = cluster.client();
     let account = Account::open(&client).await;
     let ann = account.user(&client, "ann", &[]).await;

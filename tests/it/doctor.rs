@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::processes::{Processes, program};
+use crate::processes::{Processes, SHORT_TIMEOUT, program};
 
 /// What it finds with these settings, and its exit code.
 fn doctor(settings: &Path) -> (Value, i32) {
@@ -33,7 +33,7 @@ fn found(findings: &Value, name: &str) -> (String, String) {
 
 #[tokio::test]
 async fn it_says_what_is_well_and_what_is_not() {
-    let mut processes = Processes::start("").await;
+    let mut processes = Processes::start(SHORT_TIMEOUT).await;
     let (findings, code) = doctor(processes.settings(0));
     // How fast and how full the disk of this machine is, is not ours to judge.
     let of_disk = ["disk sync", "disk room"];

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use crate::client::Client;
 use crate::harness::{Account, PASSWORD, eventually};
-use crate::processes::Processes;
+use crate::processes::{Processes, SHORT_TIMEOUT};
 
 /// Creates a role, under a key that makes trying again safe, until it is acknowledged.
 async fn write(client: &Client, account: &Account, node: usize, name: &str) {
@@ -80,7 +80,7 @@ async fn sessions_and_writes_outlive_the_leader_and_nothing_acknowledged_is_lost
 
 #[tokio::test]
 async fn a_node_that_is_alone_says_so_and_grants_nothing() {
-    let mut processes = Processes::start("").await;
+    let mut processes = Processes::start(SHORT_TIMEOUT).await;
     let client = processes.client();
     let account = Account::open(&client).await;
     let ann = account.user(&client, "ann", &[]).await;

@@ -10,7 +10,7 @@ use crate::client::Reply;
 use crate::harness::{Account, Own};
 
 /// The sources of the tests listen on loopback. The timeout is for a busy machine.
-const SETTINGS: &str = "outbound_allow = ['127.0.0.1']\nrequest_timeout = '30s'\n";
+const SETTINGS: &str = "outbound_allow = ['127.0.0.1']\n";
 
 /// The hash that the first node has for a user; empty if there is none.
 fn stored_hash(cluster: &Own, account: &Account, login: &str) -> String {

@@ -59,13 +59,14 @@ pub(crate) async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Opti
     }
 }
 
-/// Settings without limits on requests: stories are quicker than people. Those about limits name the setting in
-/// `more`, which then is not in here.
+/// Settings without limits on requests: stories are quicker than people, and a busy machine is slower than the usual
+/// timeout. Those about limits name the setting in `more`, which then is not in here.
 fn unlimited(more: &str) -> String {
     let names = ["login", "refresh", "service", "register", "native", "api", "default"];
     let lines = names.map(|name| format!("rate_limit_{name} = 'off'\n"));
     let is_named = |line: &String| line.split_once(" =").is_some_and(|(name, _)| more.contains(name));
-    lines.into_iter().filter(|line| !is_named(line)).collect()
+    let timeout = "request_timeout = '30s'\n".to_owned();
+    lines.into_iter().chain([timeout]).filter(|line| !is_named(line)).collect()
 }
 
 /// The settings files of a cluster that was not started yet.
@@ -153,8 +154,7 @@ impl Shared {
     fn start() -> Self {
         let folder = remove_leftovers().join(format!("stories-{}", std::process::id()));
         // With long timeouts, because the machine has other things to do while tests run.
-        let prepared =
-            Prepared::new(&folder, 3, &format!("{ELECTION_TIMING}{LISTEN}request_timeout = '20s'\n"));
+        let prepared = Prepared::new(&folder, 3, &format!("{ELECTION_TIMING}{LISTEN}"));
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.unwrap();
         let nodes = runtime.block_on(start(&prepared));

@@ -1,4 +1,4 @@
-//! LDAP and Active Directory as a source of users, groups and passwords. `scripts/ldap_source.sh` uses the real servers.
+//! LDAP and Active Directory as a source of users, groups and passwords. `tests/run ldap_source` uses the real servers.
 
 mod app_passwords;
 mod server;
@@ -18,7 +18,7 @@ use crate::requests::receiver;
 use server::{BASE, PASSWORD, READER, READER_PASSWORD, Server};
 
 /// The servers listen on loopback. The timeout is for a busy machine.
-const SETTINGS: &str = "outbound_allow = ['127.0.0.1']\nrequest_timeout = '30s'\n";
+const SETTINGS: &str = "outbound_allow = ['127.0.0.1']\n";
 const PROVIDER: &str = "/identity-providers/corp";
 
 /// An account with the provider `corp`. Each request goes to the next node.

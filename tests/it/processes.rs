@@ -18,10 +18,11 @@ pub(crate) struct Processes {
     folder: TempDir,
 }
 
-/// Long election timeouts, because the machine has other things to do; a short request timeout, so that a request that
-/// cannot be answered fails soon.
-pub(crate) const SETTINGS: &str = "heartbeat = '100ms'\nelection_min = '400ms'\nelection_max = '800ms'\n\
-     request_timeout = '2s'\n";
+/// Long election timeouts, because the machine has other things to do.
+pub(crate) const SETTINGS: &str = "heartbeat = '100ms'\nelection_min = '400ms'\nelection_max = '800ms'\n";
+
+/// For tests that wait for a request to fail. Other requests would fail too on a busy machine, so it is not the default.
+pub(crate) const SHORT_TIMEOUT: &str = "request_timeout = '2s'\n";
 
 impl Processes {
     /// Starts three nodes and waits until they all serve and vote.

@@ -46,7 +46,7 @@ struct Stage {
 impl Stage {
     async fn new(nodes: u16, kind: &str) -> Self {
         let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(Forward::default()));
-        let settings = "outbound_allow = ['127.0.0.1']\nrequest_timeout = '30s'\n\
+        let settings = "outbound_allow = ['127.0.0.1']\n\
                         heartbeat = '100ms'\nelection_min = '1s'\nelection_max = '2s'\n";
         let prepared = Prepared::new(folder.path(), nodes, settings);
         let starting = (0..usize::from(nodes)).map(async |node| {

@@ -129,7 +129,7 @@ async fn lists_follow_the_rotation_of_keys() {
 
 #[tokio::test]
 async fn a_restore_ends_the_lists_and_kept_sessions_move_to_a_new_one() {
-    let own = Own::start(1, "request_timeout = '20s'\nrate_limit_native = '1000/minute'\n").await;
+    let own = Own::start(1, "rate_limit_native = '1000/minute'\n").await;
     let operator = Kek::read_file(&own.data(0).with_file_name("conclave.kek")).unwrap().operator_token();
     let account = Account::open(&own).await;
     enable(&own, &account).await;
@@ -147,8 +147,7 @@ async fn a_restore_ends_the_lists_and_kept_sessions_move_to_a_new_one() {
 
 #[tokio::test]
 async fn tokens_that_are_signed_with_a_shared_secret_have_no_status() {
-    let own =
-        Own::start(1, "request_timeout = '20s'\njwt_secret = 'Zq7vK2mXw9Lr4Tb8Nc1Hy6Pd3Fs5Gj0AeUo'\n").await;
+    let own = Own::start(1, "jwt_secret = 'Zq7vK2mXw9Lr4Tb8Nc1Hy6Pd3Fs5Gj0AeUo'\n").await;
     let account = Account::open(&own).await;
     enable(&own, &account).await;
     let token = account.sign_in(&own, 0, &account.email, PASSWORD).await.is(200).text("access_token");

@@ -8,7 +8,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
 use crate::harness::{Account, eventually};
-use crate::processes::{Processes, send_signal};
+use crate::processes::{Processes, SHORT_TIMEOUT, send_signal};
 
 /// Who runs nodes kills them after this.
 const LIMIT: Duration = Duration::from_secs(10);
@@ -52,7 +52,7 @@ async fn it_is_not_ready_at_once_and_serves_until_the_grace_is_over() {
 
 #[tokio::test]
 async fn it_ends_in_time_with_a_client_that_never_reads_and_without_a_leader() {
-    let mut processes = Processes::start("").await;
+    let mut processes = Processes::start(SHORT_TIMEOUT).await;
     let address = processes.client_address(0);
     let mut stuck = TcpStream::connect(address).await.unwrap();
     let request = b"GET /docs/swagger-ui-bundle.js HTTP/1.1\r\nhost: localhost\r\n\r\n".repeat(50);

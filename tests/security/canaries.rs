@@ -62,7 +62,7 @@ fn with_canaries(body: &Value, count: &mut usize) -> Value {
     body
 }
 
-/// The answer of a cluster that has time: the processes of these stories are told to give up soon.
+/// The response of a cluster that has a leader.
 async fn answered(ask: Ask) -> Reply {
     eventually("an answer", async || {
         let reply = ask.clone().send().await.ok()?;

@@ -166,7 +166,7 @@ async fn p10_of_a_race_of_guesses_no_more_are_judged_than_the_lock_allows_also_a
     const LIMIT: usize = 5;
     /// Right passwords that are told apart from wrong ones while a lock lasts.
     const JUDGED: usize = 3;
-    let cluster = Own::start(3, "hash_queue = 1000\nrequest_timeout = '20s'\n").await;
+    let cluster = Own::start(3, "hash_queue = 1000\n").await;
     let account = Account::open(&cluster).await;
     for round in 0..4 {
         let name = format!("user-{round}-{}", unique());

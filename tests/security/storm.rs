@@ -7,7 +7,7 @@ use crate::harness::{Account, Own, PASSWORD};
 
 #[tokio::test]
 async fn p7_a_storm_of_sign_ins_is_told_to_wait_while_everything_else_goes_on() {
-    let cluster = Own::start(1, "hash_threads = 1\nhash_queue = 8\nrequest_timeout = '20s'\n").await;
+    let cluster = Own::start(1, "hash_threads = 1\nhash_queue = 8\n").await;
     let account = Account::open(&cluster).await;
     let ann = account.user(&cluster, "ann", &[]).await;
     let storm = join_all((0..300).map(|_| account.sign_in(&cluster, 0, "ann", PASSWORD)));

@@ -147,7 +147,7 @@ async fn a_broken_handshake_is_told_why() {
 #[tokio::test]
 async fn sockets_count_as_connections_and_are_closed_when_the_node_stops() {
     const MAX: usize = 16;
-    let mut own = Own::start(1, &format!("request_timeout = '20s'\nmax_connections = {MAX}\n")).await;
+    let mut own = Own::start(1, &format!("max_connections = {MAX}\n")).await;
     let account = Account::open(&own).await;
     let address = own.nodes[0].http_address();
     let open = async || Socket::open(address, &account.at("/events"), &account.token).await;

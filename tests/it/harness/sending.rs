@@ -37,7 +37,7 @@ pub(crate) static SENDING: LazyLock<Sending> = LazyLock::new(|| {
 impl Sending {
     fn start() -> Self {
         let folder = remove_leftovers().join(format!("stories-{}", std::process::id())).join("sending");
-        let prepared = Prepared::new(&folder, 3, &format!("{ELECTION_TIMING}request_timeout = '20s'\n"));
+        let prepared = Prepared::new(&folder, 3, ELECTION_TIMING);
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.unwrap();
         let (nodes, mailbox) = runtime.block_on(async {

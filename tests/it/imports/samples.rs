@@ -59,7 +59,7 @@ impl Sample {
 
 /// The timeout is for the slow hashes of the sources, on a busy machine.
 async fn node() -> Own {
-    Own::start(1, "request_timeout = '30s'\n").await
+    Own::start(1, "").await
 }
 
 #[tokio::test]

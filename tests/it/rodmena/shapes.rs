@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Holder, Key, code, data, is_naive, yes};
 use crate::harness::{World, eventually};
-use crate::processes::Processes;
+use crate::processes::{Processes, SHORT_TIMEOUT};
 use crate::requests::of_client_key;
 
 #[tokio::test]
@@ -134,7 +134,7 @@ async fn answers_hold_at_a_revision_and_can_be_asked_for_the_past() {
 
 #[tokio::test]
 async fn without_a_leader_nothing_is_answered_but_not_now() {
-    let mut processes = Processes::start("").await;
+    let mut processes = Processes::start(SHORT_TIMEOUT).await;
     let client = processes.client();
     let key = Key::new(&client);
     key.role("admin", &["deploy"], &["john"]).await;
