@@ -19,6 +19,8 @@ SHAPES: list[tuple[str, str | None]] = [
     # A secret's prefix, as in `whsec_…`, must be right. What follows it may be shortened.
     (r"(?<=[a-z]{2}_)[A-Za-z0-9_+/-]*[A-Z0-9][A-Za-z0-9_+/-]*…", RANDOM + r"{8,}"),
     (r"(?<=[a-z]{2}_)(?=[A-Za-z0-9_+/-]*[A-Z0-9])[A-Za-z0-9_+/-]{16,}=*", RANDOM + r"{16,}"),
+    # Commands repeat the account as it was given, and $ACCOUNT is an ID or `default`.
+    (r"(?<=the account )(?:\d{12}|default)\b", None),
     (r"\b\d{12}\b", None),
     (r"\b1\d{9}\b", None),
     (r"\b(?=[0-9a-f]*[a-f])(?=[0-9a-f]*\d)[0-9a-f]{8,}\b(?![\w…-])", r"[0-9a-f]{8,}"),
@@ -99,6 +101,12 @@ class Comparison:
             else:
                 pattern, at = pattern + re.escape(shown[at]), at + 1
         return pattern
+
+
+def shorten_issuer(printed: str, account: str) -> str:
+    """Gives an account the issuer and the device page that it would have after setup. Its other URLs keep their path."""
+    issuer = rf"({CLUSTER_URL})/oidc/{re.escape(account)}"
+    return re.sub(rf"{issuer}(?=(?:/device)?(?![\w/-]))", r"\1", printed)
 
 
 def json_values(text: str) -> list[object]:

@@ -2,7 +2,7 @@
 
 import unittest
 
-from compare import Comparison
+from compare import Comparison, shorten_issuer
 
 MATCHING = [
     ("json", '{"id": "0b9f1c52-7d3e-4a86-9c41-5e2f8a7d6b10"}', '{"id": "11111111-2222-3333-4444-555555555555", "more": 1}'),
@@ -22,6 +22,8 @@ DIFFERENT = [
     ("json", '{"id": "0b9f1c52-7d3e-4a86-9c41-5e2f8a7d6b10"}', '{"id": "maya"}'),
     ("json", '{"code": "mail_not_configured_at_all"}', '{"code": "mail_not_configured_anywhere"}'),
     ("json", "{}", "curl: (7) Failed to connect"),
+    ("json", '{"issuer": "https://id.example.com"}', '{"issuer": "http://localhost:8080/oidc/100000000001"}'),
+    ("json", '{"issuer": "https://id.example.com/oidc/482916305774"}', '{"issuer": "http://localhost:8080"}'),
     ("text", "3 voters", "2 voters"),
     ("text", "one", "one\ntwo"),
 ]
@@ -37,6 +39,15 @@ class ComparisonTest(unittest.TestCase):
         for case in DIFFERENT:
             with self.subTest(case):
                 self.assertIsNotNone(Comparison().difference(*case))
+
+    def test_only_the_issuer_and_the_device_page_lose_their_path(self) -> None:
+        url = "http://localhost:8080"
+        issuer = f"{url}/oidc/100000000001"
+
+        self.assertEqual(shorten_issuer(f'"{issuer}" {issuer}/device', "100000000001"), f'"{url}" {url}/device')
+        for other in (f"{issuer}/token", f"{issuer}/device-authorization", f"{url}/oidc/100000000002"):
+            with self.subTest(other):
+                self.assertEqual(shorten_issuer(other, "100000000001"), other)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,14 @@
 # shellcheck shell=bash
 # The directives of sidecars, the cluster of a page, and functions for hooks. scripts/guide.sh describes the directives.
-# $PROJECT is the project's directory, $SCRATCH one for files that the page must not see.
+# $PROJECT is the project's directory, $SCRATCH one for files that the page must not see, and $CACHE one that all pages share.
 
 record() { local IFS=$'\x1f'; printf '%s\0' "$*" >> "$SCRATCH/directives"; }
 hook() { record "$1" "$2" "$(printf '%q ' "${@:3}")"; }
 
 needs() { record needs "$@"; }
 own_nodes() { record own_nodes; }
+skip_in() { record skip_in "$1" "$2"; }
+runs_on_sample() { record runs_on_sample; }
 setting() { printf '%s\n' "$1" >> "$SCRATCH/conclave.toml"; }
 before() { hook before "$@"; }
 after() { hook after "$@"; }
@@ -18,7 +20,8 @@ prepare() { :; }
 cleanup() { :; }
 on_exit() { cleanup > /dev/null 2>&1; }
 
-# The password of admin@example.com, and of the users that `create_user` creates.
+ADMIN=admin@example.com
+# The password of $ADMIN, and of the users that `create_user` creates.
 PASSWORD='correct horse on a quiet meadow'
 
 # eventually COMMAND...: repeats the command until it succeeds, for up to a minute.
@@ -35,11 +38,16 @@ api() {
   curl -sS --fail-with-body -X "$1" "$URL/v1/accounts/$ACCOUNT/$2" -H "Authorization: Bearer $TOKEN" ${3:+--json "$3"}
 }
 
+print_account_id() { curl -fsS "$URL/v1/accounts/$ACCOUNT" -H "Authorization: Bearer $TOKEN" | jq -er .id; }
+
 # create_user NAME [ROLE...]: creates a user with the email address NAME@example.com and $PASSWORD.
 create_user() {
   api POST users "$(jq -n --arg name "$1" --arg password "$PASSWORD" \
     '{name: $name, email: "\($name)@example.com", password: $password, roles: $ARGS.positional}' --args "${@:2}")"
 }
+
+# ensure_role NAME: creates a role, unless the account has it, as the sample company may.
+ensure_role() { api GET "roles/$1" || api POST roles "{\"name\": \"$1\"}"; }
 
 # sign_in LOGIN [PASSWORD]: prints a user's access token.
 sign_in() {
@@ -79,6 +87,23 @@ hosted_sign_in() {
     --data-urlencode "password=${3:-$PASSWORD}" "${@:4}"
 }
 
+# approve_login ARGUMENT...: runs `conclave login`, and approves it in the browser, which must be signed in.
+approve_login() {
+  local login code page question
+  conclave login "$@" > "$SCRATCH/login" 2>&1 &
+  login=$!
+  eventually grep 'the code' "$SCRATCH/login"
+
+  code=$(sed -n 's/.*the code //p' "$SCRATCH/login")
+  page=$(browse "$(sed -n 's/^Open //p' "$SCRATCH/login")" -o /dev/null -w '%{url_effective}')
+  question=$(browse "$page" -d "user_code=$code" | form_value question)
+  [ -n "$question" ] || { echo "$page does not ask for approval"; return 1; }
+  browse "$page" -d "user_code=$code" -d "question=$question" -d answer=allow > /dev/null
+
+  wait "$login"
+  cat "$SCRATCH/login"
+}
+
 # The parameters of the authorization code flow, with the PKCE example of RFC 7636.
 CODE_REQUEST=(-d response_type=code -d code_challenge_method=S256 -d code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM)
 CODE_EXCHANGE=(-d grant_type=authorization_code -d code_verifier=dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk)
@@ -101,12 +126,73 @@ start_cluster() {
     'outbound_allow = ["127.0.0.1", "localhost"]' rate_limit_{login,refresh,service,register,api}' = "off"'; do
     grep -q "^${line%% *} " "$CONCLAVE_CONFIG" || setting "$line"
   done
+  [ "$MODE" != sample ] || restore_sample
+
   conclave start > "$SCRATCH/node.log" 2>&1 &
   start_smtp
   eventually conclave health || { cat "$SCRATCH/node.log"; return 1; }
-  conclave openid base "$URL"
+
+  case $MODE in
+    tenant)
+      conclave openid base "$URL"
+      create_account
+      ;;
+    setup) complete_setup admin ;;
+    sample)
+      ACCOUNT=default
+      TOKEN=$(sign_in "$ADMIN")
+      ;;
+  esac
   conclave mail set smtp+plain://127.0.0.1:8089 --from 'Fernway <id@example.com>'
-  create_account
+}
+
+# complete_setup NAME: does what the page behind the link of `conclave setup` does, and sets $ACCOUNT and $TOKEN.
+complete_setup() {
+  local secret
+  secret=$(conclave setup | sed -n 's/.*setup#//p')
+  curl -sS --fail-with-body "$URL/v1/setup" --json "{\"secret\": \"$secret\", \"username\": \"$1\",
+    \"email\": \"$1@example.com\", \"password\": \"$PASSWORD\", \"organization\": {\"name\": \"Fernway\", \"url\": \"$URL\"}}"
+
+  ACCOUNT=default
+  TOKEN=$(sign_in "$1")
+}
+
+# start_dev ARGUMENT...: starts `conclave dev --sample`, which prints to dev.log, and sets $ADMIN and $PASSWORD.
+start_dev() {
+  local first=127.0.0.1:8080
+  conclave dev --sample --port "${first#*:}" "$@" > dev.log 2>&1 &
+  dev_pid=$!
+  until grep -qs Ctrl-C dev.log; do
+    kill -0 "$dev_pid" || { cat dev.log; return 1; }
+    sleep 0.2
+  done
+
+  read_sample_credentials dev.log
+}
+
+read_sample_credentials() {
+  ADMIN=$(awk '$1 == "email" { print $2 }' "$1")
+  PASSWORD=$(awk '$1 == "password" { print $2 }' "$1")
+}
+
+# Creating the sample company is slow, so each page gets it from a backup.
+restore_sample() {
+  [ -e "$CACHE/sample.backup" ] || (back_up_sample)
+
+  cp "$CACHE/conclave-dev/conclave.kek" "$SCRATCH/data.kek"
+  conclave backup restore "$CACHE/sample.backup" --data-dir "$SCRATCH/data"
+  read_sample_credentials "$CACHE/dev.log"
+}
+
+back_up_sample() {
+  cd "$CACHE" || return
+  unset CONCLAVE_CONFIG
+  start_dev --nodes 1
+
+  conclave backup save sample.backup --config conclave-dev/node-1.toml
+
+  kill "$dev_pid"
+  wait "$dev_pid"
 }
 
 # create_account: sets $ACCOUNT and $TOKEN.

@@ -1,23 +1,26 @@
 # shellcheck shell=bash
-export XDG_CONFIG_HOME=$SCRATCH/config
+runs_on_sample
 varies '[A-Z]{4}-[A-Z]{4}'
 
-prepare() {
+case $MODE in
+  tenant)
+    rewrite maya.lindqvist "$ADMIN"
+    rewrite '  default  ' '  482916305774  '
+    ;;
+  setup) rewrite maya.lindqvist admin ;;
+esac
+
+# Setup does this for its account.
+enable_cli() {
   local once
-  hosted_sign_in "$URL/me/$ACCOUNT" admin@example.com
   once=$(browse "$URL/console/$ACCOUNT/applications" | form_value once)
   browse "$URL/console/$ACCOUNT/enable-cli" -H "Origin: $URL" -d "once=$once" | grep 'The CLI is enabled'
 }
 
-log_in_and_approve() {
-  local code question login page=$URL/oidc/$ACCOUNT/device
-  conclave login "$URL" --account "$ACCOUNT" --context fernway > "$SCRATCH/login" 2>&1 &
-  login=$!
-  eventually grep 'the code' "$SCRATCH/login"
-  code=$(sed -n 's/.*the code //p' "$SCRATCH/login")
-  question=$(browse "$page" -d "user_code=$code" | form_value question)
-  browse "$page" -d "user_code=$code" -d "question=$question" -d answer=allow > /dev/null
-  wait "$login"
-  cat "$SCRATCH/login"
+prepare() {
+  hosted_sign_in "$URL/me/$ACCOUNT" "$ADMIN"
+  [ "$MODE" != tenant ] || enable_cli
 }
-instead 'conclave login' log_in_and_approve
+
+log_in() { approve_login "$URL" --account "$ACCOUNT" --context fernway; }
+instead 'conclave login' log_in

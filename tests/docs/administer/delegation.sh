@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+runs_on_sample
 prepare() {
   create_user amara
   create_user jonas

@@ -1,3 +1,4 @@
 # shellcheck shell=bash
+runs_on_sample
 varies '[0-9]+-0'
-prepare() { api POST roles '{"name": "engineer"}'; }
+prepare() { ensure_role engineer; }

@@ -1,2 +1,3 @@
 # shellcheck shell=bash
+runs_on_sample
 varying_fields certificate

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
+runs_on_sample
 
 prepare() {
-  api POST roles '{"name": "engineer", "permissions": ["wiki:*"]}'
+  ensure_role engineer
   create_user maya engineer
 }
 
@@ -11,4 +12,4 @@ sign_in_and_out() {
     jq -e '.sub and .preferred_username == "maya" and .email == "maya@example.com" and .roles == ["engineer"]'
   browse http://127.0.0.1:8085/sign-out | grep 'name="password"'
 }
-after wiki.py sign_in_and_out
+after handbook.py sign_in_and_out

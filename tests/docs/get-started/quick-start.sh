@@ -2,24 +2,43 @@
 own_nodes
 varies '\b\d{4,}\b(?= +[\d/])' '\S*conclave-dev/' 'password +\S+'
 
-start_dev() {
-  local first=127.0.0.1:8080
-  conclave dev --sample --port "${first#*:}" > dev.log 2>&1 &
-  until grep -qs Ctrl-C dev.log; do
-    kill -0 $! || { cat dev.log; return 1; }
-    sleep 0.2
-  done
+start_and_print() {
+  start_dev
   cat dev.log
-  PASSWORD=$(awk '$1 == "password" { print $2 }' dev.log)
 }
-instead 'cargo run' start_dev
+instead 'cargo dev' start_and_print
 
 sign_in_to_the_demo() {
-  URL=http://localhost:8080 ACCOUNT=default
-  hosted_sign_in http://localhost:8100/sign-in maya.lindqvist@example.com | grep 'maya.lindqvist@example.com'
+  local URL=http://localhost:8080 ACCOUNT=default
+  rm -f "$SCRATCH/cookies"
+  hosted_sign_in http://localhost:8100/sign-in "$ADMIN" > "$SCRATCH/demo.html"
+  grep -q 'You are signed in' "$SCRATCH/demo.html" || { cat "$SCRATCH/demo.html"; return 1; }
 }
-after 'cargo run' sign_in_to_the_demo
+after 'cargo dev' sign_in_to_the_demo
 
-lose_a_node() { kill -9 "$(awk '$1 == 3 { print $4 }' dev.log)"; }
-before 'TOKEN=' lose_a_node
-rewrite "r7Kq2mXv9TbLw4NcY8sHd3Fz\"}'" "'\"\$PASSWORD\"'\"}'"
+lose_and_restart_node() {
+  local pid url restart
+  read -r _ url _ pid _ < <(grep "^ *$1  *http" dev.log)
+  kill -9 "$pid"
+  eventually grep "node $1 (pid $pid) ended" dev.log
+  sign_in_to_the_demo
+
+  restart=$(grep -- "start .*node-$1.toml" dev.log)
+  bash -c "$restart" > "node-$1.log" 2>&1 &
+  eventually curl -fs "$url/ready"
+}
+after 'cargo dev' lose_and_restart_node 2
+after 'cargo dev' lose_and_restart_node 3
+
+# There is no terminal on which to type the password.
+# shellcheck disable=SC2016
+rewrite '--username maya.lindqvist' '--username maya.lindqvist --password-stdin <<< "$PASSWORD"'
+
+log_in_with_a_browser() {
+  rm "$SCRATCH/cookies"
+  hosted_sign_in "$URL/me/$ACCOUNT" "$ADMIN"
+  approve_login "$URL" --account "$ACCOUNT"
+  TOKEN=$(conclave whoami --token)
+  api GET users/me | jq -e '.name == "maya.lindqvist"'
+}
+after 'whoami --token' log_in_with_a_browser

@@ -37,8 +37,10 @@ sign_mara_in() {
 }
 
 run_nginx() {
-  local tokens page
-  sed -i "s/482910573316/$ACCOUNT/; s|https://id.example.com|$URL|" keycloak.conf
+  local tokens page id issuer
+  id=$(print_account_id)
+  issuer=$(curl -fsS "$URL/oidc/$id/.well-known/openid-configuration" | jq -er .issuer)
+  sed -i "s/482910573316/$id/; s|https://id.example.com|$URL|" keycloak.conf
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=sso.example.com -keyout key.pem -out chain.pem
   cat chain.pem key.pem > sso.example.com.pem
   mkdir tmp
@@ -48,7 +50,7 @@ run_nginx() {
   nginx -p . -e nginx.log -c nginx.conf -g 'daemon off;' &
   eventually call certs
   call certs | jq -e '.keys[0].kid'
-  curl -fsS "${PROXY[@]}" "$REALM/.well-known/openid-configuration" | jq -e ".issuer == \"$URL/oidc/$ACCOUNT\""
+  curl -fsS "${PROXY[@]}" "$REALM/.well-known/openid-configuration" | jq -e ".issuer == \"$issuer\""
   [ "$(curl -s "${PROXY[@]}" -o /dev/null -w '%{http_code}' "https://sso.example.com/oidc/$ACCOUNT/sign-in")" = 404 ]
   as_shop auth/device -d scope=openid | jq -e .user_code
   call token -u billing:billing-2019 -d grant_type=client_credentials | jq -e .access_token

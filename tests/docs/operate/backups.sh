@@ -16,6 +16,6 @@ before '--data-dir' lose_the_node
 
 the_restored_node_has_the_users() {
   conclave start --data-dir restored > restored.log 2>&1 &
-  eventually curl -fs "$URL/v1/sign-in" --json "{\"email\": \"admin@example.com\", \"password\": \"$PASSWORD\"}"
+  eventually sign_in "$ADMIN"
 }
 after '--data-dir' the_restored_node_has_the_users

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Runs the rehearsal. What the page does in the console is done through the API here.
 own_nodes
+needs oathtool
 varies '(?<=yes) .*'
 rewrite smtps://smtp.example.com smtp+plain://127.0.0.1:8089
 rewrite ' --user conclave --password-file smtp-password' ''
@@ -9,14 +10,7 @@ URL=http://localhost:8080 ACCOUNT=default
 prepare() { start_smtp; }
 after 'conclave token create' eventually members_show '^3 voters, can lose 1'
 
-set_up() {
-  local secret
-  secret=$(conclave setup | sed -n 's/.*setup#//p')
-  curl -fsS "$URL/v1/setup" --json "{\"secret\": \"$secret\", \"username\": \"maya\", \"email\": \"maya@example.com\",
-    \"password\": \"$PASSWORD\", \"organization\": {\"name\": \"Fernway\"}}"
-  TOKEN=$(sign_in maya)
-}
-after 'conclave setup' set_up
+after 'conclave setup' complete_setup maya
 
 strangers_are_rejected() {
   local path
@@ -25,6 +19,13 @@ strangers_are_rejected() {
   done
 }
 after 'conclave setup' strangers_are_rejected
+
+enroll_authenticator_app() {
+  local app
+  app=$(api POST users/me/factors/totp '{"label": "Phone"}')
+  totp_secret=$(jq -r .secret <<< "$app")
+  api POST "users/me/factors/$(jq -r .id <<< "$app")/confirm" "{\"code\": \"$(oathtool --totp --base32 "$totp_secret")\"}"
+}
 
 first_steps() {
   echo 'backup_folder = "backups"' >> node-1.toml
@@ -35,6 +36,18 @@ first_steps() {
   api POST clients '{"name": "Wiki", "redirect_uris": ["https://wiki.example.com/callback"]}' | jq -e --arg url "$URL" '.issuer == $url'
   api POST invitations '{"emails": ["ben@example.com"], "roles": ["admin"]}'
   email_to ben@example.com Fernway
+  enroll_authenticator_app
   api PATCH settings '{"second_factor": {"required": true}, "confirm": true}'
 }
-before 'conclave doctor' first_steps
+before 'conclave login' first_steps
+
+# A code works once, and the enrollment has used the current one.
+print_credentials() {
+  echo "$PASSWORD"
+  oathtool --totp --base32 --now '+30 seconds' "$totp_secret"
+}
+rewrite URL=https://id.example.com "URL=$URL"
+rewrite '--username maya' '--username maya --password-stdin < <(print_credentials)'
+
+the_token_works() { api GET users/me | jq -e '.name == "maya"'; }
+after 'conclave login' the_token_works

@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+runs_on_sample
