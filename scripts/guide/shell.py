@@ -12,7 +12,8 @@ import time
 import traceback
 from pathlib import Path
 
-BLOCK_TIMEOUT_S = 300
+# An unoptimized `conclave dev --sample` needs more than 5 minutes on a busy machine.
+BLOCK_TIMEOUT_S = 600
 STOP_TIMEOUT_S = 20
 
 
