@@ -27,7 +27,7 @@ def two_days_ahead(binary: Path) -> dict[str, str]:
         raise Failed("there is no libfaketime: install Debian's package faketime")
     with binary.open("rb") as file:
         if b"/ld-linux" not in file.read(4096):
-            raise Failed("libfaketime requires a dynamically linked binary: set BIN to that of `cargo build --release`")
+            raise Failed("libfaketime requires a dynamically linked binary: set BIN to that of a release build with jemalloc")
     return {"LD_PRELOAD": str(library), "FAKETIME": "+2d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
 

@@ -1,4 +1,4 @@
-//! What single functions take that requests pass through, on one thread: `cargo bench`, or `scripts/bench.sh functions`.
+//! What single functions take that requests pass through, on one thread: `scripts/bench.sh functions`.
 //! It tells what changed since its last run, so run it before and after a change.
 
 use std::error::Error;

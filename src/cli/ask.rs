@@ -64,10 +64,11 @@ pub async fn ask_as(
     json: Option<&str>,
 ) -> io::Result<Answer> {
     let node = reachable(node);
-    send(node, request(node, method, path, token, json)?).await
+    send(node, request(node, method, path, token, json)?, ANSWER_TIMEOUT).await
 }
 
-/// As [`ask_as`], but repeats the request while the node is too busy to serve it. An idempotency key makes a write happen once.
+/// As [`ask_as`], but waits for a busy node, and repeats the request while the response is 503. All attempts have the
+/// same idempotency key.
 pub async fn ask_until_served(
     node: SocketAddr,
     method: &str,
@@ -82,13 +83,9 @@ pub async fn ask_until_served(
     loop {
         let mut request = request(node, method, path, token, json)?;
         request.headers_mut().insert("idempotency-key", key.clone());
-        let result = send(node, request).await;
-        let is_busy = match &result {
-            Ok(response) => response.status == 503,
-            Err(error) => error.kind() == io::ErrorKind::TimedOut,
-        };
-        if !is_busy || Instant::now() >= deadline {
-            return result;
+        let response = send(node, request, SERVED_WITHIN).await?;
+        if response.status != 503 || Instant::now() >= deadline {
+            return Ok(response);
         }
         sleep(LOOK_AGAIN).await;
     }
@@ -100,12 +97,11 @@ pub async fn ask_by_form(node: SocketAddr, path: &str, form: &str) -> io::Result
     let mut request = request(node, "POST", path, None, Some(form))?;
     let form = HeaderValue::from_static("application/x-www-form-urlencoded");
     request.headers_mut().insert(CONTENT_TYPE, form);
-    send(node, request).await
+    send(node, request, ANSWER_TIMEOUT).await
 }
 
-async fn send(node: SocketAddr, request: Request<Full<Bytes>>) -> io::Result<Answer> {
-    timeout(ANSWER_TIMEOUT, async { exchange(Box::new(TcpStream::connect(node).await?), request).await })
-        .await?
+async fn send(node: SocketAddr, request: Request<Full<Bytes>>, within: Duration) -> io::Result<Answer> {
+    timeout(within, async { exchange(Box::new(TcpStream::connect(node).await?), request).await }).await?
 }
 
 /// Sends a request with a token to the node of these settings, over TLS if the settings have it. Waits for the answer,

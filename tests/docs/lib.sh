@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The directives of sidecars, the cluster of a page, and functions for hooks. scripts/guide.sh describes the directives.
+# The directives of sidecars, the cluster of a page, and functions for hooks. tests/suites/guide/pages.sh describes the directives.
 # $PROJECT is the project's directory, $SCRATCH one for files that the page must not see, and $CACHE one that all pages share.
 
 record() { local IFS=$'\x1f'; printf '%s\0' "$*" >> "$SCRATCH/directives"; }

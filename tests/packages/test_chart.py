@@ -138,6 +138,7 @@ class Chart(unittest.TestCase):
     def test_the_ingress_has_all_routes_but_the_internal_ones(self):
         code = "".join(file.read_text() for file in (PROJECT / "src/api").rglob("*.rs"))
         routes = set(re.findall(r'\b(?:GET|POST|PUT|PATCH|DELETE),?\s+"(/[^/"]*)', code))
+        routes |= set(re.findall(r'^    "(/[^"]+)",$', (PROJECT / "src/api/openid/root.rs").read_text(), re.MULTILINE))
         paths = {each["path"] for each in render(EXAMPLE)["Ingress/conclave"]["spec"]["rules"][0]["http"]["paths"]}
         self.assertEqual(routes - paths, {"/metrics", "/ready", "/readyz"})
 

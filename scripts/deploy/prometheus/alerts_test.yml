@@ -87,7 +87,7 @@ tests:
       - {series: 'conclave_mail_oldest_seconds{job="conclave", instance="b"}', values: '600+15x300'}
       - {series: 'conclave_mails_sent_total{job="conclave", instance="b"}', values: '0+1x300'}
       - {series: 'conclave_mails_failed_total{job="conclave", instance="b"}', values: '0+1x300'}
-    # Not which labels, which the rules say: that each of them fires. check.sh sees that none is missing here.
+    # Not which labels, which the rules say: that each of them fires. The suite `deploy` sees that none is missing here.
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 75m

@@ -160,9 +160,7 @@ pub async fn run(options: Options, fill_sample: FillSample, mut stop: Stop) -> R
     let needs_sample = options.sample && sample::is_missing(&folder)?;
     folder.prepare(&ports, &SystemClock)?;
     if cfg!(debug_assertions) {
-        println!(
-            "conclave dev: this build is not optimized; for measurements, use `cargo run --release -- dev`"
-        );
+        println!("conclave dev: this build is not optimized, so do not use it for measurements");
     }
 
     let mut sample_password = None;

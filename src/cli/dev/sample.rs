@@ -43,6 +43,8 @@ pub(super) async fn create(folder: &Folder, port: u16, fill: FillSample) -> Resu
     let password = random_password()?;
     let settings = [
         ("CONCLAVE_PUBLIC_URL", format!("http://localhost:{port}")),
+        // Not all requests of the sample can be repeated, so they must not time out on a busy machine.
+        ("CONCLAVE_REQUEST_TIMEOUT", "1m".to_owned()),
         ("CONCLAVE_BOOTSTRAP_ORGANIZATION", "Fernway".to_owned()),
         ("CONCLAVE_BOOTSTRAP_ADMIN_USERNAME", SAMPLE_ADMINISTRATOR.to_owned()),
         ("CONCLAVE_BOOTSTRAP_ADMIN_EMAIL", format!("{SAMPLE_ADMINISTRATOR}@example.com")),

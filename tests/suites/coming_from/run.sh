@@ -30,6 +30,6 @@ export CONCLAVE_API_KEY CONCLAVE_URLS
 say "three nodes, their first administrator, and a key for a program"
 
 export PATH=$venv/bin:$PATH PYTHONPATH=$here/scripts/coming_from PYTHONDONTWRITEBYTECODE=1
-python3 "$here/scripts/guide/main.py" --binary "$bin" --port "$port" --running-nodes 3 \
+python3 "$here/tests/suites/guide/main.py" --binary "$bin" --port "$port" --running-nodes 3 \
   "$here"/docs/migrate/{katamari-iam,keystone,rodmena-auth,root-and-iam-user}.md
 say "coming from older systems: all pages hold on all nodes"

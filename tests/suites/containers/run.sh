@@ -4,4 +4,4 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 : "${BIN:?run this suite with tests/run containers}"
 
-scripts/guide.sh docs/operate/containers.md
+tests/suites/guide/pages.sh docs/operate/containers.md

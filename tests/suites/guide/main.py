@@ -1,4 +1,4 @@
-"""Runs the examples of the manual's pages. scripts/guide.sh describes the rules."""
+"""Runs the examples of the manual's pages. tests/suites/guide/pages.sh describes the rules."""
 
 import argparse
 import os
@@ -16,9 +16,9 @@ from compare import Comparison, shorten_issuer
 from page import Example, examples
 from shell import BlockError, Python, Shell
 
-PROJECT = Path(__file__).resolve().parents[2]
+PROJECT = Path(__file__).resolve().parents[3]
 SIDECARS = PROJECT / "tests/docs"
-# These pages need a running cluster and their clients: scripts/coming_from.sh runs them.
+# These pages need a running cluster and their clients: `tests/run coming_from` runs them.
 COMPATIBLE_APIS = ("katamari-iam", "keystone", "rodmena-auth", "root-and-iam-user")
 LOCAL_PORT = re.compile(r"(?:(?<=127\.0\.0\.1:)|(?<=localhost:))\d+")
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the examples of README.md and docs/, and fails where a command fails or prints something other than its page shows.
 #
-#   BIN=FILE scripts/guide.sh [--setup | --sample] [PAGE ...]
+#   BIN=FILE tests/suites/guide/pages.sh [--setup | --sample] [PAGE ...]
 #
 # A PAGE is a path such as docs/connect/web.md. The default is all pages, except those of the compatible APIs.
 #
@@ -31,7 +31,7 @@
 # COMPARISON. JSON is compared by structure: a page may omit fields of an object, and all that it shows must be there.
 # Text is compared line by line, ignoring the amount of white space; a line `...` stands for any lines. In both, `…` stands
 # for any text, and these match by shape: UUIDs, account IDs, times, durations, versions, tokens and other random strings,
-# revisions, and the cluster's URL. scripts/guide/compare.py has the list. Pages show the issuer of an installation, which has
+# revisions, and the cluster's URL. tests/suites/guide/compare.py has the list. Pages show the issuer of an installation, which has
 # no path. In the other two modes, the issuer of $ACCOUNT and its page /device stand for those; no other URL does.
 #
 # SIDECAR. Whatever else docs/PART/PAGE.md needs is in the optional tests/docs/PART/PAGE.sh (for README.md:
@@ -53,7 +53,7 @@
 # tests/docs/lib.sh has functions for hooks: api, create_user, ensure_role, sign_in, operator_token, email_to,
 # hosted_sign_in, approve_login, eventually.
 set -euo pipefail
-here=$(cd "$(dirname "$0")/.." && pwd)
+here=$(cd "$(dirname "$0")/../../.." && pwd)
 bin=${BIN:?set BIN to the conclave binary}
 
-PYTHONDONTWRITEBYTECODE=1 exec python3 "$here/scripts/guide/main.py" --binary "$bin" --port "${PORT:-18680}" "$@"
+PYTHONDONTWRITEBYTECODE=1 exec python3 "$here/tests/suites/guide/main.py" --binary "$bin" --port "${PORT:-18680}" "$@"

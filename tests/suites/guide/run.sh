@@ -2,16 +2,16 @@
 # The commands of the manual, except the page on containers and those of coming_from.
 #
 #   tests/run guide -- quick       the README, the quick start, and one page after the setup that the manual gives
-#   tests/run guide -- PAGE ...    these pages; scripts/guide.sh describes how they run
+#   tests/run guide -- PAGE ...    these pages; tests/suites/guide/pages.sh describes how they run
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 use_binary
 cd "$here"
 
 check_first_pages() {
-  python3 -B scripts/guide/test_compare.py
-  scripts/guide.sh README.md docs/get-started/quick-start.md
-  scripts/guide.sh --setup docs/connect/machine-to-machine.md
+  python3 -B tests/suites/guide/test_compare.py
+  tests/suites/guide/pages.sh README.md docs/get-started/quick-start.md
+  tests/suites/guide/pages.sh --setup docs/connect/machine-to-machine.md
 }
 
 check_all_pages() {
@@ -20,12 +20,13 @@ check_all_pages() {
   # Debian has no Traefik.
   use_conda traefik traefik
 
-  scripts/guide.sh "${pages[@]}"
-  scripts/guide.sh --setup
+  tests/suites/guide/pages.sh "${pages[@]}"
+  tests/suites/guide/pages.sh --setup
+  tests/suites/guide/pages.sh --sample
 }
 
 case $* in
   quick) check_first_pages ;;
   '') check_all_pages ;;
-  *) scripts/guide.sh "$@" ;;
+  *) tests/suites/guide/pages.sh "$@" ;;
 esac

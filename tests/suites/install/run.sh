@@ -4,5 +4,5 @@ set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 
 cd "$work"
-cargo install --locked --git "file://$here" --root . conclave
+cargo install --locked --features jemalloc --git "file://$here" --root . conclave
 "$here/tests/packages/run.sh" "$work/bin/conclave" binary

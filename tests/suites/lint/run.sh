@@ -12,6 +12,8 @@ ruff_check --output-format=full '*.py' tests/run
 
 # One run for each directory, because scripts in different directories have the same module names.
 typed=$(ruff_check --show-files '*.py' ':!tests/' ':!*/test_*.py' ':!src/sdk/')
+# The programs that drive suites count as source.
+typed+=$'\n'$(ruff_check --show-files 'tests/suites/*.py' ':!tests/suites/*/test_*.py' ':!tests/suites/cli/')
 declare -A files_in=()
 while read -r file; do
   [ -z "$file" ] || files_in[${file%/*}]+=$file$'\n'

@@ -6,7 +6,7 @@
 #   tests/run power -- full               as many as the figures in docs/internals/guarantees.md come from
 #   tests/run power -- NAME[,NAME] [N]    one kind, N cycles; the names are in scripts/power/main.py
 #
-# SEED is what chance begins with, PORT where the ports begin (21000).
+# SEED is what chance begins with, PORT where the ports begin (12000).
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 die() { printf 'FAILED: %s\n' "$*" >&2; exit 1; }
@@ -14,6 +14,7 @@ die() { printf 'FAILED: %s\n' "$*" >&2; exit 1; }
 [ "$#" -ge 1 ] || { sed -n '2,9s/^# \{0,1\}//p' "$0"; exit 2; }
 : "${BIN:?run this suite with tests/run power}"
 [ "$(id -u)" = 0 ] || die "needs root, to mount file systems"
+export PORT=${PORT:-12000}
 
 # Nobody else sees these mounts. A container that starts meanwhile would hold them for a moment, and a disk that is still
 # held comes back as it was: without power.

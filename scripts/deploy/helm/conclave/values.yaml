@@ -85,6 +85,22 @@ ingress:
     /scim: Prefix
     /setup: Prefix
     /v1: Prefix
+    # Endpoints and pages directly below an issuer without a path.
+    /apps: Exact
+    /authorize: Exact
+    /device-authorization: Exact
+    /factors: Exact
+    /introspect: Exact
+    /jwks.json: Exact
+    /logout: Exact
+    /par: Exact
+    /password: Exact
+    /register: Exact
+    /registration: Exact
+    /reset: Exact
+    /revoke: Exact
+    /token: Exact
+    /userinfo: Exact
 
 # Allows traffic between the nodes, DNS, and HTTP from this namespace.
 networkPolicy:
