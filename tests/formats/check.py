@@ -30,8 +30,11 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import deliveries
+from company import use_company
 from credentials import Outcomes, Site, use
-from nodes import HOST, Clock, Failure, Node, call
+from nodes import HOST, PATIENCE, Clock, Failure, Node, call, free_port
+from organization import use_cluster
+from partners import PARTNER_HOST
 from peers import BASE, Mailbox, Receiver
 
 STORED = sorted(facts.parent for facts in pathlib.Path(__file__).resolve().parent.glob("*/facts.json.xz"))
@@ -175,7 +178,11 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
     """Starts a node on what was stored, or on its backups, and asks it everything."""
     told = json.loads((folder / "questions.json").read_text())
     ((name, stored),) = json.loads((folder / "nodes.json").read_text()).items()
-    settings = stored["settings"] | {"outbound_allow": [HOST]}
+    ldap_port = free_port()
+    settings = stored["settings"] | PATIENCE | {"outbound_allow": [HOST]}
+    if "company" in told:
+        settings |= {"outbound_allow": [HOST, PARTNER_HOST], "ldap_listen": f"{HOST}:{ldap_port}"}
+    outcomes = Outcomes(clock.now() - told["filled"])
     node = Node(program, clock, folder, name, f"{HOST}:{stored['peer']}", settings)
     node.variables["SSL_CERT_FILE"] = str(folder / "receiver.pem")
     found, backup = Facts(), folder / "all.backup"
@@ -192,6 +199,8 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
             now = node.ask("members")
             found[DIGEST] = {"revision": now["revision"], "digest": now["digest"]}
             found |= operators_answers(node, told)
+        if "cluster" in told:
+            use_cluster(node, told["cluster"], outcomes)
         if "issued" in told:
             node.run("mail", "set", mailbox.url, "--from", "login@example.com")
         if part == "accounts":
@@ -201,6 +210,11 @@ def facts_of(part: str, program: pathlib.Path, clock: Clock, folder: pathlib.Pat
         found |= answers(node, told)
         if "issued" in told:
             found |= trails(node, told) | uses(node, told, mailbox, part == "node")
+        if "company" in told:
+            use_company(node, mailbox, ldap_port, told["company"], outcomes)
+    if part == "node" and outcomes.unexpected:
+        raise Failure("\n".join(outcomes.unexpected))
+    found |= outcomes.facts
     if part == "node":
         # From what this program has written itself.
         with node:

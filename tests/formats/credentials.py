@@ -61,13 +61,17 @@ class Browser:
 
     def __init__(self, site: Site, cookies: dict[str, str] | None = None) -> None:
         self.site, self.cookies, self.page = site, dict(cookies or {}), ""
+        # Where the browser is, also if that is outside of the cluster.
+        self.url = ""
+        self.headers = dict(FORM)
 
     def open(self, url: str, form: dict[str, str] | None = None) -> str | None:
         """Returns the authorization code, if the browser arrives at the application with one."""
         url = urljoin(f"{BASE}/oidc/{self.site.account}/", url)
+        self.url = url
         if not url.startswith(f"{BASE}/"):
             return dict(parse_qsl(urlsplit(url).query)).get("code")
-        headers = FORM | {"cookie": "; ".join(f"{name}={value}" for name, value in self.cookies.items())}
+        headers = self.headers | {"cookie": "; ".join(f"{name}={value}" for name, value in self.cookies.items())}
         method, body = ("POST", urlencode(form).encode()) if form else ("GET", None)
         reply = call(next(self.site.ports), method, url.removeprefix(BASE), body, None, headers)
         for cookie in reply.cookies:

@@ -31,6 +31,8 @@ SETTINGS: dict[str, Any] = {
 
 # For nodes that check many passwords.
 CHEAP_HASHES = {"argon2_memory_kib": 7168, "argon2_iterations": 1}
+# Nodes hash passwords and create RSA keys at a low priority, so on a busy machine these take longer than the default.
+PATIENCE = {"request_timeout": "60s"}
 
 
 class Failure(Exception):
@@ -91,7 +93,7 @@ def call(
     sent = {"content-type": "application/json", **(headers or {})}
     if token:
         sent["authorization"] = f"Bearer {token}"
-    connection = http.client.HTTPConnection(HOST, port, timeout=10)
+    connection = http.client.HTTPConnection(HOST, port, timeout=70)
     try:
         is_ready = body is None or isinstance(body, bytes)
         connection.request(method, path, body if is_ready else json.dumps(body).encode(), sent)

@@ -26,19 +26,21 @@ LINK = r"[?&]t=([\w.~-]+)"
 T = TypeVar("T")
 
 
-def wait_for(what: str, find: Callable[[], T | None]) -> T:
-    end = time.monotonic() + 60
+def wait_for(what: str, find: Callable[[], T | None], seconds: int = 60) -> T:
+    end = time.monotonic() + seconds
     while (found := find()) is None:
         if time.monotonic() > end:
-            raise Failure(f"after 60 s there is still no {what}")
+            raise Failure(f"after {seconds} s there is still no {what}")
         time.sleep(0.02)
     return found
 
 
 class Server(socketserver.ThreadingTCPServer):
-    """Serves on a free port until the end of the `with` block."""
+    """Serves until the end of the `with` block."""
 
     daemon_threads = True
+    # For fixed ports, on which an earlier server has just closed connections.
+    allow_reuse_address = True
 
     def __enter__(self) -> Self:
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
@@ -52,13 +54,22 @@ class Server(socketserver.ThreadingTCPServer):
 class Mailbox(Server):
     """An SMTP server that keeps the recipient and the text of each email."""
 
-    def __init__(self, host: str = HOST) -> None:
+    def __init__(self, host: str = HOST, port: int = 0) -> None:
         emails = self.emails = list[tuple[str, str]]()
+        # What nodes have sent with XOAUTH2, in base64.
+        credentials = self.credentials = list[bytes]()
 
         class Session(socketserver.StreamRequestHandler):
             def handle(self) -> None:
                 self.wfile.write(b"220 mailbox\r\n")
                 for line in self.rfile:
+                    if line.upper().startswith(b"EHLO"):
+                        self.wfile.write(b"250-mailbox\r\n250 AUTH XOAUTH2\r\n")
+                        continue
+                    if line.upper().startswith(b"AUTH"):
+                        credentials.append(line.split()[-1])
+                        self.wfile.write(b"235 welcome\r\n")
+                        continue
                     if line.upper().startswith(b"DATA"):
                         self.wfile.write(b"354 go on\r\n")
                         self.receive()
@@ -71,7 +82,7 @@ class Mailbox(Server):
                 message: Any = email.message_from_bytes(b"".join(lines), policy=email.policy.default)
                 emails.append((message["to"], message.get_body(["plain"]).get_content().replace("\r", "")))
 
-        super().__init__((host, 0), Session)
+        super().__init__((host, port), Session)
         self.url = f"smtp+plain://{host}:{self.server_address[1]}"
 
     def take(self, to: str, pattern: str = LINK) -> str:
@@ -88,9 +99,12 @@ class Mailbox(Server):
 
 
 class Receiver(Server):
-    """An HTTPS server that keeps path, headers and body of each POST. `pem` has its certificate and key."""
+    """An HTTPS server that keeps path, headers and body of each POST. `pem` has its certificate and key.
 
-    def __init__(self, pem: pathlib.Path, host: str = HOST, status: int = 204) -> None:
+    Without `pem`, it serves HTTP.
+    """
+
+    def __init__(self, pem: pathlib.Path | None, host: str = HOST, status: int = 204) -> None:
         received = self.received = list[tuple[str, dict[str, str], str]]()
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -104,10 +118,11 @@ class Receiver(Server):
                 pass
 
         super().__init__((host, 0), Handler)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(pem)
-        self.socket = context.wrap_socket(self.socket, server_side=True)
-        self.url = f"https://{host}:{self.server_address[1]}"
+        if pem:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(pem)
+            self.socket = context.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if pem else 'http'}://{host}:{self.server_address[1]}"
 
     def first(self, path: str) -> tuple[dict[str, str], str]:
         """Waits for a request to this path."""
@@ -173,6 +188,18 @@ class Key:
         nonce = 1 + secrets.randbelow(ORDER - 1)
         r = multiple(nonce)[0] % ORDER
         return r, pow(nonce, -1, ORDER) * (int.from_bytes(hashlib.sha256(message).digest()) + r * self.private) % ORDER
+
+    def has_signed(self, jwt: str) -> bool:
+        message, _, signature = jwt.rpartition(".")
+        if not message:
+            return False
+
+        raw = base64.urlsafe_b64decode(signature + "==")
+        r = int.from_bytes(raw[:32])
+        digest = int.from_bytes(hashlib.sha256(message.encode()).digest())
+        # With the private key, the signer's nonce can be computed.
+        nonce = pow(int.from_bytes(raw[32:]), -1, ORDER) * (digest + r * self.private) % ORDER
+        return multiple(nonce)[0] % ORDER == r
 
     def jwk(self) -> dict[str, str]:
         return {"kty": "EC", "crv": "P-256", "kid": "one", "x": encode(self.x), "y": encode(self.y)}

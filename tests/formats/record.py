@@ -3,9 +3,13 @@
 
 usage: record.py PROGRAM DIRECTORY
 
-Each operation of the release's OpenAPI specification, and each endpoint in samples.py, gets a correct request and wrong
-ones: without a token, with unknown ids, and with each member and parameter null, empty, missing or of another type.
+Each operation of the release's OpenAPI specification, and each endpoint in samples.py and company_samples.py, gets a
+correct request and wrong ones: without a token, with unknown ids, and with each member and parameter null, empty,
+missing or of another type.
 The recording is replayed against the same program, and fields that differ between the runs are left out.
+
+A request is also left out if an earlier release's recording has it with the same response: replay.py sends it anyway.
+So a recording is complete only together with the earlier ones.
 """
 
 import argparse
@@ -19,19 +23,24 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
+import company_samples
 import samples
 from nodes import Failure, call
-from replay import VARIABLE, Player, Step, new_node
+from replay import HERE, VARIABLE, Player, Step, new_node
 
 UNKNOWN = "00000000-0000-4000-8000-000000000000"
+FIXTURES = samples.FIXTURES | company_samples.FIXTURES
+LASTING = samples.LASTING | company_samples.LASTING
+FRAGILE = samples.FRAGILE | company_samples.FRAGILE
 
 
 class Recorder:
     """Plays and records steps. Before each, it creates the fixtures that the step names, unless they are unchanged."""
 
-    def __init__(self, player: Player) -> None:
+    def __init__(self, player: Player, skipped: set[str]) -> None:
+        self.skipped = skipped
         self.player, self.steps, self.numbers = player, list[Step](), itertools.count(1)
-        self.owners = {name: fixture for fixture, steps in samples.FIXTURES.items() for name in saved_by(steps)}
+        self.owners = {name: fixture for fixture, steps in FIXTURES.items() for name in saved_by(steps)}
         self.unchanged = set[str]()
 
     def needs(self, steps: list[Step]) -> list[str]:
@@ -39,7 +48,7 @@ class Recorder:
         return [self.owners[name] for name in names if name in self.owners]
 
     def create(self, fixture: str) -> None:
-        steps = samples.FIXTURES[fixture]
+        steps = FIXTURES[fixture]
         for other in self.needs(steps):
             self.create(other)
         if fixture in self.unchanged:
@@ -51,16 +60,16 @@ class Recorder:
 
     def discard(self, fixture: str) -> None:
         """The next step that needs it, or something made from it, gets a new one."""
-        if fixture in self.unchanged and fixture not in samples.LASTING:
+        if fixture in self.unchanged and fixture not in LASTING:
             self.unchanged.remove(fixture)
-            for other, steps in samples.FIXTURES.items():
+            for other, steps in FIXTURES.items():
                 if fixture in self.needs(steps):
                     self.discard(other)
 
     def discard_with_origins(self, fixture: str) -> None:
         """A request with a user's token or link changes the user."""
         self.discard(fixture)
-        for origin in self.needs(samples.FIXTURES[fixture]):
+        for origin in self.needs(FIXTURES[fixture]):
             self.discard_with_origins(origin)
 
     def numbered(self, steps: list[Step]) -> list[Step]:
@@ -73,6 +82,9 @@ class Recorder:
         return int(response["status"]) if response else 200
 
     def record(self, name: str, step: Step) -> int:
+        if name in self.skipped:
+            return 200
+
         fixtures = self.needs([step])
         for fixture in fixtures:
             self.create(fixture)
@@ -84,7 +96,7 @@ class Recorder:
         for fixture in fixtures:
             if has_changed:
                 self.discard_with_origins(fixture)
-            elif fixture in samples.FRAGILE:
+            elif fixture in FRAGILE:
                 self.discard(fixture)
         return status
 
@@ -133,6 +145,7 @@ def operations(specification: dict[str, Any]) -> Iterator[tuple[str, Step, dict[
         for path, each in specification["paths"].items()
         for method, operation in each.items()
     ]
+    written = company_samples.list_requests()
     # Reads come first, while each list still fits on one page.
     for method, path, operation in sorted(listed, key=lambda each: each[0] != "GET"):
         content = operation.get("requestBody", {}).get("content", {}).get("application/json", {})
@@ -140,28 +153,46 @@ def operations(specification: dict[str, Any]) -> Iterator[tuple[str, Step, dict[
         members = specification["components"]["schemas"].get(schema, {}).get("properties", {})
         parameters = [each["name"] for each in operation.get("parameters", []) if each.get("in") == "query"]
         schemes = [scheme for each in operation.get("security", []) for scheme in each]
-        good = samples.request(method, path, schemes, content.get("example"))
+        good = written.get(f"{method} {path}") or samples.request(method, path, schemes, content.get("example"))
         # The events have no end with other parameters; paths that begin with a small letter are aliases.
         is_plain = re.search("/events$|^/iam/v1/sign", path)
         yield f"{method} {path}", good, {} if is_plain else members, [] if is_plain else parameters
 
 
-def record(player: Player) -> list[Step]:
-    recorder, specification = Recorder(player), call(player.node.port, "GET", "/openapi.json").data
+def record(player: Player, skipped: set[str]) -> list[Step]:
+    recorder, specification = Recorder(player, skipped), call(player.node.port, "GET", "/openapi.json").data
     has_openid = "/v1/cluster/openid" in specification["paths"]
-    for fixture in samples.FIRST + samples.FIRST_WITH_OPENID * has_openid:
+    has_scim = "/v1/accounts/{account}/directories" in specification["paths"]
+    for fixture in samples.FIRST + samples.FIRST_WITH_OPENID * has_openid + company_samples.FIRST * has_scim:
         recorder.create(fixture)
-    for name, good, members, parameters in [*operations(specification), *samples.openid() * has_openid]:
+
+    endpoints = samples.openid() * has_openid + company_samples.list_endpoints() * has_scim
+    for name, good, members, parameters in [*operations(specification), *endpoints]:
         if "/v1/cluster/" in name:
             recorder.record(f"{name}, not by an operator", good)
             continue
-        if recorder.record(name, good) >= 400:
+        if recorder.record(name, good) >= 400 and not skipped:
             print(f"only rejected: {name}: {recorder.steps[-1]['response']['code']}")
         for how, step in variations(good, members, parameters):
             recorder.record(f"{name}, {how}", step)
-    for name, step in samples.CASES.items():
+    for name, step in (samples.CASES | (company_samples.CASES if has_scim else {})).items():
         recorder.record(f"{step['method']} {name}", step)
     return recorder.steps
+
+
+def find_repeated(steps: list[Step], directory: pathlib.Path) -> set[str]:
+    """The names of the steps that the recording of another release has too, with the same response."""
+
+    def normalize_step(step: Step) -> str:
+        # The numbers that make names unique depend on the position in the recording.
+        return re.sub(r"\d{12}", "<<n>>", json.dumps(step, sort_keys=True))
+
+    recorded = set[str]()
+    for file in HERE.glob("*/requests.json.xz"):
+        if file.parent != directory.resolve():
+            recorded.update(map(normalize_step, json.loads(lzma.decompress(file.read_bytes()))["steps"]))
+
+    return {step["name"] for step in steps} - {step["name"] for step in steps if normalize_step(step) not in recorded}
 
 
 def main() -> int:
@@ -171,7 +202,10 @@ def main() -> int:
     options = parser.parse_args()
     program = options.program.resolve()
     with new_node(program) as player:
-        steps = record(player)
+        steps = record(player, set())
+    if repeated := find_repeated(steps, options.directory):
+        with new_node(program) as player:
+            steps = record(player, repeated)
     with new_node(program) as player:
         for step in steps:
             if (again := player.play(step)) is None:

@@ -20,21 +20,49 @@ from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager
 from typing import Any
-from urllib.parse import parse_qsl, urlencode, urlsplit
+from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
 from credentials import DAY, FORM, PASSWORD
-from nodes import CHEAP_HASHES, HOST, Clock, Failure, Node, Reply, call, free_port
-from peers import Mailbox, claims_of, totp
+from ldap_peers import Directory
+from nodes import (
+    CHEAP_HASHES,
+    HOST,
+    PATIENCE,
+    Clock,
+    Failure,
+    Node,
+    Reply,
+    call,
+    free_port,
+)
+from partners import ENTRIES, PROVIDER_KEY
+from peers import Mailbox, Receiver, claims_of, totp, wait_for
+from saml_peers import (
+    create_message,
+    create_response,
+    deflate_message,
+    encode_base64,
+    format_time,
+    read_request_id,
+)
 
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "docs/operate/upgrades.md"
 SETTINGS = {"bootstrap_admin_username": "admin", "bootstrap_admin_password": f"{PASSWORD}!", **CHEAP_HASHES}
+# The SMS gateway and the LDAP directory have this name. The IP address stays forbidden, so nothing is sent there.
+SETTINGS["outbound_allow"] = ["localhost"]
+SETTINGS |= PATIENCE
+SAML_APPLICATION = "https://crm.example.com/saml"
+SAML_PROVIDER = "https://idp.example.com/saml"
 # In a request, `<<name>>` stands for a value that an earlier step has saved.
 VARIABLE = re.compile(r"<<(\w+)>>")
 HEADERS = ["etag", "location", "www-authenticate", "conclave-revision", "set-cookie"]
+HEADERS += ["remote-user", "remote-id", "remote-email", "remote-name", "remote-groups"]
 
 # A request (`method`, `path`, `token`, `headers`, and `body`, `form` or `raw`), a `command` of the CLI, an `email` to
-# wait for, or the `totp` of a secret. `save` has the values that it yields; `values` the fields whose value counts too.
+# wait for, the last `sms`, the `totp` of a secret, or the `assertion` that answers a SAML request.
+# `save` has the values that it yields; `values` the fields whose value counts too. A request is repeated `while` a
+# field has a certain value.
 Step = dict[str, Any]
 Response = dict[str, Any]
 
@@ -42,10 +70,18 @@ Response = dict[str, Any]
 class Player:
     """Runs steps against a node, and keeps the values that they save."""
 
-    def __init__(self, node: Node, mailbox: Mailbox) -> None:
+    def __init__(self, node: Node, mailbox: Mailbox, gateway: Receiver, directory: Directory) -> None:
         self.node, self.mailbox = node, mailbox
+        self.gateway = gateway
         self.saved = {"smtp": mailbox.url, "own_port": str(mailbox.server_address[1])}
         self.saved["tomorrow"] = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + DAY))
+        self.saved["gateway"] = gateway.url.replace(HOST, "localhost")
+        self.saved["ldap"] = directory.url.replace(HOST, "localhost")
+
+        for kind, content in [("AuthnRequest", ""), ("LogoutRequest", "<saml:NameID>nobody</saml:NameID>")]:
+            message = create_message(kind, SAML_APPLICATION, format_time(time.time()), content)
+            self.saved[kind] = encode_base64(message)
+            self.saved[f"{kind}_in_url"] = quote(deflate_message(message), safe="")
 
     def play(self, step: Step) -> Response | None:
         """The response, if the step is a request."""
@@ -57,11 +93,27 @@ class Player:
         elif "totp" in step:
             now = self.node.clock.now()
             self.saved |= {name: totp(step["totp"], now + ahead) for name, ahead in step["save"].items()}
+        elif "sms" in step:
+            text = json.loads(self.gateway.received[-1][2])["text"] if self.gateway.received else ""
+            self.saved |= {name: extract_part(text, pattern) for name, pattern in step["save"].items()}
+        elif "assertion" in step:
+            self.saved |= {name: self.answer_request(step, email) for name, email in step["save"].items()}
         else:
-            return self.request(step)
+            return wait_for(f"end of {step['path']}", lambda: self.request(step))
         return None
 
-    def request(self, step: Step) -> Response:
+    def answer_request(self, step: Step, email: str) -> str:
+        """The SAML response that signs this person in."""
+        if "SAMLRequest=" not in step["assertion"]:
+            return "unsaved"
+
+        node = {"entity_id": step["for"], "acs_url": f"{step['for']}/acs"}
+        return create_response(
+            PROVIDER_KEY, SAML_PROVIDER, node, read_request_id(step["assertion"]), email, time.time()
+        )
+
+    def request(self, step: Step) -> Response | None:
+        """None if the request must be repeated."""
         body, headers = step.get("body"), step.get("headers", {})
         if "form" in step:
             body, headers = urlencode(step["form"]).encode(), FORM | headers
@@ -71,12 +123,24 @@ class Player:
         redirect = dict(parse_qsl(urlsplit(reply.headers.get("location", "")).query))
         cookie = "; ".join(each.split(";")[0] for each in reply.cookies)
         leaves = dict(walk(reply.data)) | dict(walk(redirect, "redirect"))
+        if any(leaves.get(at) == value for at, value in step.get("while", {}).items()):
+            return None
+
+        sources = leaves | {"cookie": cookie, "location": reply.headers.get("location", "unsaved")}
         for name, source in step.get("save", {}).items():
-            self.saved[name] = str((leaves | {"cookie": cookie}).get(source, "unsaved"))
+            # A pattern may follow the field, to save only a part of it.
+            field, _, pattern = source.partition(" ")
+            self.saved[name] = extract_part(str(sources.get(field, "unsaved")), pattern or "(?s)(.*)")
+
         code = reply.code() or redirect.get("error")
         found = fields(reply, redirect) | {f"{at} = {leaves.get(at)}" for at in step.get("values", [])}
         # Some APIs have a sentence where others have a code.
         return {"status": reply.status, "code": code if " " not in str(code) else None, "fields": sorted(found)}
+
+
+def extract_part(text: str, pattern: str) -> str:
+    found = re.search(pattern, text)
+    return found[1] if found else "unsaved"
 
 
 def walk(value: Any, at: str = "") -> Iterator[tuple[str, Any]]:
@@ -107,9 +171,11 @@ def new_node(program: pathlib.Path) -> Iterator[Player]:
     with (
         tempfile.TemporaryDirectory(prefix="conclave-replay-") as folder,
         Mailbox() as mailbox,
+        Receiver(None) as gateway,
+        Directory(HOST, 0, ENTRIES) as directory,
         Node(program, Clock(), pathlib.Path(folder), "node", f"{HOST}:{free_port()}", SETTINGS) as node,
     ):
-        yield Player(node, mailbox)
+        yield Player(node, mailbox, gateway, directory)
 
 
 def differences(was: Response, now: Response) -> list[str]:
@@ -157,7 +223,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=pathlib.Path)
     files = sorted(HERE.glob("*/requests.json.xz"))
-    with ProcessPoolExecutor() as pool:
+    # A replay often waits for the disk or an email, so all run at once, however few the cores.
+    with ProcessPoolExecutor(len(files) or 1) as pool:
         results = list(pool.map(replay, files, [parser.parse_args().program.resolve()] * len(files)))
     failures = list(unexcused([line for _, lines in results for line in lines]))
     for failure in failures:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Sign-ins with OIDC, MFA and email links on a cluster that is being upgraded; for scripts/upgrade.sh.
+"""Sign-ins with OIDC, MFA and email links on a cluster that is being upgraded; for tests/suites/upgrade.
 
 usage: sign_ins.py PORT ...
 

@@ -17,13 +17,17 @@ import time
 from typing import Any
 
 import check
+import company
 from credentials import ALWAYS, CALLBACK, DAY, PASSWORD, Browser, Issued, Site, issue
 from nodes import CHEAP_HASHES, HOST, Clock, Failure, Node, call, free_port, must
+from organization import set_up_cluster
+from partners import PARTNER_HOST, serve_partners
 from peers import BASE, Mailbox, Receiver, claims_of, wait_for
+from tenant import ROOT
 
 # Where the SMTP server and the receivers listen now. check.py does not allow this address, and sets its own.
 RECORDED_HOST = "127.0.0.2"
-SETTINGS = {"snapshot_every": 100, **CHEAP_HASHES}
+SETTINGS = {"snapshot_every": 100, "directory_key_lifetime": "3660d", **CHEAP_HASHES}
 
 
 def add_history(node: Node) -> str:
@@ -82,42 +86,57 @@ def fill(program: pathlib.Path, folder: pathlib.Path) -> float:
     """Leaves the node, its backups and the questions in the folder. Returns the time of the last write."""
     pem, peer = folder / "receiver.pem", free_port()
     request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "36500"]
-    request += ["-subj", "/CN=receiver", "-addext", f"subjectAltName=IP:{HOST},IP:{RECORDED_HOST}"]
+    request += ["-subj", "/CN=receiver", "-addext", f"subjectAltName=IP:{HOST},IP:{RECORDED_HOST},IP:{PARTNER_HOST}"]
     request += ["-addext", "basicConstraints=critical,CA:FALSE", "-keyout", "-"]
     pem.write_bytes(subprocess.run(["openssl", *request], check=True, capture_output=True).stdout)
+    ldap_port = free_port()
     node = Node(
         program,
         Clock(time.time() - 2 * DAY),
         folder,
         "node",
         f"{HOST}:{peer}",
-        SETTINGS | {"outbound_allow": [RECORDED_HOST]},
+        SETTINGS | {"outbound_allow": [RECORDED_HOST, PARTNER_HOST], "ldap_listen": f"{HOST}:{ldap_port}"},
     )
     node.variables["SSL_CERT_FILE"] = str(pem)
     with node:
         history = add_history(node)
     node.clock = Clock()
-    with Mailbox(RECORDED_HOST) as mailbox, Receiver(pem, RECORDED_HOST, 503) as receiver, node:
+    with (
+        Mailbox(RECORDED_HOST) as mailbox,
+        Receiver(pem, RECORDED_HOST, 503) as receiver,
+        serve_partners(pem) as partners,
+        node,
+    ):
         node.run("openid", "base", BASE)
         node.run("mail", "set", mailbox.url, "--from", "login@example.com")
         wait_for("file of audit records", lambda: next(folder.glob(f"node/history/{history}/a/*"), None))
+
+        # Before the credentials that expire within minutes.
+        in_company = company.fill_company(node, mailbox, partners, ldap_port)
         site = Site([node.port], Clock(), mailbox)
         issued = issue(site)
         token = must(call(node.port, "POST", "/v1/sign-in", issued["root"]))["access_token"]
         issued |= add_settings(site, token, receiver) | add_notices(site, token, receiver)
         # A queued email would go to this port after a later start.
         wait_for("empty queue", lambda: "; 0 queued" in node.run("mail", "show") or None)
+        in_cluster = set_up_cluster(node, partners, in_company["account"])
+
+        accounts = [site.account, history, in_company["account"]]
         logins = {"root": issued["root"], "history": {"email": "history@example.com", "password": PASSWORD}}
+        logins["company"] = ROOT
         heads = {}
-        for account, login in zip([site.account, history], logins.values(), strict=True):
+        for account, login in zip(accounts, logins.values(), strict=True):
             token = must(call(node.port, "POST", "/v1/sign-in", login))["access_token"]
             heads[f"{account} acts"] = must(call(node.port, "GET", f"/v1/accounts/{account}/audit/head", token=token))
             node.run("backup", "save", folder / f"{account}.backup", "--account", account)
         node.run("backup", "save", folder / "all.backup")
     filled = time.time()
     creds = {name: {"path": "/v1/sign-in", "body": login} for name, login in logins.items()}
-    told = {"filled": filled, "creds": creds, "reads": reads(issued, history), "acts": [], "heads": heads}
-    (folder / "questions.json").write_text(json.dumps(told | {"accounts": [site.account, history], "issued": issued}))
+    questions = reads(issued, history) + company.list_reads(in_company)
+    told = {"filled": filled, "creds": creds, "reads": questions, "acts": [], "heads": heads, "accounts": accounts}
+    told |= {"issued": issued, "company": in_company, "cluster": in_cluster}
+    (folder / "questions.json").write_text(json.dumps(told))
     (folder / "nodes.json").write_text(json.dumps({"node": {"peer": peer, "settings": SETTINGS}}))
     node.log.unlink()
     node.toml.unlink()

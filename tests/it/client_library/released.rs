@@ -1,5 +1,6 @@
-//! A program written against the client of release 0.3.0, with a complete literal and pattern of every struct whose fields
-//! are public, and an exhaustive match of every enum. None of these types is `#[non_exhaustive]`.
+//! A program written against the client of release 0.4.0, with a complete literal and pattern of every struct whose fields
+//! are public, and an exhaustive match of every enum. Types that are `#[non_exhaustive]` may grow, and are left out: that
+//! holds for all such structs and enums that 0.4.0 added.
 //!
 //! If this does not compile, programs of users do not either: leave this file alone, and put the new field or variant into
 //! a new type.
@@ -259,6 +260,8 @@ mod native {
         DeadLetter { sequence: u64, kind: String, at: SystemTime, status: u16, answer: String }
     }
 
+    const _: fn(Attributes) -> Map<String, Value> = |attributes| attributes;
+
     enums! {
         AccountState { Open, Closed, Unknown }
         ApplicationKind { Confidential, Public, Unknown }
@@ -368,7 +371,8 @@ fn a_variant_of_a_later_release_reads_as_unknown() {
     }
     check! {
         AccountState ApplicationKind NodeRole SealingRole OperatorRights FactorKind MailState PrincipalKind
-        JoinTokenState ServiceStatus ApiKeyStatus SignInMethod SessionRefresh UserStatus WebhookState
+        JoinTokenState ServiceStatus ApiKeyStatus SignInMethod SessionRefresh UserStatus WebhookState ImportState
+        PasswordSourceState
     }
 }
 
