@@ -17,6 +17,7 @@ use conclave::clock::{Clock, SystemClock};
 use conclave::config::{Config, Flags};
 use conclave::domain::AccountId;
 use conclave::domain::audit::{self, Trail};
+use conclave::domain::level::LEVEL;
 use conclave::node::Node;
 use conclave::telemetry::Metrics;
 use conclave_cluster::pki::Authority;
@@ -180,6 +181,7 @@ fn is_complete(node: &Node, voters: usize) -> bool {
     let status = node.cluster().status();
     status.is_ready
         && node.app().is_open()
+        && node.app().level().is_ok_and(|level| level == LEVEL)
         && status.members.iter().filter(|member| member.is_voter).count() == voters
 }
 

@@ -110,7 +110,6 @@ impl Application {
 struct Site {
     application: Application,
     issuers: String,
-    own: String,
     nodes: Vec<SocketAddr>,
     /// `None` if the cluster sends its emails to another server.
     inbox: Option<Arc<Inbox>>,
@@ -176,15 +175,7 @@ pub(super) async fn serve(
     nodes: Vec<SocketAddr>,
     inbox: Option<Arc<Inbox>>,
 ) {
-    let port = listener.local_addr().map(|address| address.port()).unwrap_or_default();
-    let site = Arc::new(Site {
-        application,
-        issuers,
-        own: format!("http://localhost:{port}"),
-        nodes,
-        inbox,
-        visitors: Mutex::default(),
-    });
+    let site = Arc::new(Site { application, issuers, nodes, inbox, visitors: Mutex::default() });
     let query = warp::query::raw().or(warp::any().map(String::new)).unify();
     let routes = warp::get().and(warp::path::full()).and(query).and(warp::header::headers_cloned()).then(
         move |path: warp::path::FullPath, query: String, headers: HeaderMap| {
@@ -202,24 +193,35 @@ impl Site {
         if !["localhost", "127.0.0.1"].iter().any(|own| host.split(':').next() == Some(own)) {
             return StatusCode::MISDIRECTED_REQUEST.into_response();
         }
+
+        // The browser must return to the host that has its cookie.
+        let own = format!("http://{host}");
         let visitor = visitor(headers);
+        let known = visitor.as_ref().and_then(|id| self.visitors().get(id).cloned());
+        let is_signed_in = known.as_ref().is_some_and(|known| !known.id_token.is_empty());
+
         match path {
-            "/" => self.show(visitor.and_then(|id| self.visitors().get(&id).cloned()), None),
+            "/" => self.show(known, None),
             "/ui.css" => {
                 let mut response = Response::new(STYLE.into());
                 response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/css"));
                 response
             }
-            "/sign-in" => self.sign_in(),
-            "/callback" => match self.callback(query, visitor).await {
+            "/sign-in" => self.sign_in(&own, visitor.zip(known).filter(|_| !is_signed_in)),
+            // From a second tab, or after the Back button.
+            "/callback" if is_signed_in => redirect("/"),
+            "/callback" => match self.callback(&own, query, visitor).await {
                 Ok(id) => with_cookie(redirect("/"), &id),
                 Err(error) => self.show(None, Some(&error)),
             },
             "/sign-out" => {
                 let known = visitor.and_then(|id| self.visitors().remove(&id)).unwrap_or_default();
-                let back = format!("{}/", self.own);
-                let parameters =
-                    [("id_token_hint", known.id_token.as_str()), ("post_logout_redirect_uri", &back)];
+                let back = format!("{own}/");
+                let parameters = [
+                    ("id_token_hint", known.id_token.as_str()),
+                    ("client_id", &self.application.client),
+                    ("post_logout_redirect_uri", &back),
+                ];
                 redirect(&format!("{}/logout?{}", self.issuer(), encode(&parameters)))
             }
             _ => self.mails(path).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response()),
@@ -255,21 +257,24 @@ impl Site {
         )
     }
 
-    /// Redirects the browser to the cluster, with the state that it must return.
-    fn sign_in(&self) -> Response {
+    /// Redirects the browser to the cluster, with the state that it must return. A browser has one cookie, so a second
+    /// tab joins the `pending` sign-in.
+    fn sign_in(&self, own: &str, pending: Option<(String, Visitor)>) -> Response {
         let (Ok(state), Ok(verifier)) = (random_password(), random_password()) else {
             return StatusCode::INTERNAL_SERVER_ERROR.into_response();
         };
         // A verifier has at least 43 characters (RFC 7636, section 4.1).
-        let verifier = [verifier.expose().as_str(), verifier.expose()].concat();
+        let new = (state.expose().clone(), verifier.expose().repeat(2));
+        let (state, verifier) = pending.map_or(new, |(state, visitor)| (state, visitor.verifier));
+
         let challenge = URL_SAFE_NO_PAD.encode(digest::digest(&digest::SHA256, verifier.as_bytes()));
-        let back = format!("{}/callback", self.own);
+        let back = format!("{own}/callback");
         let parameters = [
             ("response_type", "code"),
             ("client_id", &self.application.client),
             ("redirect_uri", &back),
             ("scope", "openid profile email roles"),
-            ("state", state.expose()),
+            ("state", &state),
             ("code_challenge", &challenge),
             ("code_challenge_method", "S256"),
         ];
@@ -278,12 +283,12 @@ impl Site {
         if visitors.len() >= MAX_VISITORS {
             visitors.clear();
         }
-        visitors.insert(state.expose().clone(), Visitor { verifier, ..Visitor::default() });
-        with_cookie(redirect(&to), state.expose())
+        visitors.insert(state.clone(), Visitor { verifier, ..Visitor::default() });
+        with_cookie(redirect(&to), &state)
     }
 
     /// Redeems the code from the browser, and requests the claims of its user.
-    async fn callback(&self, query: &str, visitor: Option<String>) -> Result<String, String> {
+    async fn callback(&self, own: &str, query: &str, visitor: Option<String>) -> Result<String, String> {
         let given: BTreeMap<String, String> = query
             .split('&')
             .filter_map(|pair| pair.split_once('='))
@@ -296,7 +301,7 @@ impl Site {
         let state = visitor.filter(|state| state == of("state"));
         let state = state.ok_or("This sign-in did not begin in this browser.")?;
         let known = self.visitors().get(&state).cloned().ok_or("This sign-in has expired.")?;
-        let back = format!("{}/callback", self.own);
+        let back = format!("{own}/callback");
         let form = encode(&[
             ("grant_type", "authorization_code"),
             ("code", of("code")),

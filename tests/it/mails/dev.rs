@@ -95,9 +95,13 @@ fn cookie(reply: &Reply) -> &str {
 
 /// Signs the root user in to the demo, in a new browser.
 async fn sign_in_to_demo(dev: &Dev, port: u16) {
-    let [cluster, demo] = [port, port + 20].map(|port| format!("http://localhost:{port}"));
+    let cluster = format!("http://localhost:{port}");
+    // Not the name that `dev` prints.
+    let demo = format!("http://127.0.0.1:{}", port + 20);
     assert!(text(&dev.site.get(0, "/").await.is(200)).contains("href=\"/sign-in\""));
     let begun = dev.site.get(0, "/sign-in").await.is(303);
+    let second_tab = dev.site.get(0, "/sign-in").header("cookie", cookie(&begun)).await.is(303);
+    assert_eq!(cookie(&second_tab), cookie(&begun));
     let sent_on = dev.node.get(0, path_at(&cluster, &begun)).await.is(303);
     let page = text(&dev.node.get(0, path_at(&cluster, &sent_on)).await.is(200));
     assert!(page.contains("Demo application"), "{page}");
@@ -112,6 +116,8 @@ async fn sign_in_to_demo(dev: &Dev, port: u16) {
     // In another browser the answer is worth nothing.
     dev.site.get(0, &back).await.is(400);
     let signed_in = dev.site.get(0, &back).header("cookie", cookie(&begun)).await.is(303);
+    let again = dev.site.get(0, &back).header("cookie", cookie(&signed_in)).await.is(303);
+    assert_eq!(again.header("location"), Some("/"));
     let page = text(&dev.site.get(0, "/").header("cookie", cookie(&signed_in)).await.is(200));
     assert!(page.contains("You are signed in") && page.contains(ROOT), "{page}");
     assert!(
