@@ -14,10 +14,10 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::rustls::pki_types::ServerName;
-use uuid::Uuid;
 use zeroize::Zeroizing;
 
 use super::{Failure, pinned};
+use crate::auth::mint::Mint;
 use crate::config::Config;
 use crate::secret::Secret;
 
@@ -77,7 +77,8 @@ pub async fn ask_until_served(
     json: Option<&str>,
 ) -> io::Result<Answer> {
     let node = reachable(node);
-    let key = HeaderValue::from_str(&Uuid::new_v4().to_string()).map_err(io::Error::other)?;
+    let key = Mint::random().uuid().map_err(io::Error::other)?;
+    let key = HeaderValue::from_str(&key.to_string()).map_err(io::Error::other)?;
     let deadline = Instant::now() + SERVED_WITHIN;
 
     loop {
