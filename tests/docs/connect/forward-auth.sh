@@ -1,2 +1,2 @@
 # shellcheck shell=bash
-skip_in sample 'the page shows the configurations of the console, for a client `wiki`'
+skip_in sample 'the page shows the configurations of the console, for a client wiki'
