@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::client::Client;
 use crate::factors::Phone;
-use crate::harness::{Account, PASSWORD, Prepared, TEST_TIMEOUT, eventually};
+use crate::harness::{Account, PASSWORD, Prepared, TEST_TIMEOUT, eventually, is_serving};
 use crate::processes::program;
 
 /// The system's clocks. Time can pass at once, and the wall clock can be set wrong.
@@ -117,7 +117,7 @@ impl Watches {
             let serves = |node: &Node| {
                 let status = node.cluster().status();
                 let voters = status.members.iter().filter(|member| member.is_voter).count();
-                status.is_ready && node.app().is_open() && voters == self.nodes.len()
+                is_serving(node) && voters == self.nodes.len()
             };
             self.nodes.iter().all(serves).then_some(())
         })

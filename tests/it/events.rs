@@ -21,7 +21,9 @@ use tokio::time::timeout;
 use crate::client::Client;
 use crate::clock::Forward;
 use crate::console::Visitor;
-use crate::harness::{Account, OPENID_BASE, Own, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually};
+use crate::harness::{
+    Account, OPENID_BASE, Own, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually, is_serving,
+};
 use crate::openid::{Browser, hidden};
 use crate::processes::Processes;
 
@@ -163,7 +165,7 @@ async fn whoever_was_away_for_too_long_is_told_which_records_are_gone() {
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
     let client = Client::new(prepared.http.clone());
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     // Files are written under this name first. So none can be, and old records end where they are, when new ones come.
     fs::create_dir_all(prepared.config(0).data_dir.join("history/file.new")).unwrap();
     let account = Account::open(&client).await;

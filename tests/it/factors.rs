@@ -12,7 +12,9 @@ use serde_json::{Value, json};
 
 use crate::client::{Client, Reply};
 use crate::clock::Forward;
-use crate::harness::{Account, NEW_PASSWORD, OPENID_BASE, PASSWORD, Prepared, World, eventually, unique};
+use crate::harness::{
+    Account, NEW_PASSWORD, OPENID_BASE, PASSWORD, Prepared, World, eventually, is_serving, unique,
+};
 use crate::keystone::claims;
 use crate::passkeys::set_address;
 
@@ -416,7 +418,7 @@ async fn a_first_app_takes_a_young_session_and_a_sign_in_does_not_wait_for_ever(
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
     let client = Client::new(prepared.http.clone());
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let account = Account::open(&client).await;
     let ann = account.user(&client, "ann", &[]).await;
     clock.pass(Duration::from_mins(11));

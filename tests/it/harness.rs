@@ -178,11 +178,14 @@ async fn start(prepared: &Prepared) -> Vec<Node> {
 }
 
 fn is_complete(node: &Node, voters: usize) -> bool {
-    let status = node.cluster().status();
-    status.is_ready
-        && node.app().is_open()
-        && node.app().level().is_ok_and(|level| level == LEVEL)
-        && status.members.iter().filter(|member| member.is_voter).count() == voters
+    let members = node.cluster().status().members;
+    is_serving(node) && members.iter().filter(|member| member.is_voter).count() == voters
+}
+
+/// Whether the node accepts every command. A new cluster opens before its feature level rises.
+pub(crate) fn is_serving(node: &Node) -> bool {
+    let has_level = node.app().level().is_ok_and(|level| level == LEVEL);
+    node.cluster().status().is_ready && node.app().is_open() && has_level
 }
 
 /// A cluster with settings of its own, for one test.

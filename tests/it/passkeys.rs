@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use crate::client::{Client, Reply};
 use crate::clock::Forward;
 use crate::factors::Phone;
-use crate::harness::{Account, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually};
+use crate::harness::{Account, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually, is_serving};
 use crate::keystone::claims;
 
 /// Gives the shared cluster an address: without one browsers have no passkeys. Waits until all nodes know it.
@@ -228,7 +228,7 @@ async fn what_a_browser_answers_too_late_is_refused() {
     let clock = Arc::new(Forward::default());
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let base = Base::new(Label::parse(OPENID_BASE).unwrap());
     let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
     node.app().set_openid_base(Some(base), &request).await.unwrap();

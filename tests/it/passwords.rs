@@ -17,7 +17,9 @@ use tokio::time::Instant;
 
 use crate::client::{Client, Reply};
 use crate::clock::Forward;
-use crate::harness::{Account, NEW_PASSWORD, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually, unique};
+use crate::harness::{
+    Account, NEW_PASSWORD, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually, is_serving, unique,
+};
 use crate::processes::program;
 
 /// Gives the account a policy of its own.
@@ -396,7 +398,7 @@ async fn a_breached_password_is_refused_as_a_common_one_is() {
 
     let node = start().await.unwrap();
     let client = Client::new(prepared.http.clone());
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let account = Account::open(&client).await;
     let ask = async |path: &str, password: &str| {
         let body = json!({"name": format!("ann{}", unique()), "password": password});
@@ -426,7 +428,7 @@ async fn an_expired_password_is_good_only_to_be_changed() {
     let (config, by) = (prepared.config(0), Arc::clone(&clock) as Arc<dyn Clock>);
     let node = Node::start_by(&config, Arc::new(Metrics::new()), by).await.unwrap();
     let client = Client::new(prepared.http.clone());
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let account = Account::open(&client).await;
     account.user(&client, "ann", &[]).await;
     let max_age = Some(Lifetime::from_secs(90 * 86_400));

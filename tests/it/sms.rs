@@ -23,7 +23,7 @@ use tokio::time::Instant;
 
 use crate::client::{Ask, Client, Reply};
 use crate::clock::Forward;
-use crate::harness::{Account, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, eventually};
+use crate::harness::{Account, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, eventually, is_serving};
 use crate::keystone::claims;
 use gateway::{Gateway, SECRET, SILENT, UNREACHABLE};
 
@@ -54,8 +54,7 @@ impl Stage {
             Node::start_by(&prepared.config(node), Arc::new(Metrics::new()), by).await.unwrap()
         });
         let nodes = join_all(starting).await;
-        let serves = |node: &Node| node.cluster().status().is_ready && node.app().is_open();
-        eventually("nodes that serve", async || nodes.iter().all(serves).then_some(())).await;
+        eventually("nodes that serve", async || nodes.iter().all(is_serving).then_some(())).await;
         let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
         nodes[0]
             .app()

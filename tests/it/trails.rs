@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::client::Client;
-use crate::harness::{Account, TEST_TIMEOUT, World, eventually};
+use crate::harness::{Account, TEST_TIMEOUT, World, eventually, is_serving};
 use crate::requests::{Things, of_client_key, of_keystone};
 use crate::rodmena::account_of;
 use crate::sms::gateway::Gateway;
@@ -287,7 +287,7 @@ async fn a_node_that_stops_writes_down_what_it_saw() {
         Config::load(flags, None, Vec::new()).unwrap()
     };
     let node = Node::start(&config(), Arc::new(Metrics::new())).await.unwrap();
-    eventually("the node serves", async || node.app().is_open().then_some(())).await;
+    eventually("the node serves", async || is_serving(&node).then_some(())).await;
     let client = Client::new(vec![node.http_address()]);
     let account = Account::open(&client).await;
     for n in 0..40 {

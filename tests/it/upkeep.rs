@@ -10,7 +10,7 @@ use tokio::time::Duration;
 
 use crate::client::Client;
 use crate::clock::Forward;
-use crate::harness::{Account, Prepared, eventually};
+use crate::harness::{Account, Prepared, eventually, is_serving};
 use crate::old_records::view;
 
 #[tokio::test]
@@ -21,7 +21,7 @@ async fn the_leader_clears_up_silent_accounts() {
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
     let client = Client::new(prepared.http.clone());
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let accounts = [Account::open(&client).await, Account::open(&client).await];
     let accounts = accounts.map(|account| AccountId::parse(&account.id).unwrap());
     let untidy = async || {

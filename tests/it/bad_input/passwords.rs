@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::{Proofs, is_refused};
 use crate::client::Client;
-use crate::harness::{Account, Prepared, eventually};
+use crate::harness::{Account, Prepared, eventually, is_serving};
 use crate::requests::Things;
 
 #[tokio::test]
@@ -20,7 +20,7 @@ async fn a_huge_password_is_refused_before_any_hashing() {
     let prepared = Prepared::new(folder.path(), 1, "");
     let running = Node::start(&prepared.config(0), Arc::new(Metrics::new())).await.unwrap();
     let client = Client::new(prepared.http.clone());
-    eventually("a node that serves", async || running.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&running).then_some(())).await;
     // What it does by itself when it is new is done: then all that is proposed is proposed by this test.
     eventually("a node that is written down", async || {
         let rows = node::list(&running.cluster().view()).unwrap();

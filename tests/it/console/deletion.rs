@@ -16,7 +16,7 @@ use super::user::undo;
 use crate::client::Client;
 use crate::clock::Forward;
 use crate::factors::Phone;
-use crate::harness::{Account, OPENID_BASE, Own, PASSWORD, Prepared, World, eventually};
+use crate::harness::{Account, OPENID_BASE, Own, PASSWORD, Prepared, World, eventually, is_serving};
 use crate::openid::{Browser, hidden};
 
 #[tokio::test]
@@ -193,7 +193,7 @@ async fn after_7_days_the_leader_deletes() {
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
     let client = Client::new(prepared.http.clone());
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let key = Kek::read_file(&folder.path().join("conclave.kek")).unwrap();
     let base = json!({"base": OPENID_BASE});
     client.put(0, "/v1/cluster/openid").by(key.operator_token().expose()).json(&base).await.is(200);

@@ -17,7 +17,9 @@ use super::pages::filled;
 use super::{Application, Browser, code_in, hidden};
 use crate::client::Client;
 use crate::clock::Forward;
-use crate::harness::{Account, NEW_PASSWORD, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, eventually};
+use crate::harness::{
+    Account, NEW_PASSWORD, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, eventually, is_serving,
+};
 
 #[tokio::test]
 async fn an_expired_password_is_changed_on_the_way_to_the_application() {
@@ -26,7 +28,7 @@ async fn an_expired_password_is_changed_on_the_way_to_the_application() {
     let clock = Arc::new(Forward::default());
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let base = Base::new(Label::parse(OPENID_BASE).unwrap());
     let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
     node.app().set_openid_base(Some(base), &request).await.unwrap();

@@ -20,7 +20,7 @@ use crate::client::{Client, Reply};
 use crate::clock::Forward;
 use crate::factors::Phone;
 use crate::harness::{
-    Account, NEW_PASSWORD, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually,
+    Account, NEW_PASSWORD, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, World, eventually, is_serving,
 };
 use crate::keystone::claims;
 
@@ -344,7 +344,7 @@ async fn a_first_app_takes_the_password_again_after_a_while() {
     let clock = Arc::new(Forward::default());
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let base = Base::new(Label::parse(OPENID_BASE).unwrap());
     let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
     node.app().set_openid_base(Some(base), &request).await.unwrap();

@@ -28,7 +28,7 @@ use super::pages::filled;
 use super::{Application, Browser, code_in, hidden, posted};
 use crate::client::{Client, Reply};
 use crate::clock::Forward;
-use crate::harness::{Account, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, eventually};
+use crate::harness::{Account, OPENID_BASE, PASSWORD, Prepared, TEST_TIMEOUT, eventually, is_serving};
 use crate::keystone::claims;
 use mock::{Mock, Return};
 
@@ -57,8 +57,7 @@ impl Stage {
             Node::start_by(&prepared.config(node), Arc::new(Metrics::new()), by).await.unwrap()
         });
         let nodes = join_all(starting).await;
-        let serves = |node: &Node| node.cluster().status().is_ready && node.app().is_open();
-        eventually("nodes that serve", async || nodes.iter().all(serves).then_some(())).await;
+        eventually("nodes that serve", async || nodes.iter().all(is_serving).then_some(())).await;
         set_base(&nodes[0], OPENID_BASE).await;
         let client = Client::new(prepared.http.clone());
         let account = Account::open(&client).await;

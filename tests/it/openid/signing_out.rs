@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 use super::{Application, Browser, CALLBACK, posted};
 use crate::client::Client;
 use crate::clock::Forward;
-use crate::harness::{Account, OPENID_BASE, Prepared, TEST_TIMEOUT, World, eventually};
+use crate::harness::{Account, OPENID_BASE, Prepared, TEST_TIMEOUT, World, eventually, is_serving};
 
 const AFTER: &str = "https://orders.stories.test/bye";
 
@@ -160,7 +160,7 @@ async fn an_application_is_called_long_after_the_browser_session_expired() {
     let clock = Arc::new(Forward::default());
     let by = Arc::clone(&clock) as Arc<dyn Clock>;
     let node = Node::start_by(&prepared.config(0), Arc::new(Metrics::new()), by).await.unwrap();
-    eventually("a node that serves", async || node.app().is_open().then_some(())).await;
+    eventually("a node that serves", async || is_serving(&node).then_some(())).await;
     let base = Base::new(Label::parse(OPENID_BASE).unwrap());
     let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
     node.app().set_openid_base(Some(base), &request).await.unwrap();
