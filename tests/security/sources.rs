@@ -3,7 +3,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// All files below a folder of the repository, but those that are built and those of the tool that keeps versions.
+/// What git, a build, or a node that runs in the checkout creates.
+const NOT_COMMITTED: [&str; 7] =
+    [".git", "target", "node_modules", "__pycache__", "conclave-data", "conclave-dev", "cluster-secrets"];
+
+/// All files below a folder of the repository.
 fn files(folder: &str) -> Vec<(PathBuf, Vec<u8>)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut found = Vec::new();
@@ -12,7 +16,7 @@ fn files(folder: &str) -> Vec<(PathBuf, Vec<u8>)> {
         for entry in fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
-            if path.is_dir() && !["target", ".git", "node_modules", "__pycache__"].contains(&name.as_str()) {
+            if path.is_dir() && !NOT_COMMITTED.contains(&name.as_str()) {
                 folders.push(path);
             } else if path.is_file()
                 && let Ok(bytes) = fs::read(&path)
