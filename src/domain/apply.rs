@@ -5,8 +5,8 @@
 //! the command is applied, other log entries may have ended the session or removed a role. Only here are check and
 //! effect one step, so this check decides.
 
-use crate::authority::{self, Caller, administrators};
-use crate::openid::revocation::Review;
+use crate::authority::{self, Caller};
+use crate::openid::revocation::ListedReview;
 use crate::restore::RestoreCommand;
 use crate::rows::check_available;
 use crate::rule::WHOLE_COMMAND;
@@ -15,6 +15,7 @@ use crate::{
     factor, holder, key, level, lockout, membership, operator, reseal, restore, role, service, session,
     settings, sign_in, subject, subject_key, user,
 };
+use crate::{Effect, guard};
 
 /// The longest transaction, in actions.
 pub const MAX_TRANSACTION: usize = 100;
@@ -57,39 +58,58 @@ pub fn apply(
             authority::refused(rows, command.account, &caller, &command.action).and(Err(unmet))
         })?;
     }
-    guarded(command)?;
-    let administrators_before = administrators::administrators_before(rows, command)?;
+    check_rehashes(command)?;
+
     let (account, origin) = (command.account, &command.origin);
     let mut context = Context { rows, level, account, at, revision, caller: &caller, origin };
-    let (page, action) = command.action.without_page();
-    page.map_or(Ok(()), |page| page.before(&mut context, action))?;
-    let review = Review::begin(&mut context, action)?;
-    let reply = if let Action::Transaction(actions) = action {
-        if actions.is_empty() || actions.len() > MAX_TRANSACTION {
-            return Err(Rejection::invalid("actions", "a transaction has 1 to 100 actions"));
-        }
-        for action in actions {
-            if let Some(why) = action.spec().standalone {
-                return Err(Rejection::Misplaced(why.to_owned()));
-            }
-            perform(&mut context, action)?;
-        }
-        Reply::Done
+    let action = command.action.without_page().1;
+    let is_exempt =
+        action.effects().iter().any(|one| matches!(one, Effect::Restores | Effect::RunsOwnGuards));
+    let reply = if is_exempt {
+        perform_command(&mut context, command)?
     } else {
-        perform(&mut context, action)?
+        guard::run(&mut context, |context| perform_command(context, command))?
     };
-    review.finish(&mut context, &reply)?;
-    page.map_or(Ok(()), |page| page.after(&mut context, action))?;
-    administrators::check(context.rows, &caller, administrators_before)?;
+
     if !matches!(action, Action::Restore(_)) || check_available(context.rows, account).is_ok() {
         session::prune(context.rows, account, at, session::PRUNED_PER_COMMAND)?;
     }
     Ok(reply)
 }
 
+fn perform_command(context: &mut Context<'_>, command: &Command) -> Result<Reply, Rejection> {
+    let (page, action) = command.action.without_page();
+    page.map_or(Ok(()), |page| page.before(context, action))?;
+    let review = ListedReview::begin(context, action)?;
+
+    let reply = if let Action::Transaction(actions) = action {
+        perform_transaction(context, actions)?
+    } else {
+        perform(context, action)?
+    };
+
+    review.finish(context, &reply)?;
+    page.map_or(Ok(()), |page| page.after(context, action))?;
+    Ok(reply)
+}
+
+fn perform_transaction(context: &mut Context<'_>, actions: &[Action]) -> Result<Reply, Rejection> {
+    if actions.is_empty() || actions.len() > MAX_TRANSACTION {
+        return Err(Rejection::invalid("actions", "a transaction has 1 to 100 actions"));
+    }
+
+    for action in actions {
+        if let Some(why) = action.spec().standalone {
+            return Err(Rejection::Misplaced(why.to_owned()));
+        }
+        perform(context, action)?;
+    }
+    Ok(Reply::Done)
+}
+
 /// A new hash of the same password must not undo a password change that came first in the log. So the command must
 /// expect the revision of the password that it hashed.
-fn guarded(command: &Command) -> Result<(), Rejection> {
+fn check_rehashes(command: &Command) -> Result<(), Rejection> {
     for action in command.action.each() {
         if let Action::RehashPassword { user, .. } = action {
             let resource = Resource::Password(*user);

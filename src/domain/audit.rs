@@ -34,7 +34,7 @@ pub use chain::Chain;
 pub use released::{Released, TrailCommand, released};
 
 pub(super) use detail::facts;
-use detail::{Facts, facts_after, method};
+use detail::{Facts, method};
 
 use crate::directory::ldap;
 use crate::factor::FactorCommand;
@@ -197,7 +197,7 @@ pub(super) fn append_change(
     } else if let Reply::SessionOpened { .. } = reply {
         method(context, action).to_owned()
     } else {
-        before.differences(&facts_after(context, action)?)
+        before.differences(&facts(context, action)?)
     };
     let success = match reply {
         Reply::Done | Reply::Changed(_) | Reply::SessionOpened { .. } | Reply::FactorNeeded { .. } => true,

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::Me;
 use crate::membership::MAX_ROLES;
 use crate::rows::{joined, tables};
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Action, Context, GroupId, Noun, Principal, Read, Rejection, Reply, Resource, RoleName,
     Timestamp, directory, group, level, role,
@@ -182,6 +182,12 @@ impl Rule for BindingCommand {
         let Self::Create { key, expires_at } = self else { return Ok(false) };
         Ok(find(context.rows, context.account, key)?
             .is_none_or(|found| found.validity.expires_at != *expires_at))
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Create { .. } | Self::Delete { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::apply::perform;
 use crate::authority::Me;
 use crate::mail::outbox::MailCommand;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::{Action, Context, Label, Rejection, Reply, level, nesting};
 pub use draft::{Draft, rehearse};
 pub use fingerprint::fingerprint;
@@ -65,6 +65,12 @@ impl Rule for ConfigurationCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(false)
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Apply(_) => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Principal, Read, Rejection, Reply, Resource, RoleName, effective, group,
     level, role,
@@ -132,6 +132,13 @@ impl Rule for DelegationCommand {
             }
             Self::SetStrict(is_on) => *is_on != is_strict(context.rows, context.account)?,
         })
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::SetManages { role, .. } => vec![Effect::Changes(Audited::ManagedBy(role))],
+            Self::SetStrict(_) => vec![Effect::Changes(Audited::StrictDelegation)],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

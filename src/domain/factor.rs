@@ -11,6 +11,7 @@
 //! # Why a passkey alone does not turn on the second factor
 //! A user who tries one on a single device would be locked out without that device. So the password alone still opens sessions,
 //! until the user adds an authenticator app or a security key, or the account requires a second factor.
+//! The setting `passkeys_enable_mfa` changes that.
 
 mod apps;
 mod attempts;
@@ -19,9 +20,11 @@ mod devices;
 mod first;
 mod passkeys;
 pub(crate) mod phones;
+pub(crate) mod provider_mfa;
 mod recent;
 mod recovery_codes;
 mod removal;
+pub(crate) mod required;
 mod sensitive;
 mod sign_in;
 mod step_up;
@@ -30,11 +33,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::Me;
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, SESSION, Spec};
-use crate::sign_in::demanded_from;
+use crate::rule::{Callers, Effect, Rule, SESSION, Spec};
 use crate::sms::code::NewCode;
 use crate::sms::{ONE_MESSAGE, PhoneNumber};
-use crate::user::{self, User};
+use crate::user::{self};
 use crate::{
     AccountId, Context, DeviceId, FactorId, Label, Lifetime, Noun, Principal, Read, Rejection, Reply,
     SecretHash, Timestamp, UserId, level, openid,
@@ -43,7 +45,7 @@ pub(super) use apps::import_app;
 pub use apps::{CONFIRM_WITHIN, MAX_TOTP, TOTP_STEP, Totp, TotpSecret};
 pub(super) use attempts::reset_attempts;
 pub use attempts::{FailedAttempts, failed_attempts, is_first_step_expired};
-pub(super) use devices::forget_devices;
+pub(super) use devices::revoke_devices;
 pub use devices::{RememberedDevice, devices_of};
 pub(super) use first::enrol;
 pub use first::{check_address, is_new_sign_in, takes_mail_code};
@@ -52,11 +54,12 @@ pub use phones::{Phone, may_add_phone};
 pub(super) use recent::check_proof;
 pub use recent::{has_recent_factor, has_verified_factor};
 pub use recovery_codes::RecoveryCodes;
-pub(super) use removal::forget;
+pub(super) use removal::{revoke_all, revoke_recovery_codes, revoke_since};
+pub use required::{is_on, is_required, is_required_because_of};
 pub(super) use sensitive::is_new_email;
 pub(super) use sign_in::{prove, prove_by_passkey};
 pub use step_up::{TrustedEmail, accepts_email_code, added_in, check_own_change};
-pub(super) use step_up::{track_address, trust_address};
+pub(super) use step_up::{has_more_than_password, is_address_trusted, track_address, trust_address};
 
 /// A second factor of a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -262,6 +265,25 @@ impl Rule for FactorCommand {
         })
     }
 
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Remove { user, .. } | Self::Reset { user } => {
+                vec![Effect::TakesControlOf(*user), Effect::ChangesCredentialOf(*user)]
+            }
+            Self::AddTotp { user, .. }
+            | Self::ConfirmTotp { user, .. }
+            | Self::AddPasskey { user, .. }
+            | Self::NewRecoveryCodes { user, .. } => vec![Effect::ChangesCredentialOf(*user)],
+            // Operators have no phones, and a device replaces a factor only after one was verified here.
+            Self::Rename { .. }
+            | Self::Refuse { .. }
+            | Self::RememberDevice { .. }
+            | Self::RemoveDevices { .. }
+            | Self::AddPhone { .. }
+            | Self::ConfirmPhone { .. } => vec![],
+        }
+    }
+
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::AddTotp { user, factor, label, secret } => {
@@ -378,54 +400,6 @@ pub fn is_active(rows: &dyn Read, factor: &Factor) -> Result<bool, Rejection> {
             openid::base(rows)?.is_some_and(|base| base.takes_passkeys_of(passkey.host.as_str()))
         }
     })
-}
-
-/// Whether the user needs a second factor to sign in: the user has an authenticator app, a phone or a security key, or the
-/// account requires one by now.
-pub fn is_required(
-    rows: &dyn Read,
-    account: AccountId,
-    user: &User,
-    now: Timestamp,
-) -> Result<bool, Rejection> {
-    is_required_with(rows, account, user, &usable(rows, account, user.id)?, now)
-}
-
-/// Whether a second factor is required only because of this factor.
-pub fn is_required_because_of(
-    rows: &dyn Read,
-    account: AccountId,
-    user: &User,
-    factor: FactorId,
-    now: Timestamp,
-) -> Result<bool, Rejection> {
-    let mut factors = usable(rows, account, user.id)?;
-    let is_required = is_required_with(rows, account, user, &factors, now)?;
-    factors.retain(|other| other.id != factor);
-    Ok(is_required && !is_required_with(rows, account, user, &factors, now)?)
-}
-
-fn is_required_with(
-    rows: &dyn Read,
-    account: AccountId,
-    user: &User,
-    factors: &[Factor],
-    now: Timestamp,
-) -> Result<bool, Rejection> {
-    if factors.iter().any(Factor::is_always_asked) {
-        return Ok(true);
-    }
-    // The grace period applies only to users without a second factor.
-    let has_any = !factors.iter().all(Factor::is_recovery_codes);
-    Ok(demanded_from(rows, account, user)?.is_some_and(|from| has_any || from <= now))
-}
-
-/// Whether the user has a second factor and needs it to sign in.
-pub fn is_on(rows: &dyn Read, account: AccountId, user: UserId, now: Timestamp) -> Result<bool, Rejection> {
-    if !has_any(rows, account, user)? {
-        return Ok(false);
-    }
-    is_required(rows, account, &user::existing(rows, account, user)?, now)
 }
 
 /// Whether the user has a usable second factor: an authenticator app, a phone, a passkey or a security key.

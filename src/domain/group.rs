@@ -14,7 +14,7 @@ use crate::configuration::{self, Object};
 use crate::membership::Membership;
 use crate::openid::options;
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
     address, delegation, directory, level,
@@ -129,6 +129,19 @@ impl Rule for GroupCommand {
             }
         };
         Ok(is_changed && gives_rights(rows, account, *group)?)
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Create(_)
+            | Self::Update { .. }
+            | Self::Delete { .. }
+            | Self::AddMember { .. }
+            | Self::RemoveMember { .. }
+            | Self::SetMembers { .. }
+            | Self::AddGroup { .. }
+            | Self::RemoveGroup { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
@@ -283,6 +296,22 @@ pub fn gives_rights(rows: &dyn Read, account: AccountId, group: GroupId) -> Resu
     let above = nested::above(rows, account, group)?;
     Ok(above.ids().any(|one| binding::has_any(rows, account, &Grantee::Group(one)))
         || !options::clients_naming(rows, account, |one| above.contains(one))?.is_empty())
+}
+
+/// Whether membership gives an administrative permission, or makes a manager.
+pub(crate) fn is_administrative(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+) -> Result<bool, Rejection> {
+    for outer in nested::above(rows, account, group)?.ids() {
+        for (name, _) in binding::roles_on(rows, account, &Grantee::Group(outer), &binding::Target::all())? {
+            if crate::role::is_administrative(rows, account, &name)? {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 /// Rejects an unknown group in the field of another resource.
@@ -457,6 +486,9 @@ fn set_members(context: &mut Context<'_>, group: GroupId, members: &[Principal])
 pub(crate) fn remove(context: &mut Context<'_>, group: GroupId, member: &Principal) {
     tables::GROUP_MEMBER.delete(context.rows, context.account, &member_key(group, member));
     tables::MEMBER_GROUP.delete(context.rows, context.account, &group_key(member, group));
+    if let Principal::User(user) = member {
+        crate::federation::groups::forget_origin(context, *user, group);
+    }
 }
 
 pub(crate) fn existing(context: &Context<'_>, group: GroupId) -> Result<Group, Rejection> {
@@ -492,6 +524,13 @@ fn save(context: &mut Context<'_>, before: Option<&Group>, group: &Group) -> Res
 
 fn member_key(group: GroupId, member: &Principal) -> Vec<u8> {
     [group.uuid().as_bytes().as_slice(), &member.key()].concat()
+}
+
+/// The group and the member in a key of `GROUP_MEMBER`.
+pub(crate) fn parse_member_key(key: &[u8]) -> Result<(GroupId, Principal), Rejection> {
+    let (group, member) = key.split_first_chunk().ok_or(Rejection::Damaged)?;
+    let member = Principal::from_key(member).ok_or(Rejection::Damaged)?;
+    Ok((GroupId::new(uuid::Uuid::from_bytes(*group)), member))
 }
 
 fn group_key(member: &Principal, group: GroupId) -> Vec<u8> {

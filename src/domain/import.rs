@@ -28,7 +28,7 @@ use crate::authority::{Caller, Me, permission};
 use crate::leader_work::{self, Work};
 use crate::openid::api_access::{self, ApiSession};
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Context, ImportId, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, SessionId,
     Timestamp, audit, level, mail,
@@ -221,6 +221,17 @@ impl Rule for ImportCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(matches!(self, Self::Start { .. }))
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Step { .. } => vec![Effect::RunsOwnGuards],
+            Self::Start { .. }
+            | Self::Report { .. }
+            | Self::Finish { .. }
+            | Self::Stop { .. }
+            | Self::Upkeep => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -107,6 +107,8 @@ pub const CONFIGURATION: u32 = 6;
 pub const STATUS_LISTS: u32 = 6;
 /// SMS gateways, and MFA by SMS.
 pub const SMS: u32 = 6;
+/// Guards that follow the rows, the origin of credentials, and the recovery after a takeover.
+pub const GUARDS: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -225,7 +225,6 @@ pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Re
     binding::forget(context, &Filter::of_grantee(Grantee::Principal(*principal)))?;
     if let Principal::User(user) = principal {
         operator::forget(context, *user);
-        crate::federation::identity::forget(context, *user)?;
         attributes::forget(context, *user)?;
         options::forget_user(context, *user)?;
     }
@@ -332,4 +331,9 @@ mod tests {
             prop_assert_eq!(give(&rows, account, &principal, "a:b"), Ok(expected));
         }
     }
+}
+
+pub(crate) fn parse_key(key: &[u8]) -> Result<(Principal, RoleName), Rejection> {
+    let principal = key.get(..Principal::KEY_BYTES).and_then(Principal::from_key);
+    Ok((principal.ok_or(Rejection::Damaged)?, role::name_in(key, Principal::KEY_BYTES)?))
 }

@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use crate::authority::{Me, system_only};
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Context, Lifetime, Noun, Read, Rejection, Reply, Rows, Sealed, SecretHash, Stored, Timestamp,
     level,
@@ -247,6 +247,20 @@ impl Rule for NodeCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(false)
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::InstallAuthority(_)
+            | Self::CreateToken { .. }
+            | Self::RevokeToken { .. }
+            | Self::Admit { .. }
+            | Self::Register { .. }
+            | Self::SetRole { .. }
+            | Self::Remove { .. }
+            | Self::IssueCertificate { .. }
+            | Self::RevokeCertificates { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -11,16 +11,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::address::is_same;
 use crate::audit::{self, Observation, Trail};
 use crate::authority::Me;
-use crate::console::ConsoleCommand;
-use crate::factor::{FactorCommand, phones};
+use crate::factor;
+use crate::factor::phones;
 use crate::federation::sessions;
-use crate::mail::link::LinkCommand;
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
-use crate::user::{self, UserStatus};
+use crate::rule::{Callers, Effect, Logins, Rule, Spec};
+use crate::user::{self};
 use crate::{AccountId, Action, Actor, Context, Principal, Read, Rejection, Reply, SessionId, UserId, level};
 
 /// What an operator may do.
@@ -84,6 +82,12 @@ impl Rule for OperatorCommand {
         })
     }
 
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Set { .. } | Self::Remove { .. } => vec![Effect::ChangesOperators],
+        }
+    }
+
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         if context.account != AccountId::DEFAULT {
             return Err(Rejection::Misplaced("operators are users of the account `default`".to_owned()));
@@ -141,28 +145,20 @@ pub(crate) fn check_provider_session(
     if account != AccountId::DEFAULT || sessions::via(rows, account, session)?.is_none() {
         return Ok(());
     }
-    let is_operator =
-        |user: &UserId| Ok::<_, Rejection>(rights(rows, account, &Principal::User(*user))?.is_some());
-    let is_denied =
-        if let Action::SetPassword { user, .. }
-        | Action::RemoveLogin { user, .. }
-        | Action::Link(LinkCommand::AskAddress { user, .. } | LinkCommand::CreatePasswordLink { user })
-        | Action::Factor(
-            FactorCommand::AddTotp { user, .. }
-            | FactorCommand::ConfirmTotp { user, .. }
-            | FactorCommand::AddPasskey { user, .. }
-            | FactorCommand::NewRecoveryCodes { user, .. }
-            | FactorCommand::Remove { user, .. }
-            | FactorCommand::Reset { user },
-        ) = action
-        {
-            is_operator(user)?
-        } else if let Action::UpdateUser { user, changes } = action {
-            let stored = user::find(rows, account, *user)?.and_then(|row| row.value.email);
-            changes.email.is_some() && changes.email != stored && is_operator(user)?
+    let mut is_denied = false;
+    for effect in action.effects() {
+        let changed = if let Effect::ChangesCredentialOf(user) = effect {
+            Some(user)
+        } else if let Effect::SetsLogin(Logins { user, email: Some(email), .. }) = effect {
+            let stored = user::find(rows, account, user)?.and_then(|row| row.value.email);
+            (stored.as_ref() != Some(email)).then_some(user)
         } else {
-            matches!(action, Action::Console(ConsoleCommand::Operators(_)))
+            None
         };
+        let of_changed = changed.map(|user| rights(rows, account, &Principal::User(user))).transpose()?;
+        is_denied |= effect == Effect::ChangesOperators || of_changed.flatten().is_some();
+    }
+
     if is_denied {
         Err(Rejection::Forbidden("a sign-in without an identity provider".to_owned()))
     } else {
@@ -189,28 +185,28 @@ pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Optio
         return Ok(None);
     }
     let Actor::SignedIn { principal, session } = context.caller.actor() else { return Ok(None) };
-    let user = if let Action::SetPassword { user, .. }
-    | Action::SetUserStatus { user, status: UserStatus::Active }
-    | Action::Factor(FactorCommand::Remove { user, .. } | FactorCommand::Reset { user })
-    | Action::Link(
-        LinkCommand::AskAddress { user, .. } | LinkCommand::CreatePasswordLink { user },
-    ) = action
-    {
-        *user
-    } else if let Action::UpdateUser { user, changes } = action
-        && changes.email.is_some()
-        && user::find(context.rows, context.account, *user)?
-            .is_some_and(|row| !is_same(context.level, row.value.email.as_ref(), changes.email.as_ref()))
-    {
-        *user
-    } else {
-        return Ok(None);
-    };
+    let Some(user) = controlled_user(context, action)? else { return Ok(None) };
+
     let (rows, account) = (&*context.rows, context.account);
     let is_own_session = crate::openid::api_access::limit_of(rows, account, session)?.is_none()
         && sessions::via(rows, account, session)?.is_none();
     let in_person = is_own_session.then_some(&principal);
     Ok(yields_to(rows, account, user, in_person)?.then_some(user))
+}
+
+/// The user of whom an action takes control. A new address does that too, because it can reset the password.
+fn controlled_user(context: &Context<'_>, action: &Action) -> Result<Option<UserId>, Rejection> {
+    for effect in action.effects() {
+        if let Effect::TakesControlOf(user) = effect {
+            return Ok(Some(user));
+        }
+        if let Effect::SetsLogin(Logins { user, email: Some(email), .. }) = effect
+            && factor::is_new_email(context, user, email)?
+        {
+            return Ok(Some(user));
+        }
+    }
+    Ok(None)
 }
 
 /// Removes the rights of an operator whom the caller has taken over, and records that in the audit log.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::authority::permission;
 use crate::binding::{self, Filter};
 use crate::configuration::{self, Object};
 use crate::openid::{options, source_role};
@@ -110,6 +111,17 @@ pub(super) fn has(rows: &dyn Read, account: AccountId, role: &RoleName, permissi
 /// Whether the role grants `permission`, directly or by a `*`.
 pub fn grants(rows: &dyn Read, account: AccountId, role: &RoleName, permission: &str) -> bool {
     Permission::covering(permission).any(|held| has(rows, account, role, &held))
+}
+
+/// Whether the role has an administrative permission, or manages others.
+pub(crate) fn is_administrative(
+    rows: &dyn Read,
+    account: AccountId,
+    name: &RoleName,
+) -> Result<bool, Rejection> {
+    let Some(role) = find(rows, account, name)? else { return Ok(false) };
+    Ok(role.value.permissions.iter().any(|one| permission::is_administrative(one.as_str()))
+        || delegation::of_role(rows, account, name)?.is_some())
 }
 
 /// Rejects an unknown role in the field of another resource.

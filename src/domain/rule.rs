@@ -1,10 +1,12 @@
 //! The trait that each enum of commands implements, and the one list of these enums.
 
+mod effect;
 mod flat;
 
 use crate::authority::Me;
 use crate::console::ConsoleCommand;
 use crate::{Action, Context, Rejection, Reply};
+pub use effect::{Audited, Effect, Logins};
 
 /// Everything that [`apply`](crate::apply()) needs to know about a command, in the order in which it asks. No method has a
 /// default, so that nothing is allowed by omission.
@@ -17,6 +19,9 @@ pub(crate) trait Rule {
 
     /// Whether a user with a second factor must have verified it in the last few minutes.
     fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection>;
+
+    /// What the guards must know before the command runs.
+    fn effects(&self) -> Vec<Effect<'_>>;
 
     /// Changes the rows. After a rejection, all changes are discarded.
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection>;
@@ -170,5 +175,10 @@ impl Action {
 
     pub(crate) fn spec(&self) -> Spec {
         flat::spec(self)
+    }
+
+    /// The effects of this action alone. For those of a transaction or a plan, ask [`Action::each`] of its actions.
+    pub fn effects(&self) -> Vec<Effect<'_>> {
+        flat::effects(self)
     }
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::session_of;
 use crate::authority::{Me, system_only};
-use crate::rule::{Callers, Rule, SESSION, Spec, UNAUDITED};
+use crate::rule::{Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
 use crate::{Context, Rejection, Reply, SamlKeyId, level};
 use application::Refresh;
 use key::{NewKey, Owner};
@@ -83,6 +83,19 @@ impl Rule for SamlCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(matches!(self, Self::AddKey { .. } | Self::ActivateKey { .. }))
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::AddFirstKey { .. }
+            | Self::AddKey { .. }
+            | Self::ActivateKey { .. }
+            | Self::DeleteKey { .. }
+            | Self::WarnOfExpiry { .. }
+            | Self::RefreshCertificates(_)
+            | Self::SignIn(_)
+            | Self::ConfirmLogout(_) => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

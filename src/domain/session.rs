@@ -15,10 +15,13 @@ pub use refresh::{
 };
 pub(super) use refresh::{is_first_again, rotate, succeed};
 
+use crate::credential::{self, Bounds, Cause, Revocation};
+use crate::credential::{Basis, Lapse};
 use crate::directory::ldap::LdapProof;
 use crate::factor::{Passkey, TotpSecret};
-use crate::federation::{self, ProviderProof, Via};
+use crate::federation::{ProviderProof, Via};
 use crate::mail::ItemId;
+use crate::openid::logout::{self, Scope, TargetKey};
 use crate::principal::Standing;
 use crate::rows::tables;
 use crate::{
@@ -187,6 +190,8 @@ pub enum Proof {
     Provider(Box<ProviderProof>),
     /// An LDAP server has accepted the password.
     Ldap(LdapProof),
+    /// A sign-in link, which stands for the password that is stored at this revision.
+    Link { user: UserId, revision: u64 },
 }
 
 impl Proof {
@@ -204,6 +209,7 @@ impl Proof {
                 level::FACTORS
             }
             Self::MailCode { .. } => level::MAILS,
+            Self::Link { .. } => level::GUARDS,
         }
     }
 
@@ -230,6 +236,7 @@ impl Proof {
             Self::Passkey { .. } => "passkey",
             Self::Provider(_) => "identity provider",
             Self::Ldap(_) => "LDAP password",
+            Self::Link { .. } => "sign-in link",
         }
     }
 }
@@ -347,16 +354,33 @@ pub fn find(
 /// [`Rejection::Unauthenticated`] if the session is not live, for any reason.
 pub fn live(rows: &dyn Read, account: AccountId, id: SessionId, now: Timestamp) -> Result<Live, Rejection> {
     let session = find(rows, account, id)?.ok_or(Rejection::Unauthenticated)?.value;
-    let open = account::open_account(rows, account).map_err(unauthenticated)?;
-    let standing = session.principal.standing(rows, account).map_err(unauthenticated)?;
-    let is_live = (session.grant.profile != TokenProfile::OpenId
-        || openid::session::is_live(rows, account, &session, now)?)
-        && session.ended_at.is_none()
+    let standing = judge(rows, account, &session, now)?.map_err(|_| Rejection::Unauthenticated)?;
+    Ok(Live { session, standing })
+}
+
+/// The standing of the principal, or why the session is not live.
+pub(crate) fn judge(
+    rows: &dyn Read,
+    account: AccountId,
+    session: &Session,
+    now: Timestamp,
+) -> Result<Result<Standing, Lapse>, Rejection> {
+    let open = found(account::open_account(rows, account))?;
+    let standing = found(session.principal.standing(rows, account))?;
+    let (Some(open), Some(standing)) = (open, standing) else { return Ok(Err(Lapse::Ended)) };
+
+    let is_open = session.ended_at.is_none()
         && now < session.expires_at
         && session.epoch == standing.epoch
-        && open.was_open_since(session.opened_at)
-        && federation::sessions::is_valid(rows, account, session.method)?;
-    if is_live { Ok(Live { session, standing }) } else { Err(Rejection::Unauthenticated) }
+        && open.was_open_since(session.opened_at);
+    let lapse = if !is_open {
+        Some(Lapse::Ended)
+    } else if session.grant.profile == TokenProfile::OpenId {
+        openid::session::lapse(rows, account, session, now)?
+    } else {
+        Basis::of_session(session).lapse(rows, account, now)?
+    };
+    Ok(lapse.map_or(Ok(standing), Err))
 }
 
 /// The live sessions of a principal at `now`.
@@ -367,13 +391,24 @@ pub fn list(
     now: Timestamp,
 ) -> Result<Vec<Session>, Rejection> {
     let mut sessions = Vec::new();
-    for (key, _) in tables::PRINCIPAL_SESSION.scan(rows, account, &principal.key(), None, usize::MAX)? {
-        let id = key.get(Principal::KEY_BYTES..).and_then(|id| uuid::Uuid::from_slice(id).ok());
-        match live(rows, account, SessionId::new(id.ok_or(Rejection::Damaged)?), now) {
-            Ok(live) => sessions.push(live.session),
-            Err(Rejection::Unauthenticated) => {}
-            Err(other) => return Err(other),
+    for session in stored(rows, account, principal)? {
+        if judge(rows, account, &session, now)?.is_ok() {
+            sessions.push(session);
         }
+    }
+    Ok(sessions)
+}
+
+/// All sessions of a principal, live or not.
+pub(crate) fn stored(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+) -> Result<Vec<Session>, Rejection> {
+    let mut sessions = Vec::new();
+    for (key, _) in tables::PRINCIPAL_SESSION.scan(rows, account, &principal.key(), None, usize::MAX)? {
+        let id = SessionId::new(uuid::Uuid::from_bytes(*key.last_chunk().ok_or(Rejection::Damaged)?));
+        sessions.extend(find(rows, account, id)?.map(|row| row.value));
     }
     Ok(sessions)
 }
@@ -395,13 +430,51 @@ pub(super) fn end(context: &mut Context<'_>, id: SessionId) -> Result<Reply, Rej
     Ok(Reply::Changed(true))
 }
 
-/// Ends all sessions of the principal by raising its epoch. `except` is moved to the new epoch, if it belongs to the
-/// principal.
+/// Ends a session, and tells its application even if the system sends the command, as it does for a sweep.
+pub(crate) fn end_and_notify(context: &mut Context<'_>, id: SessionId) -> Result<(), Rejection> {
+    if end(context, id)? == Reply::Changed(false) {
+        return Ok(());
+    }
+
+    let principal = find(context.rows, context.account, id)?.map(|row| row.value.principal);
+    let own = openid::session::find(context.rows, context.account, id)?;
+    if let (Some(Principal::User(user)), Some(own)) = (principal, own)
+        && let Some(browser) = own.parent
+    {
+        logout::notify(context, Scope::Session(TargetKey { user, browser, client: own.client }))?;
+    }
+    Ok(())
+}
+
+/// Signs a principal out everywhere, except in the session `except`.
 pub(super) fn end_all(
     context: &mut Context<'_>,
     principal: &Principal,
     except: Option<SessionId>,
 ) -> Result<Reply, Rejection> {
+    if let Principal::User(user) = principal {
+        let bounds = Bounds { own_session: except, ..Bounds::default() };
+        credential::revoke_within(context, *user, Cause::SignedOutEverywhere, bounds)?;
+    } else {
+        raise_epoch(context, principal, except)?;
+    }
+    Ok(Reply::Changed(true))
+}
+
+pub(super) fn revoke_all(
+    context: &mut Context<'_>,
+    revocation: &Revocation,
+    except: Option<SessionId>,
+) -> Result<(), Rejection> {
+    raise_epoch(context, &Principal::User(revocation.user()), except)
+}
+
+/// Ends all sessions of the principal. `except` is moved to the new epoch, if it belongs to the principal.
+fn raise_epoch(
+    context: &mut Context<'_>,
+    principal: &Principal,
+    except: Option<SessionId>,
+) -> Result<(), Rejection> {
     let kept = match except {
         Some(id) => live(context.rows, context.account, id, context.at).ok().map(|live| live.session),
         None => None,
@@ -415,7 +488,7 @@ pub(super) fn end_all(
         session.epoch = epoch;
         save(context, &session)?;
     }
-    Ok(Reply::Changed(true))
+    Ok(())
 }
 
 /// Deletes a few sessions that expired more than an hour ago. Each command does a bounded part of this work for its own
@@ -484,26 +557,10 @@ pub(super) const fn opened(session: &Session) -> Reply {
     Reply::SessionOpened { session: session.id, principal: session.principal, expires_at: session.expires_at }
 }
 
-/// The caller must not learn what is missing.
-fn unauthenticated(rejection: Rejection) -> Rejection {
-    if matches!(rejection, Rejection::NotFound(_)) { Rejection::Unauthenticated } else { rejection }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_grant_has_a_hundred_scopes_and_audiences_at_most() {
-        let with = |scopes: usize, audiences: usize| {
-            let scope = (0..scopes).map(|number| Permission::parse(&format!("p{number}")).unwrap()).collect();
-            let audience = vec![Label::parse("api").unwrap(); audiences];
-            Grant { scope, audience, ..Grant::native(Lifetime::from_secs(900)) }.check()
-        };
-        assert_eq!(with(100, 100), Ok(()));
-        for (scopes, audiences) in [(101, 0), (0, 101), (102, 102)] {
-            let refused = with(scopes, audiences);
-            assert!(matches!(refused, Err(Rejection::LimitReached { limit: 100, .. })), "{refused:?}");
-        }
+fn found<T>(result: Result<T, Rejection>) -> Result<Option<T>, Rejection> {
+    match result {
+        Ok(value) => Ok(Some(value)),
+        Err(Rejection::NotFound(_)) => Ok(None),
+        Err(other) => Err(other),
     }
 }

@@ -17,7 +17,7 @@ use crate::openid::brand::Brand;
 use crate::openid::settings::OpenIdSetting;
 use crate::openid::{self, Base, OpenIdCommand, cli_client, client};
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
 use crate::sign_up::{self, SignUp};
@@ -76,6 +76,13 @@ impl Rule for SetupCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(false)
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::CreateAccount { new, .. } => vec![Effect::CreatesRootLogin(new.root.login())],
+            Self::SetUp { .. } | Self::SetSignUp(_) | Self::UpdateAccount { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
@@ -143,9 +150,13 @@ fn set_up(
     let name = organization.name.clone();
     let brand = Brand { name, logo: None, color: None, help: None, privacy: None, terms: None };
     let slug = organization.slug.clone().map(|slug| SlugChange(Some(slug)));
+    let mut sign_in = vec![SignInSetting::UsersChangeNames(false)];
+    if context.level >= level::GUARDS {
+        sign_in.push(SignInSetting::PasskeysEnableMfa(true));
+    }
     for action in [
         Action::OpenId(OpenIdCommand::ChangeSettings(vec![OpenIdSetting::Brand(Some(brand))])),
-        Action::ChangeSignIn(vec![SignInSetting::UsersChangeNames(false)]),
+        Action::ChangeSignIn(sign_in),
         Action::Delegation(DelegationCommand::SetStrict(true)),
         Action::Setup(SetupCommand::UpdateAccount { slug, is_main: Some(true) }),
     ] {

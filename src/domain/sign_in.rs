@@ -97,6 +97,8 @@ pub enum SignInSetting {
     UsersLeave(bool),
     UsersChangeNames(bool),
     UsersChangeEmail(bool),
+    /// A user who has a passkey needs a second factor after the password.
+    PasskeysEnableMfa(bool),
 }
 
 impl SignInSetting {
@@ -113,6 +115,7 @@ impl SignInSetting {
             | Self::Kinds(_)
             | Self::UsersLeave(_) => level::FACTORS,
             Self::UsersChangeNames(_) | Self::UsersChangeEmail(_) => level::ADDRESSES,
+            Self::PasskeysEnableMfa(_) => level::GUARDS,
         }
     }
 }
@@ -145,6 +148,11 @@ impl SignInPolicy {
 /// The sign-in policy of the account.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<SignInPolicy, Rejection> {
     Ok(tables::SIGN_IN.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
+}
+
+/// The setting `passkeys_enable_mfa`.
+pub fn passkeys_enable_mfa(rows: &dyn Read, account: AccountId) -> bool {
+    tables::PASSKEYS_ENABLE_MFA.has(rows, account, &[])
 }
 
 /// Whether users may add a second factor of this kind.
@@ -223,6 +231,8 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
     let before = of(context.rows, context.account)?;
     let mut policy = before.clone();
     let mut own = self_service::of(context.rows, context.account)?;
+    let enabled_mfa = passkeys_enable_mfa(context.rows, context.account);
+    let mut enables_mfa = enabled_mfa;
     for change in changes {
         match change.clone() {
             SignInSetting::Demand { roles, grace } => {
@@ -238,6 +248,13 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             SignInSetting::RememberDays(days) => {
                 if days == 0 && policy.remember_days > 0 {
                     policy.devices_void_until = context.at;
+                } else if days > policy.remember_days
+                    && policy.remember_days > 0
+                    && context.level >= level::GUARDS
+                {
+                    // Devices that the shorter period has ended must not come back.
+                    let expired_until = Timestamp(context.at.0.saturating_sub(policy.remembers_for().0));
+                    policy.devices_void_until = policy.devices_void_until.max(expired_until);
                 }
                 policy.remember_days = days;
             }
@@ -245,10 +262,15 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             SignInSetting::UsersLeave(may) => policy.users_leave = may,
             SignInSetting::UsersChangeNames(may) => own.changes_names = may,
             SignInSetting::UsersChangeEmail(may) => own.changes_email = may,
+            SignInSetting::PasskeysEnableMfa(does) => enables_mfa = does,
         }
     }
     policy.check()?;
-    let is_changed = self_service::set(context, own)?;
+
+    if enables_mfa != enabled_mfa {
+        tables::PASSKEYS_ENABLE_MFA.set(context.rows, context.account, &[], enables_mfa.then_some(&()))?;
+    }
+    let is_changed = self_service::set(context, own)? || enables_mfa != enabled_mfa;
     if policy == before {
         return Ok(Reply::Changed(is_changed));
     }

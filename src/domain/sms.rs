@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::authority::{Me, permission};
-use crate::rule::{Callers, Rule, Spec, UNAUDITED};
+use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{Context, Principal, Rejection, Reply, Timestamp, UserId, factor, level};
 use code::NewCode;
 
@@ -65,6 +65,18 @@ impl Rule for SmsCommand {
                 false
             }
         })
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::SetGateway(_)
+            | Self::DeleteGateway
+            | Self::SendTest { .. }
+            | Self::SendCode { .. }
+            | Self::RefuseCode { .. }
+            | Self::RecordError { .. }
+            | Self::RecordSent => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

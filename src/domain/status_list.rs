@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use crate::authority::{Me, permission};
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::session::{self, Refresh, Session, TokenProfile};
 use crate::{
     AccountId, Context, Read, Rejection, Reply, Resource, Rows, SessionId, StatusListId, Timestamp, level,
@@ -84,6 +84,13 @@ impl Rule for StatusListCommand {
 
     fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
         Ok(*self == Self::SetEnabled(false) && is_enabled(context.rows, context.account)?)
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::SetEnabled(_) => vec![Effect::Changes(Audited::StatusLists)],
+            Self::Assign { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -13,13 +13,15 @@ mod tests;
 use names::{claim, release};
 use serde::{Deserialize, Serialize};
 
-use crate::ldap::{app_password, posix};
+use crate::credential::origin;
+use crate::credential::{self, Bounds, Cause, Revocation};
+use crate::ldap::posix;
 use crate::mail::outbox::Notice;
 use crate::rows::tables;
 use crate::{
     AccountId, Context, Email, Label, Noun, PasswordHash, Principal, Read, Rejection, Reply, RoleName, Rows,
     Stored, Timestamp, UserId, UserName, account, address, directory, factor, import, level, lockout, mail,
-    membership, openid, self_service, session,
+    membership, openid, self_service,
 };
 pub use command::{PasswordlessUser, UserCommand};
 pub(super) use status::{set_status, switch};
@@ -391,13 +393,15 @@ pub(super) fn replace_password(
     tables::PASSWORD.put(context.rows, context.account, id.uuid().as_bytes(), &password)?;
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
-    app_password::revoke_all(context, id, "the password was changed")?;
-    session::end_all(context, &Principal::User(id), context.caller.session())?;
+
+    let bounds = Bounds { own_session: context.caller.session(), ..Bounds::default() };
+    credential::revoke_within(context, id, Cause::PasswordChanged, bounds)?;
     mail::password_changed(context, id)
 }
 
 /// Deletes the password, because an attacker may know it.
-pub(super) fn forget_password(context: &mut Context<'_>, id: UserId) {
+pub(super) fn revoke_password(context: &mut Context<'_>, revocation: &Revocation) {
+    let id = revocation.user();
     tables::PASSWORD.delete(context.rows, context.account, id.uuid().as_bytes());
     crate::password_source::forget(context, id);
 }
@@ -422,21 +426,22 @@ pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     if user.is_root {
         account::close(context)?;
     }
+
     // The account may be reopened, and then its root user must be as before.
     if !user.is_root || context.level < level::ORDINARY_LIFE {
         membership::remove_all(context, &Principal::User(id))?;
-        forget_password(context, id);
-        factor::forget(context, id)?;
         factor::demand::forget(context, id);
         openid::email::forget(context, id);
         mail::forget(context, id)?;
+        credential::revoke(context, id, Cause::UserDeleted)?;
+        origin::forget_user(context, id)?;
+    } else {
+        credential::revoke(context, id, Cause::AccountClosed)?;
     }
-    app_password::revoke_all(context, id, "the user was deleted")?;
     lockout::forget(context, id);
-    factor::forget_devices(context, id)?;
-    openid::consent::forget(context, id)?;
+
     user.status = UserStatus::Deleted;
-    user.raise_epoch(context)?;
+    user.epoch = existing(context.rows, context.account, id)?.epoch;
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
     Ok(Reply::Done)
@@ -457,7 +462,7 @@ pub(super) fn revive(
     }
     claim(context, &user, None)?;
     save(context.rows, context.account, &user)?;
-    mail::revoke_all(context, id)?;
+    credential::revoke(context, id, Cause::AccountReopened)?;
     if let Some(hash) = password {
         let password = Password { hash: hash.clone(), set_at: context.at, previous: Vec::new() };
         return tables::PASSWORD.put(context.rows, context.account, id.uuid().as_bytes(), &password);
@@ -476,12 +481,11 @@ pub(super) fn check_new_name(context: &Context<'_>, name: Option<&UserName>) -> 
     }
 }
 
-/// Ends all current sessions of the user and forgets all remembered devices.
+/// Ends all current sessions of the user.
 pub(super) fn next_epoch(context: &mut Context<'_>, id: UserId) -> Result<u64, Rejection> {
     let mut user = existing(context.rows, context.account, id)?;
     user.raise_epoch(context)?;
     save(context.rows, context.account, &user)?;
-    factor::forget_devices(context, id)?;
     Ok(user.epoch)
 }
 

@@ -2,13 +2,11 @@
 
 use super::accounts::Person;
 use super::{App, Done, Failure, Request};
-use crate::domain::directory::{DirectoryCommand, Provision};
-use crate::domain::mail::link::{self, LinkCommand, Purpose};
+use crate::domain::mail::link;
 use crate::domain::settings::{self, Registration};
-use crate::domain::setup::SetupCommand;
 use crate::domain::{
-    AccountId, Action, Actor, Command, Email, Noun, Read, Rejection, Timestamp, UserId, UserName, account,
-    user,
+    AccountId, Action, Actor, Command, Effect, Email, Noun, Read, Rejection, Timestamp, UserId, UserName,
+    account, user,
 };
 use crate::leader::Gate;
 
@@ -67,8 +65,8 @@ pub(super) fn closed_if_missing(failure: Failure) -> Failure {
 /// like such an address. The log decides whether the exact spelling is free.
 pub(super) fn must_be_free(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
     let account = command.account;
-    for action in command.action.each() {
-        let Some((id, name, email)) = new_logins(rows, account, action)? else { continue };
+    for effect in command.action.each().iter().flat_map(Action::effects) {
+        let Some((id, name, email)) = new_logins(rows, account, effect)? else { continue };
         let is_anothers = |login: &str| -> Result<bool, Rejection> {
             Ok(user::with_other_spelling(rows, account, login)?.iter().any(|other| *other != id))
         };
@@ -80,7 +78,7 @@ pub(super) fn must_be_free(rows: &dyn Read, command: &Command) -> Result<(), Rej
         let Some(email) = email else { continue };
         let roots = account::with_other_root_spelling(rows, &email)?;
         let is_taken = is_anothers(email.as_str())?
-            || (roots.iter().any(|other| *other != account) && is_for_root(rows, account, action, id)?);
+            || (roots.iter().any(|other| *other != account) && is_for_root(rows, account, effect, id)?);
         if is_taken {
             return Err(Rejection::EmailTaken);
         }
@@ -89,89 +87,61 @@ pub(super) fn must_be_free(rows: &dyn Read, command: &Command) -> Result<(), Rej
 }
 
 /// A user with the new name and the new address.
-type Logins = (UserId, Option<UserName>, Option<Email>);
+type NewLogins = (UserId, Option<UserName>, Option<Email>);
 
-/// The name and the address that an action gives to a user for sign-ins.
-fn new_logins(rows: &dyn Read, account: AccountId, action: &Action) -> Result<Option<Logins>, Rejection> {
-    let logins = if let Action::CreateUser(new) | Action::Register(new) | Action::CreateFirstAdmin(new) =
-        action
-    {
-        (new.id, new.name.clone(), new.email.clone())
-    } else if let Action::User(user::UserCommand::CreatePasswordless(new)) = action {
-        (new.id, new.name.clone(), new.email.clone())
-    } else if let Action::Directory(DirectoryCommand::Provision(
-        Provision::CreateUser { user, state } | Provision::UpdateUser { user, state },
-    )) = action
-    {
-        // A directory sends the whole user. A login that the user already has must not keep a leaver from being disabled.
-        let (name, email) = user::find(rows, account, *user)?
-            .map(|row| (row.value.name, row.value.email))
-            .unwrap_or_default();
-        let is_address = |new: &UserName| email.as_ref().is_some_and(|own| own.folded() == new.folded());
-        let new_name = UserName::parse(state.user_name.as_str()).ok();
-        (
-            *user,
-            new_name.filter(|new| Some(new) != name.as_ref() && !is_address(new)),
-            state.email.clone().filter(|new| Some(new) != email.as_ref()),
-        )
-    } else if let Action::UpdateUser { user, changes } = action {
-        (*user, changes.name.clone(), changes.email.clone())
-    } else if let Action::CreateAccount(new) | Action::Setup(SetupCommand::CreateAccount { new, .. }) = action
-    {
-        (new.root.id, new.root.name.clone(), new.root.email.clone())
-    } else if let Action::Link(command) = action {
-        return given_by_link(rows, account, command);
-    } else if let Action::ReopenAccount(new) = action {
-        let Some(id) = account::find(rows, account)?.and_then(|row| row.value.root()) else {
-            return Ok(None);
-        };
-        // Without a new address, the user gets the old one back.
-        let old = user::find(rows, account, id)?.and_then(|row| row.value.email);
-        (id, None, new.email.clone().or(old))
-    } else {
-        return Ok(None);
-    };
-    Ok(Some(logins))
-}
-
-/// The same for a link in a mail. The log decides whether the link is still valid.
-fn given_by_link(
+/// The name and the address that an effect gives to a user for sign-ins.
+fn new_logins(
     rows: &dyn Read,
     account: AccountId,
-    command: &LinkCommand,
-) -> Result<Option<Logins>, Rejection> {
-    let (user, purpose, link) = match command {
-        LinkCommand::AcceptInvitation { user: new, .. } => {
-            return Ok(Some((new.id, new.name.clone(), new.email.clone())));
+    effect: Effect<'_>,
+) -> Result<Option<NewLogins>, Rejection> {
+    Ok(match effect {
+        Effect::CreatesLogin(login) | Effect::CreatesRootLogin(login) | Effect::SetsLogin(login) => {
+            Some((login.user, login.name.cloned(), login.email.cloned()))
         }
-        LinkCommand::ConfirmAddress { user, link } => (*user, Purpose::Address, *link),
-        LinkCommand::UndoAddress { user, link } => (*user, Purpose::Undo, *link),
-        // These commands give no address yet, and the caller must not learn which user has it.
-        LinkCommand::AskAddress { .. }
-        | LinkCommand::AskNewPassword { .. }
-        | LinkCommand::SetPassword { .. }
-        | LinkCommand::RefuseCode { .. }
-        | LinkCommand::Invite { .. }
-        | LinkCommand::InviteToGroups { .. }
-        | LinkCommand::Uninvite { .. }
-        | LinkCommand::AskRegistration { .. }
-        | LinkCommand::AskSignIn { .. }
-        | LinkCommand::AskFactorCode { .. }
-        | LinkCommand::VerifyAddress { .. }
-        | LinkCommand::AskStepUpCode { .. }
-        | LinkCommand::DemandPassword { .. }
-        | LinkCommand::AskSupport { .. }
-        | LinkCommand::ConfirmSupport { .. }
-        | LinkCommand::RemoveSupport
-        | LinkCommand::CreatePasswordLink { .. } => return Ok(None),
-    };
-    let issued = link::find_valid(rows, account, user, purpose, link, Timestamp(0))?;
-    Ok(issued.map(|issued| (user, None, Some(issued.email))))
+        // A login that the user already has must not keep a leaver from being disabled.
+        Effect::SyncsLogin(user, state) => {
+            let current = user::find(rows, account, user)?.map(|row| (row.value.name, row.value.email));
+            let (name, email) = current.unwrap_or_default();
+            let is_address = |new: &UserName| email.as_ref().is_some_and(|own| own.folded() == new.folded());
+
+            let new_name = UserName::parse(state.user_name.as_str()).ok();
+            let new_name = new_name.filter(|new| Some(new) != name.as_ref() && !is_address(new));
+            let new_email = state.email.clone().filter(|new| Some(new) != email.as_ref());
+            Some((user, new_name, new_email))
+        }
+        Effect::RestoresRootLogin(email) => {
+            let Some(id) = account::find(rows, account)?.and_then(|row| row.value.root()) else {
+                return Ok(None);
+            };
+            let former = user::find(rows, account, id)?.and_then(|row| row.value.email);
+            Some((id, None, email.cloned().or(former)))
+        }
+        // The log decides whether the link is still valid.
+        Effect::UsesEmailLink(user, purpose, link) => {
+            let issued = link::find_valid(rows, account, user, purpose, link, Timestamp(0))?;
+            issued.map(|issued| (user, None, Some(issued.email)))
+        }
+        // A request gives no address yet, and the caller must not learn which user has it.
+        Effect::RequestsEmail(..)
+        | Effect::TakesControlOf(_)
+        | Effect::ChangesCredentialOf(_)
+        | Effect::ChangesOperators
+        | Effect::SendsEmailTo(_)
+        | Effect::Changes(_)
+        | Effect::RunsOwnGuards
+        | Effect::Restores => None,
+    })
 }
 
-/// Whether the action is about a root user: two root users cannot have the same address.
-fn is_for_root(rows: &dyn Read, account: AccountId, action: &Action, id: UserId) -> Result<bool, Rejection> {
-    Ok(matches!(action, Action::CreateAccount(_) | Action::Setup(SetupCommand::CreateAccount { .. }))
+/// Whether the effect is about a root user: two root users cannot have the same address.
+fn is_for_root(
+    rows: &dyn Read,
+    account: AccountId,
+    effect: Effect<'_>,
+    id: UserId,
+) -> Result<bool, Rejection> {
+    Ok(matches!(effect, Effect::CreatesRootLogin(_))
         || user::find(rows, account, id)?.is_some_and(|row| row.value.is_root))
 }
 

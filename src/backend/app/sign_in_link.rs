@@ -17,6 +17,7 @@ use super::{App, Done, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::sealed_value::{self, Purpose};
 use crate::domain::audit::{Observation, Trail};
+use crate::domain::level;
 use crate::domain::session::Proof;
 use crate::domain::{
     AccountId, Actor, Lifetime, Noun, Principal, Rejection, SessionId, Timestamp, UserId, account, operator,
@@ -133,7 +134,13 @@ impl App {
         if expires_at <= self.now(&view) {
             return Err(Rejection::LinkExpired.into());
         }
-        let (terms, proof) = (self.browser_terms(None, false), Proof::Password { user, revision: password });
+
+        let terms = self.browser_terms(None, false);
+        let proof = if self.level()? >= level::GUARDS {
+            Proof::Link { user, revision: password }
+        } else {
+            Proof::Password { user, revision: password }
+        };
         let principal = Principal::User(user);
         let opening = Opening { principal, proof, terms: &terms, session: Some(session) };
         match self.open_named(&view, account, opening, request).await {

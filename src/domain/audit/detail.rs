@@ -4,16 +4,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-use crate::delegation::{self, DelegationCommand, Manages};
+use crate::delegation::{self, Manages};
 use crate::openid::OpenIdCommand;
 use crate::openid::settings::{self as openid, OpenIdSettings};
 use crate::policy::{CharacterClasses, PasswordPolicy};
 use crate::role;
+use crate::rule::{Audited, Effect};
 use crate::session::Proof;
 use crate::settings::{self, PasswordRule, Registration, Settings};
 use crate::sign_in::{self, Kind, SignInPolicy};
-use crate::status_list::{self, StatusListCommand};
+use crate::status_list::{self};
 use crate::user::{self, User};
+use crate::{AccountId, Read};
 use crate::{Action, Context, Label, Permission, Rejection, RoleName, level, membership, self_service};
 
 /// The values of a resource that an action can change, either before or after the action.
@@ -34,51 +36,45 @@ pub(crate) fn facts(context: &Context<'_>, action: &Action) -> Result<Facts, Rej
     if context.level < level::CONSOLE {
         return Ok(Facts::default());
     }
-    if let Action::UpdateRole { changes, .. } = action
-        && changes.description.is_none()
-        && changes.add.len() + changes.remove.len() == 1
-    {
-        // The target already names the permission.
-        return Ok(Facts::default());
+
+    for effect in action.effects() {
+        if let Effect::Changes(audited) = effect {
+            return Ok(read_facts(context.rows, context.account, audited)?.unwrap_or_default());
+        }
     }
-    let account = context.account;
-    let facts = if let Action::UpdateUser { user, .. } | Action::RemoveLogin { user, .. } = action {
-        user::find(context.rows, account, *user)?.map(|row| Facts::of_user(&row.value))
-    } else if let Action::UpdateRole { role, .. } | Action::DeleteRole { role } = action {
-        let found = role::find(context.rows, account, role)?;
-        found.map(|row| Facts::of_role(row.value.description.as_ref(), &row.value.permissions))
-    } else if let Action::SetRoles { principal, .. } = action {
-        Some(Facts::of_roles(&membership::roles_of(context.rows, account, principal)?))
-    } else if let Action::ChangeSettings(_) = action {
-        Some(Facts::of_settings(&settings::of(context.rows, account)?))
-    } else if let Action::ChangeSignIn(_) = action {
-        let own = self_service::of(context.rows, account)?;
-        let facts = Facts::of_sign_in(&sign_in::of(context.rows, account)?);
-        Some(
-            facts.with("users_change_names", own.changes_names).with("users_change_email", own.changes_email),
-        )
-    } else if let Action::StatusList(StatusListCommand::SetEnabled(_)) = action {
-        Some(Facts::default().with("status_lists", status_list::is_enabled(context.rows, account)?))
-    } else if let Action::Delegation(DelegationCommand::SetStrict(_)) = action {
-        Some(Facts::default().with("strict_delegation", delegation::is_strict(context.rows, account)?))
-    } else if let Action::Delegation(DelegationCommand::SetManages { role, .. }) = action {
-        delegation::of_role(context.rows, account, role)?.as_ref().map(Facts::of_manages)
-    } else if let Action::OpenId(OpenIdCommand::ChangeSettings(_)) = action {
-        Some(Facts::of_openid(&openid::of(context.rows, account)?))
-    } else {
-        None
-    };
-    Ok(facts.unwrap_or_default())
+    Ok(Facts::default())
 }
 
-/// The values after the action, as [`facts`]. A new role has those of the action.
-pub(super) fn facts_after(context: &Context<'_>, action: &Action) -> Result<Facts, Rejection> {
-    if let Action::CreateRole(new) = action
-        && context.level >= level::CONSOLE
-    {
-        return Ok(Facts::of_role(new.description.as_ref(), &new.permissions));
-    }
-    facts(context, action)
+fn read_facts(rows: &dyn Read, account: AccountId, audited: Audited<'_>) -> Result<Option<Facts>, Rejection> {
+    Ok(match audited {
+        Audited::User(user) => user::find(rows, account, user)?.map(|row| Facts::of_user(&row.value)),
+        Audited::Role(role) => {
+            let found = role::find(rows, account, role)?;
+            found.map(|row| Facts::of_role(row.value.description.as_ref(), &row.value.permissions))
+        }
+        Audited::RolesOf(principal) => {
+            Some(Facts::of_roles(&membership::roles_of(rows, account, principal)?))
+        }
+        Audited::ManagedBy(role) => delegation::of_role(rows, account, role)?.as_ref().map(Facts::of_manages),
+        Audited::Settings => Some(Facts::of_settings(&settings::of(rows, account)?)),
+        Audited::SignInSettings => {
+            let own = self_service::of(rows, account)?;
+            let facts = Facts::of_sign_in(&sign_in::of(rows, account)?)
+                .with("passkeys_enable_mfa", sign_in::passkeys_enable_mfa(rows, account));
+            Some(
+                facts
+                    .with("users_change_names", own.changes_names)
+                    .with("users_change_email", own.changes_email),
+            )
+        }
+        Audited::OpenIdSettings => Some(Facts::of_openid(&openid::of(rows, account)?)),
+        Audited::StatusLists => {
+            Some(Facts::default().with("status_lists", status_list::is_enabled(rows, account)?))
+        }
+        Audited::StrictDelegation => {
+            Some(Facts::default().with("strict_delegation", delegation::is_strict(rows, account)?))
+        }
+    })
 }
 
 /// How the principal signed in, if [`Proof::second`] gives no text: with a password, or with a key.
@@ -97,6 +93,7 @@ pub(super) fn method(context: &Context<'_>, action: &Action) -> &'static str {
         | Proof::Passkey { .. }
         | Proof::MailCode { .. }
         | Proof::Ldap(_)
+        | Proof::Link { .. }
         | Proof::Provider(_) => "",
     }
 }

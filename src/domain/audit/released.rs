@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::{AuditHead, Trail, get, head, is_over};
 use crate::authority::{Me, system_only};
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, level, node, settings};
 
 /// The last record of a trail that was removed from the rows; zeros if there is none.
@@ -74,6 +74,12 @@ impl Rule for TrailCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(false)
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Release { .. } | Self::Forget { .. } => vec![],
+        }
     }
 
     /// Applies the command. If it is repeated because its reply was lost, it changes nothing.

@@ -3,11 +3,12 @@
 
 use super::Caller;
 use super::permission::EVERYTHING;
-use crate::console::ConsoleCommand;
+use crate::guard::{Change, Diff};
 use crate::rows::Read;
-use crate::user::UserStatus;
-use crate::user::deletion::{self, DeletionCommand};
-use crate::{AccountId, Action, Command, Principal, Rejection, level, membership, role};
+use crate::rows::tables;
+use crate::user::User;
+use crate::user::deletion::{self};
+use crate::{AccountId, Principal, Rejection, membership, role};
 
 /// The remaining administrators of the account. Users count more than service accounts, because they can also sign in to the
 /// console.
@@ -21,20 +22,24 @@ pub(crate) enum Administrators {
 /// The number of role members that are read at once.
 const AT_ONCE: usize = 50;
 
-/// The administrators before the command, if the command could remove one; otherwise [`Administrators::Nobody`].
-pub(crate) fn administrators_before(rows: &dyn Read, command: &Command) -> Result<Administrators, Rejection> {
-    let is_at_stake = command.account == AccountId::DEFAULT
-        && command.action.each().iter().any(takes_away)
-        && level::of(rows)? >= level::CONSOLE;
-    if is_at_stake { find(rows) } else { Ok(Administrators::Nobody) }
+/// Whether the command has written something that can remove an administrator.
+fn are_at_stake(diff: &Diff<'_>) -> Result<bool, Rejection> {
+    let status = |user: &Option<User>| user.as_ref().map(|user| user.status);
+    Ok(diff.of(&tables::USER)?.iter().any(|one| !one.is_added() && status(&one.before) != status(&one.after))
+        || diff.of(&tables::SERVICE)?.iter().any(|one| !one.is_added())
+        || diff.of(&tables::DELETION)?.iter().any(Change::is_added)
+        || diff.of(&tables::MEMBERSHIP)?.iter().any(Change::is_removed)
+        || diff.of(&tables::PERMISSION_ROLE)?.iter().any(Change::is_removed))
 }
 
-/// Refuses a command that removed the last administrator. The cluster itself may do that, and so may an administrator who
-/// remains one. `before` is the result of [`administrators_before`].
-pub(crate) fn check(rows: &dyn Read, caller: &Caller, before: Administrators) -> Result<(), Rejection> {
-    if before == Administrators::Nobody || find(rows)? >= before {
+/// Rejects a change that removed the last administrator. The cluster itself may do that, and so may an administrator who
+/// remains one.
+pub(crate) fn check(diff: &Diff<'_>, caller: &Caller) -> Result<(), Rejection> {
+    let rows = diff.after;
+    if !are_at_stake(diff)? || find(rows)? >= find(&diff.before())? {
         return Ok(());
     }
+
     match caller {
         Caller::SignedIn { principal, .. } if !administers(rows, principal)? => {
             let rule = "nobody else administers this account: first give another user a role that has the \
@@ -43,29 +48,6 @@ pub(crate) fn check(rows: &dyn Read, caller: &Caller, before: Administrators) ->
         }
         Caller::SignedIn { .. } | Caller::Anonymous | Caller::System | Caller::KeyHolder(_) => Ok(()),
     }
-}
-
-/// Whether the action can remove `*` from a principal.
-fn takes_away(action: &Action) -> bool {
-    if let Action::SetUserStatus { status, .. } = action {
-        return *status != UserStatus::Active;
-    }
-    if let Action::Directory(command) = action {
-        return command.removes_user();
-    }
-    if let Action::UpdateRole { changes, .. } = action {
-        return changes.remove.iter().any(|permission| permission.as_str() == EVERYTHING);
-    }
-    matches!(
-        action,
-        Action::DeleteUser { .. }
-            | Action::SetServiceStatus { active: false, .. }
-            | Action::DeleteServiceAccount { .. }
-            | Action::UnassignRole { .. }
-            | Action::SetRoles { .. }
-            | Action::DeleteRole { .. }
-            | Action::Console(ConsoleCommand::Deletions(DeletionCommand::Schedule { .. }))
-    )
 }
 
 pub(crate) fn find(rows: &dyn Read) -> Result<Administrators, Rejection> {

@@ -15,10 +15,13 @@ use crate::binding::{self, Filter, Grantee};
 use crate::delegation::{self, Manages};
 use crate::group::{self, nested};
 use crate::openid::api_access;
+use crate::openid::{access, options};
+use crate::user::attributes;
 use crate::{
     AccountId, GroupId, Noun, Permission, Principal, Read, Rejection, RoleName, SessionId, directory,
     effective, membership, role,
 };
+use crate::{UserId, level};
 
 /// Those of `roles` that the principal may give in this session. The action that gives one may require an `iam:` permission too.
 pub fn givable<'r>(
@@ -229,6 +232,10 @@ impl Me<'_> {
         if (target == self.principal && self.uses_own_rights()) || self.holds(permission::EVERYTHING)? {
             return Ok(());
         }
+        if let Principal::User(user) = target {
+            self.outrank_in_applications(*user)?;
+        }
+
         let own = Grantee::Principal(*target);
         if binding::has_any(self.rows, self.account, &own) {
             self.bound_roles(std::iter::once(own))?.iter().try_for_each(|role| self.give(role))?;
@@ -236,6 +243,36 @@ impl Me<'_> {
         group::groups_of(self.rows, self.account, target)?
             .into_iter()
             .try_for_each(|group| self.give_group(group))
+    }
+
+    /// With `strict_delegation`, what gives a user rights in an application counts like a group: an entry in `access.users`, and an
+    /// attribute that a claim or a SAML attribute reads.
+    fn outrank_in_applications(&self, user: UserId) -> Result<(), Rejection> {
+        let (rows, account) = (self.rows, self.account);
+        if !self.is_strict()? || self.managed()?.is_all || level::of(rows)? < level::GUARDS {
+            return Ok(());
+        }
+
+        for client in options::clients_naming_user(rows, account, user)? {
+            let rule = access::of(rows, account, &client)?.unwrap_or_default();
+            if !rule.everyone
+                && (!self.uses_own_rights() || rule.admits(rows, account, self.principal)?.is_none())
+            {
+                let needed = format!(
+                    "access to the application `{client}`, or managing all roles and groups (`strict_delegation`)"
+                );
+                return Err(Rejection::Forbidden(needed));
+            }
+        }
+
+        let attributes = attributes::of(rows, account, user)?;
+        if !attributes.is_empty()
+            && options::mapped_attributes(rows, account)?.iter().any(|key| attributes.may_have(key.as_str()))
+        {
+            let needed = "managing all roles and groups, for a user with an attribute that an application reads (`strict_delegation`)";
+            return Err(Rejection::Forbidden(needed.to_owned()));
+        }
+        Ok(())
     }
 
     /// With `strict_delegation`, disabling or deleting a principal requires the same as taking it over.

@@ -7,7 +7,7 @@ use super::{
     lifecycle, provision_group, provision_user,
 };
 use crate::authority::{Caller, Me, permission, system_only};
-use crate::rule::{Callers, Rule, Spec, UNAUDITED};
+use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{Context, GroupId, Principal, Rejection, Reply, Resource, ServiceId, UserId, level};
 
 /// New variants go at the end: the log stores variants by their number.
@@ -102,6 +102,28 @@ impl Rule for DirectoryCommand {
         })
     }
 
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Provision(
+                Provision::CreateUser { user, state } | Provision::UpdateUser { user, state },
+            ) => vec![Effect::SyncsLogin(*user, state)],
+            Self::Provision(
+                Provision::DeleteUser { .. }
+                | Provision::CreateGroup { .. }
+                | Provision::UpdateGroup { .. }
+                | Provision::DeleteGroup { .. },
+            )
+            | Self::Create(_)
+            | Self::Update { .. }
+            | Self::Delete { .. }
+            | Self::SetUserManager { .. }
+            | Self::SetGroupManager { .. }
+            | Self::Report { .. }
+            | Self::Sweep
+            | Self::KeepLeaver { .. } => vec![],
+        }
+    }
+
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Create(new) => lifecycle::create(context, new),
@@ -141,25 +163,14 @@ impl Rule for DirectoryCommand {
     }
 }
 
-impl DirectoryCommand {
-    /// Whether the command may disable or delete a user.
-    pub(crate) fn removes_user(&self) -> bool {
-        matches!(
-            self,
-            Self::Provision(
-                Provision::DeleteUser { .. }
-                    | Provision::UpdateUser { state: UserState { active: Some(false), .. }, .. }
-            )
-        )
-    }
-}
-
 impl Provision {
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         let directory = &sender(context)?;
         match self {
             Self::CreateUser { user, state } => provision_user::create(context, directory, *user, state),
-            Self::UpdateUser { user, state } => provision_user::update(context, directory, *user, state),
+            Self::UpdateUser { user, state } => {
+                provision_user::update_or_disable(context, directory, *user, state)
+            }
             Self::DeleteUser { user } => provision_user::delete(context, directory, *user),
             Self::CreateGroup { group, changes } => {
                 provision_group::create(context, directory, *group, changes)

@@ -7,13 +7,16 @@ use super::groups::{self, ManagedGroup};
 use super::leavers::{self, Leaver};
 use super::users::{self, ManagedUser};
 use super::{Directory, ExternalName, existing};
+use crate::address::is_same;
+use crate::credential::{self, Cause};
 use crate::effective::is_privileged;
 use crate::openid::email;
 use crate::user::{self, User, deletion};
 use crate::{
-    Context, GroupId, Principal, Rejection, Reply, Resource, ServiceId, UserId, audit, factor, federation,
-    group, mail,
+    Context, GroupId, Principal, Rejection, Reply, Resource, ServiceId, UserId, audit, federation, group,
+    mail,
 };
+use crate::{Email, level};
 
 /// Rejects the directory unless it manages the user, or may take the user over.
 pub(super) fn may_have_user(
@@ -53,8 +56,15 @@ pub(super) fn take_over(
     directory: &Directory,
     user: &User,
     row: &ManagedUser,
+    new_email: Option<&Email>,
 ) -> Result<(), Rejection> {
-    let is_doubtful = user.email.is_none() || email::is_claimed(context.rows, context.account, user)?;
+    let (rows, account) = (&*context.rows, context.account);
+    // The stranger may have confirmed another address since the directory has looked the user up.
+    let leaves_own_address = context.level >= level::GUARDS
+        && !is_same(context.level, user.email.as_ref(), new_email)
+        && email::is_own(rows, account, user)?;
+    let is_doubtful = user.email.is_none() || leaves_own_address || email::is_claimed(rows, account, user)?;
+
     adopt(context, user, row, is_doubtful)?;
     let detail = format!("{}{}", directory.cause(), if is_doubtful { "; credentials removed" } else { "" });
     record(context, Principal::User(user.id), directory, &detail)
@@ -140,8 +150,7 @@ fn adopt(
     is_doubtful: bool,
 ) -> Result<(), Rejection> {
     if is_doubtful {
-        federation::clear(context, user.id)?;
-        factor::forget(context, user.id)?;
+        credential::revoke(context, user.id, Cause::DirectoryTookOver)?;
     }
     // From now on the address is the directory's entry, and no link may change it.
     email::assigned(context, user.id);

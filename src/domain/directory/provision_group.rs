@@ -163,6 +163,12 @@ fn admit(context: &mut Context<'_>, directory: &Directory, id: UserId) -> Result
         return Ok(());
     }
     handover::may_have_user(context, directory, id)?;
-    handover::take_over(context, directory, &user, &handover::first_row(directory.id, &user)?)?;
+    handover::take_over(
+        context,
+        directory,
+        &user,
+        &handover::first_row(directory.id, &user)?,
+        user.email.as_ref(),
+    )?;
     provision_user::confirm_if_trusted(context, directory, &user).map(drop)
 }

@@ -4,9 +4,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::activity;
 use super::users::{self, ManagedUser};
 use super::{Directory, ExternalName, handover, leavers};
 use crate::address::is_same;
+use crate::import::attempt;
+use crate::level;
 use crate::user::attributes::{self, Attributes};
 use crate::user::{self, PasswordlessUser, User};
 use crate::{
@@ -92,6 +95,30 @@ pub(super) fn create(
     Ok(Reply::Done)
 }
 
+/// Like [`update`]. A leaver is disabled even if the rest of the request is rejected; administrators see why.
+pub(super) fn update_or_disable(
+    context: &mut Context<'_>,
+    directory: &Directory,
+    id: UserId,
+    state: &UserState,
+) -> Result<Reply, Rejection> {
+    if state.active != Some(false) || context.level < level::GUARDS {
+        return update(context, directory, id, state);
+    }
+
+    match attempt(context, |context| update(context, directory, id, state))? {
+        Ok(reply) => Ok(reply),
+        Err(denial @ (Rejection::Forbidden(_) | Rejection::NotFound(_))) => Err(denial),
+        Err(rejection) => {
+            let error = format!("user {id} was disabled, but not changed otherwise: {rejection}");
+            activity::report(context, directory.id, Some(&error))?;
+
+            let user = user::existing(context.rows, context.account, id)?;
+            leavers::set_active(context, directory.id, &user, false).map(Reply::Changed)
+        }
+    }
+}
+
 pub(super) fn update(
     context: &mut Context<'_>,
     directory: &Directory,
@@ -116,7 +143,7 @@ pub(super) fn update(
     }
     allowed?;
     if view.managed_by.is_none() {
-        handover::take_over(context, directory, before, &state.row(directory))?;
+        handover::take_over(context, directory, before, &state.row(directory), wanted.email.as_ref())?;
     } else {
         users::set_managed(context, id, Some(&state.row(directory)))?;
     }

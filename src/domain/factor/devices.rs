@@ -15,6 +15,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{has_any, recent};
+use crate::credential::Revocation;
 use crate::rows::tables;
 use crate::{
     AccountId, Context, DeviceId, Label, Noun, Read, Rejection, Reply, SecretHash, Timestamp, UserId,
@@ -112,8 +113,8 @@ pub(super) fn remove(
 }
 
 /// Forgets all devices of a user. Sign-ins from them need a second factor again.
-pub(crate) fn forget_devices(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    remove(context, user, None).map(drop)
+pub(crate) fn revoke_devices(context: &mut Context<'_>, revocation: &Revocation) -> Result<(), Rejection> {
+    remove(context, revocation.user(), None).map(drop)
 }
 
 /// All devices of the user, including expired ones, which are deleted when new ones are added.

@@ -8,19 +8,21 @@
 //! An attacker with an open session could change the user's address and receive the code there. So the user needs a passkey, or
 //! must wait a few days, in which the owner can restore the former address.
 
+use super::provider_mfa;
 use super::recent::{RECENT_FOR, has_verified_factor, is_recent};
+use super::required::turn_on_mfa;
 use super::{
     Factor, FactorKind, Phone, Totp, apps, attempts, check_new, has_any, is_first_step_expired, is_on,
-    passkeys, phones, recovery_codes, save, step_up, usable,
+    passkeys, phones, save, step_up, usable,
 };
-use crate::ldap::app_password::{self, AppPassword};
+use crate::credential::{self, Bounds, Cause};
+use crate::federation::Denial;
 use crate::mail::outbox::{Notice, notify};
-use crate::openid::assurance::Assurance;
 use crate::openid::session as proofs;
 use crate::session::{self, First, NewFactor, NewKind};
 use crate::sign_in::{Kind, check_allowed};
 use crate::user::{self, User};
-use crate::{AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, mail, sms};
+use crate::{AccountId, Context, Read, Rejection, SessionId, Timestamp, UserId, mail, sms};
 
 /// Whether the user of a session has signed in within 10 minutes. A browser that was left open must not add a way to sign in.
 pub fn is_new_sign_in(
@@ -77,6 +79,11 @@ pub fn takes_mail_code(
     (first, proven_at): (First, Timestamp),
     now: Timestamp,
 ) -> Result<bool, Rejection> {
+    if provider_mfa::protects(rows, account, user.id)?
+        && !step_up::accepts_email_code(rows, account, user.id, now)?
+    {
+        return Err(Denial::ProviderMfaNeeded.into());
+    }
     if !mail::is_configured(rows)? {
         return Ok(false);
     }
@@ -97,14 +104,13 @@ pub fn takes_mail_code(
 /// Call this before a factor is stored that makes sign-ins need a second factor. If it is the first such factor, the password
 /// alone was enough until now, and an attacker may have known it. So other sessions end, and earlier recovery codes are deleted.
 pub(super) fn switch_on(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    if usable(context.rows, context.account, user)?.iter().any(Factor::is_always_asked) {
+    if turn_on_mfa(context.rows, context.account, &usable(context.rows, context.account, user)?) {
         return Ok(());
     }
-    revoke_earlier_secrets(context, user)?;
-    if let Some(own) = context.caller.session() {
-        session::end_all(context, &Principal::User(user), Some(own))?;
-    }
-    Ok(())
+
+    let own_session = context.caller.session();
+    let bounds = Bounds { own_session, keeps_sessions: own_session.is_none(), ..Bounds::default() };
+    credential::revoke_within(context, user, Cause::MfaTurnedOn, bounds)
 }
 
 /// Adds the first factor of a user who cannot sign in without one and has verified it after the password. From then on the
@@ -143,18 +149,15 @@ pub(crate) fn enrol(
     };
     step_up::protect(context, whose)?;
     apps::forget_waiting(context, whose)?;
-    revoke_earlier_secrets(context, whose)?;
+    credential::revoke_within(
+        context,
+        whose,
+        Cause::MfaTurnedOn,
+        Bounds { own_session: own, ..Bounds::default() },
+    )?;
+
     let (id, label) = (new.factor, new.label.clone());
     save(context, whose, &Factor { id, label, created_at: at, used_at: Some(at), kind })?;
     attempts::succeeded(context, whose)?;
-    notify(context, whose, Notice::FactorAdded(new.label.clone()))?;
-    session::end_all(context, &Principal::User(whose), own)?;
-    Ok(())
-}
-
-/// Whoever knew the password could create these, and they would get around MFA.
-fn revoke_earlier_secrets(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    recovery_codes::forget(context, user)?;
-    let is_weak = |password: &AppPassword| password.assurance == Assurance::Password;
-    app_password::revoke_those(context, user, "MFA was turned on", &is_weak)
+    notify(context, whose, Notice::FactorAdded(new.label.clone()))
 }

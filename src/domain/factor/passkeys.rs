@@ -16,6 +16,7 @@ use super::{FactorKind, check_new, first, has_any, list, put_new, recent, step_u
 use crate::mail::outbox::{Notice, notify};
 use crate::openid::session as proofs;
 use crate::session::UsedPasskey;
+use crate::sign_in::passkeys_enable_mfa;
 use crate::sign_in::{Kind, check_allowed, demanded_from};
 use crate::{AccountId, Context, FactorId, Label, Read, Rejection, Reply, UserId, level, user};
 
@@ -87,7 +88,10 @@ pub(super) fn add(
     first::check_caller(context, user)?;
     step_up::protect(context, user)?;
     step_up::record_added(context, id)?;
-    if passkey.is_security_key || ends_grace(context, user)? {
+    if passkey.is_security_key
+        || passkeys_enable_mfa(context.rows, context.account)
+        || ends_grace(context, user)?
+    {
         first::switch_on(context, user)?;
     }
     recent::record_new(context, user, proofs::Factor::of_passkey(!passkey.is_security_key))?;

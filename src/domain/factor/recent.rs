@@ -5,13 +5,14 @@
 //! With the password alone, an attacker could open a new session at any time. And programs with older sessions continue to work.
 //! Changes of factors are the exception: see [`step_up`].
 
+use super::provider_mfa;
+use super::required::{self, Way};
 use super::sensitive::is_sensitive;
-use super::{has_any, is_on, is_required, step_up};
+use super::{has_any, is_on, step_up};
 use crate::authority::Caller;
 use crate::federation::sessions;
 use crate::openid::session as proofs;
 use crate::openid::session::Factor;
-use crate::rows::tables;
 use crate::{
     AccountId, Action, Context, Lifetime, Principal, Read, Rejection, SessionId, Timestamp, UserId, level,
 };
@@ -28,25 +29,39 @@ pub(crate) fn check_proof(context: &Context<'_>, action: &Action) -> Result<(), 
         return Ok(());
     }
     let (account, at) = (context.account, context.at);
-    let may = if let Action::Factor(command) = action
-        && context.level >= level::STEP_UP
-        && has_any(context.rows, account, *user)?
-    {
-        if command.user() == *user {
-            return step_up::check_own_change(context.rows, account, *user, *session, at);
-        }
+    let changed = if let Action::Factor(command) = action { Some(command.user()) } else { None };
+    let is_own_change = changed == Some(*user);
+    let has_factor =
+        changed.is_some() && context.level >= level::STEP_UP && has_any(context.rows, account, *user)?;
+
+    if is_own_change && (has_factor || provider_mfa::protects(context.rows, account, *user)?) {
+        return step_up::check_own_change(context.rows, account, *user, *session, at);
+    }
+    let may = if has_factor {
         has_verified_factor(context.rows, account, *session, at)?
-    } else if matches!(action, Action::Factor(command) if command.user() == *user)
-        && is_recent(context.rows, account, *session, at, |shown| {
-            shown.last() == Some(&Factor::UndatedProviderMfa)
-        })?
-    {
-        // Such a sign-in never allows a step-up, so the user must be able to add a first factor here.
+    } else if is_own_change && cannot_step_up(context, *user, *session)? {
         true
     } else {
         has_recent_factor(context.rows, account, *user, *session, at)?
     };
     if may { Ok(()) } else { Err(Rejection::ProofTooOld) }
+}
+
+/// Whether nothing but a first factor would allow a step-up in this session.
+fn cannot_step_up(context: &Context<'_>, user: UserId, session: SessionId) -> Result<bool, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    Ok(has_undated_provider_mfa(rows, account, session, context.at)?
+        || (sessions::via(rows, account, session)?.is_none() && !has_any(rows, account, user)?))
+}
+
+/// Whether the user has just signed in with MFA at a provider that does not say when it has verified that.
+pub(super) fn has_undated_provider_mfa(
+    rows: &dyn Read,
+    account: AccountId,
+    session: SessionId,
+    now: Timestamp,
+) -> Result<bool, Rejection> {
+    is_recent(rows, account, session, now, |shown| shown.last() == Some(&Factor::UndatedProviderMfa))
 }
 
 /// Whether a sensitive action is allowed in the session: a second factor was verified in it recently, or sign-ins of the user do
@@ -58,12 +73,8 @@ pub fn has_recent_factor(
     session: SessionId,
     now: Timestamp,
 ) -> Result<bool, Rejection> {
-    // With a provider's MFA, a user can be required to have MFA and still have no factor here.
-    let is_needed = if sessions::via(rows, account, session)?.is_some() {
-        is_required(rows, account, &crate::user::existing(rows, account, user)?, now)?
-    } else {
-        is_on(rows, account, user, now)?
-    };
+    let user = crate::user::existing(rows, account, user)?;
+    let is_needed = required::lacks_mfa(rows, account, &user, Way::StepUp(session), now)?;
     Ok(!is_needed || has_verified_factor(rows, account, session, now)?)
 }
 
@@ -94,8 +105,8 @@ pub(super) fn is_recent(
     now: Timestamp,
     is_enough: fn(&[Factor]) -> bool,
 ) -> Result<bool, Rejection> {
-    let proof = tables::SESSION_PROOF.get(rows, account, session.uuid().as_bytes())?;
-    Ok(proof.is_some_and(|row| is_enough(&row.value.factors) && now <= row.value.at.plus(RECENT_FOR)))
+    let proof = proofs::proof(rows, account, session)?;
+    Ok(proof.is_some_and(|proof| is_enough(&proof.factors) && now <= proof.at.plus(RECENT_FOR)))
 }
 
 /// Records a new factor as verified in the caller's session, if the password was enough until now.

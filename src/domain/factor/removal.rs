@@ -1,10 +1,12 @@
 //! Removes factors: a single one, all factors of a user who has lost them, or those of a deleted user.
 
-use super::{Factor, delete, existing, forget_devices, has_any, list, recovery_codes};
-use crate::ldap::app_password;
+use super::{Factor, delete, existing, has_any, list, recovery_codes};
+use super::{key, provider_mfa};
+use crate::Timestamp;
+use crate::credential::{self, Cause, Revocation};
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
-use crate::{Context, FactorId, Principal, Rejection, Reply, UserId, session, sms, user};
+use crate::{Context, FactorId, Rejection, Reply, UserId, sms, user};
 
 pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> Result<Reply, Rejection> {
     let factor = existing(context, user, id)?;
@@ -18,7 +20,7 @@ pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> R
         if !factor.is_recovery_codes() && !has_any(context.rows, context.account, user)? {
             super::demand::forget(context, user);
         }
-        forget_devices(context, user)?;
+        credential::revoke(context, user, Cause::FactorRemoved)?;
         notify(context, user, Notice::FactorRemoved(factor.label))?;
     }
     Ok(Reply::Done)
@@ -27,21 +29,55 @@ pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> R
 pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<Reply, Rejection> {
     user::existing(context.rows, context.account, user)?;
     let factors = list(context.rows, context.account, user)?;
-    if factors.is_empty() {
+    if factors.is_empty() && !provider_mfa::was_used(context.rows, context.account, user) {
         return Ok(Reply::Changed(false));
     }
-    forget(context, user)?;
+
     // Unconfirmed apps neither refused nor allowed any sign-in.
     if factors.iter().all(Factor::is_waiting) {
-        return Ok(Reply::Changed(true));
+        delete_all(context, user)?;
+    } else {
+        notify(context, user, Notice::FactorsReset)?;
+        credential::revoke(context, user, Cause::MfaReset)?;
     }
-    notify(context, user, Notice::FactorsReset)?;
-    app_password::revoke_all(context, user, "MFA was reset")?;
-    session::end_all(context, &Principal::User(user), None)
+    Ok(Reply::Changed(true))
 }
 
-/// Deletes the factors of a deleted user.
-pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+pub(crate) fn revoke_all(context: &mut Context<'_>, revocation: &Revocation) -> Result<(), Rejection> {
+    delete_all(context, revocation.user())
+}
+
+pub(crate) fn revoke_recovery_codes(
+    context: &mut Context<'_>,
+    revocation: &Revocation,
+) -> Result<(), Rejection> {
+    recovery_codes::forget(context, revocation.user())
+}
+
+/// Deletes the factors that were added from `since` on, except one that the current sign-in has added.
+pub(crate) fn revoke_since(
+    context: &mut Context<'_>,
+    revocation: &Revocation,
+    since: Timestamp,
+) -> Result<(), Rejection> {
+    let user = revocation.user();
+    for factor in list(context.rows, context.account, user)? {
+        let row = tables::FACTOR.revision(context.rows, context.account, &key(user, factor.id));
+        let is_of_this_command = factor.created_at == context.at && row == Some(context.revision);
+        if since <= factor.created_at && !is_of_this_command {
+            delete(context, user, factor.id);
+        }
+    }
+
+    sms::code::forget(context, user);
+    if !has_any(context.rows, context.account, user)? {
+        recovery_codes::forget(context, user)?;
+    }
+    Ok(())
+}
+
+fn delete_all(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    provider_mfa::forget(context, user)?;
     for factor in list(context.rows, context.account, user)? {
         delete(context, user, factor.id);
     }

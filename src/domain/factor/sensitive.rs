@@ -7,10 +7,12 @@
 
 use std::slice;
 
+use crate::openid::options;
 use crate::user::{self, UserStatus};
 use crate::{
     Action, Context, Email, Principal, Rejection, RoleName, UserId, directory, membership, role, service,
 };
+use crate::{UserName, level};
 
 /// Whether the action requires a recently verified second factor. Each action of a transaction is checked separately.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
@@ -27,10 +29,10 @@ pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<boo
         | Action::RotateSigningKey { .. }
  => true,
         Action::CreateUser(new) => !new.roles.is_empty(),
-        Action::UpdateUser { user, changes } => match &changes.email {
-            Some(email) => is_new_email(context, *user, email)?,
-            None => false,
-        },
+        Action::UpdateUser { user, changes } => {
+            changes.email.as_ref().map_or(Ok(false), |email| is_new_email(context, *user, email))?
+                || changes.name.as_ref().map_or(Ok(false), |name| is_new_trusted_name(context, *user, name))?
+        }
         Action::SetUserStatus { user, status } => {
             let found = user::find(context.rows, context.account, *user)?;
             *status == UserStatus::Active && found.is_some_and(|row| !row.value.is_active())
@@ -58,6 +60,15 @@ pub(crate) fn is_new_email(context: &Context<'_>, user: UserId, email: &Email) -
     let found = user::find(context.rows, context.account, user)?;
     Ok(found
         .is_some_and(|row| !crate::address::is_same(context.level, row.value.email.as_ref(), Some(email))))
+}
+
+/// Some applications know a user by the name. It would be free for a new user.
+fn is_new_trusted_name(context: &Context<'_>, user: UserId, name: &UserName) -> Result<bool, Rejection> {
+    if context.level < level::GUARDS || !options::trusts_names(context.rows, context.account) {
+        return Ok(false);
+    }
+    let found = user::find(context.rows, context.account, user)?;
+    Ok(found.is_some_and(|row| row.value.name.as_ref() != Some(name)))
 }
 
 fn gives_role(context: &Context<'_>, principal: &Principal, roles: &[RoleName]) -> bool {

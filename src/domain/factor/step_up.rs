@@ -12,11 +12,13 @@ use serde::{Deserialize, Serialize};
 
 use super::recent::has_verified_factor;
 use super::{apps, first, has_any, is_on};
+use super::{provider_mfa, recent};
 use crate::address::is_same;
 use crate::authority::Caller;
 use crate::mail::ItemId;
-use crate::mail::link::{self, LinkCommand, Purpose};
+use crate::mail::link::{self, Purpose};
 use crate::rows::tables;
+use crate::rule::{Effect, Logins};
 use crate::{
     AccountId, Action, Context, Email, FactorId, Principal, Read, Rejection, SessionId, Timestamp, UserId,
     level, mail, user,
@@ -64,7 +66,10 @@ pub fn check_own_change(
     }
     let by_email = first::check_address(rows, account, user, session, now);
     let is_waiting = matches!(by_email, Err(Rejection::AddressChanged { .. }));
-    if is_waiting || level::of(rows)? < level::STEP_UP || !has_any(rows, account, user)? {
+    let is_protected = has_any(rows, account, user)?
+        || (provider_mfa::protects(rows, account, user)?
+            && !recent::has_undated_provider_mfa(rows, account, session, now)?);
+    if is_waiting || level::of(rows)? < level::STEP_UP || !is_protected {
         return by_email;
     }
     if accepts_email_code(rows, account, user, now)? { by_email } else { Err(Rejection::ProofTooOld) }
@@ -78,13 +83,31 @@ pub fn accepts_email_code(
     now: Timestamp,
 ) -> Result<bool, Rejection> {
     let found = user::existing(rows, account, user)?;
-    // A user without this row has not requested another address since the upgrade that introduced it.
-    let trusted = tables::TRUSTED_EMAIL.get(rows, account, user.uuid().as_bytes())?;
-    Ok(trusted.is_none_or(|row| is_same(level::STEP_UP, row.value.email.as_ref(), found.email.as_ref()))
+    Ok(is_address_trusted(rows, account, &found)?
         && mail::is_configured(rows)?
         && mail::is_confirmed(rows, account, &found)?
         && mail::check_former(rows, account, user, now).is_ok()
         && !is_on(rows, account, user, now)?)
+}
+
+/// Whether the password alone cannot have chosen the user's address, since the user has had a factor.
+pub(crate) fn is_address_trusted(
+    rows: &dyn Read,
+    account: AccountId,
+    user: &user::User,
+) -> Result<bool, Rejection> {
+    // A user without this row has not requested another address since the upgrade that introduced it.
+    let trusted = tables::TRUSTED_EMAIL.get(rows, account, user.id.uuid().as_bytes())?;
+    Ok(trusted.is_none_or(|row| is_same(level::STEP_UP, row.value.email.as_ref(), user.email.as_ref())))
+}
+
+/// Whether the user has more than the password: a factor, or MFA at a provider.
+pub(crate) fn has_more_than_password(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<bool, Rejection> {
+    Ok(has_any(rows, account, user)? || provider_mfa::was_used(rows, account, user))
 }
 
 /// Whether another address was requested for a user with a factor after the sign-in of this session. If that sign-in used an
@@ -97,7 +120,7 @@ pub(super) fn predates_address(
 ) -> Result<bool, Rejection> {
     let requested = tables::TRUSTED_EMAIL.revision(rows, account, user.uuid().as_bytes());
     let signed_in = tables::SESSION_PROOF.revision(rows, account, session.uuid().as_bytes());
-    Ok(requested > signed_in && has_any(rows, account, user)?)
+    Ok(requested > signed_in && has_more_than_password(rows, account, user)?)
 }
 
 /// Decides which address is trusted after this action. Call it before the action is applied.
@@ -105,19 +128,19 @@ pub(crate) fn track_address(context: &mut Context<'_>, action: &Action) -> Resul
     if context.level < level::STEP_UP {
         return Ok(());
     }
-    if let Action::UpdateUser { user, changes } = action
-        && let Some(email) = &changes.email
-    {
-        requested(context, *user, email, false)
-    } else if let Action::Link(LinkCommand::AskAddress { user, email, .. }) = action {
-        requested(context, *user, email, true)
-    } else if let Action::Link(LinkCommand::ConfirmAddress { user, link }) = action {
-        confirmed(context, *user, *link)
-    } else if let Action::Link(LinkCommand::UndoAddress { user, link }) = action {
-        undone(context, *user, *link)
-    } else {
-        Ok(())
+
+    for effect in action.effects() {
+        if let Effect::SetsLogin(Logins { user, email: Some(email), .. }) = effect {
+            requested(context, user, email, false)?;
+        } else if let Effect::RequestsEmail(user, email) = effect {
+            requested(context, user, email, true)?;
+        } else if let Effect::UsesEmailLink(user, Purpose::Address, link) = effect {
+            confirmed(context, user, link)?;
+        } else if let Effect::UsesEmailLink(user, Purpose::Undo, link) = effect {
+            undone(context, user, link)?;
+        }
     }
+    Ok(())
 }
 
 /// The same for an address that a directory sets. Call it before the change.
@@ -131,7 +154,7 @@ pub(crate) fn trust_address(
 
 fn requested(context: &mut Context<'_>, id: UserId, email: &Email, is_link: bool) -> Result<(), Rejection> {
     let (account, key) = (context.account, id.uuid().as_bytes());
-    if !has_any(context.rows, account, id)? {
+    if !has_more_than_password(context.rows, account, id)? {
         return Ok(());
     }
     let present = user::existing(context.rows, account, id)?.email;

@@ -104,6 +104,16 @@ impl Assertion {
         provider.domains.is_empty() || self.is_in(provider, provider.domains.iter().map(Label::as_str))
     }
 
+    /// Whether the provider has verified the user's email address, and may speak for its domain.
+    pub(super) fn verifies_address_of(&self, provider: &Provider, user: &user::User) -> bool {
+        self.verifies(user) && self.is_allowed_by(provider)
+    }
+
+    pub(super) fn verifies(&self, user: &user::User) -> bool {
+        let (Some(asserted), Some(own)) = (&self.email, &user.email) else { return false };
+        asserted.is_verified && asserted.keys().contains(&own.folded())
+    }
+
     /// Whether the provider decides who owns the email address. `trusted` counts like its `domains`.
     ///
     /// GitHub and Apple verified the address once, maybe years before it passed to another person. Google proves by itself that

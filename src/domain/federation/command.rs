@@ -8,7 +8,7 @@ use super::failure::RejectedResponse;
 use super::provider::{self, ProviderId, ProviderRef};
 use super::{connect, failure, identity, saml, sessions};
 use crate::authority::{Me, permission, system_only};
-use crate::rule::{Callers, Rule, SESSION, Spec, UNAUDITED};
+use crate::rule::{Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
 use crate::saml::Certificate;
 use crate::{Context, IdentityId, Rejection, Reply, Resource, SessionId, UserId, level};
 
@@ -118,13 +118,29 @@ impl Rule for FederationCommand {
             | Self::AddIdentity { .. }
             | Self::RemoveIdentity { .. }
             | Self::Connect { .. } => true,
-            // It follows a whole sign-in, in which a remembered device may have replaced the factor.
+            // It has its own check, in which the provider can replace an email code.
             Self::Confirm { .. }
             | Self::ContinueSweep
             | Self::RecordFailure { .. }
             | Self::RecordRejection { .. }
             | Self::RefreshCertificates { .. } => false,
         })
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::CreateProvider(_)
+            | Self::UpdateProvider { .. }
+            | Self::DeleteProvider { .. }
+            | Self::AddIdentity { .. }
+            | Self::RemoveIdentity { .. }
+            | Self::Connect { .. }
+            | Self::Confirm { .. }
+            | Self::ContinueSweep
+            | Self::RecordFailure { .. }
+            | Self::RecordRejection { .. }
+            | Self::RefreshCertificates { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
@@ -134,7 +150,14 @@ impl Rule for FederationCommand {
             Self::DeleteProvider { provider } => changes::delete(context, provider),
             Self::AddIdentity { user, provider, subject } => {
                 let provider = provider::existing(context.rows, context.account, provider)?;
-                identity::add_with_notice(context, *user, &provider, subject).map(Reply::Changed)
+                identity::add_with_notice(
+                    context,
+                    *user,
+                    &provider,
+                    subject,
+                    identity::AddedBy::Administrator,
+                )
+                .map(Reply::Changed)
             }
             Self::RemoveIdentity { user, provider, identity } => {
                 identity::remove(context, *user, provider, *identity)

@@ -10,6 +10,11 @@ use crate::{
     AccountId, Context, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId, factor,
     user,
 };
+use crate::{level, mail};
+
+/// Shows that the caller's session may give its user another way to sign in.
+#[derive(Clone, Copy)]
+pub(crate) struct MayConnect(());
 
 /// Rejects a session that may not connect a provider. An identity signs its user in, so it requires what a new factor does.
 ///
@@ -22,12 +27,45 @@ pub fn check_connect(
     session: SessionId,
     now: Timestamp,
 ) -> Result<(), Rejection> {
-    if !factor::is_new_sign_in(rows, account, session, now)?
-        || !factor::has_recent_factor(rows, account, user, session, now)?
-    {
-        return Err(Rejection::ProofTooOld);
-    }
+    check_sign_in(rows, account, user, session, now)?;
     factor::check_own_change(rows, account, user, session, now)
+}
+
+fn check_sign_in(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    session: SessionId,
+    now: Timestamp,
+) -> Result<(), Rejection> {
+    let is_recent = factor::is_new_sign_in(rows, account, session, now)?
+        && factor::has_recent_factor(rows, account, user, session, now)?;
+    if is_recent { Ok(()) } else { Err(Rejection::ProofTooOld) }
+}
+
+/// Like [`check_connect`]. A provider that has verified the user's trusted address replaces the code in an email to it.
+fn check_confirm(
+    context: &Context<'_>,
+    id: UserId,
+    session: SessionId,
+    (provider, assertion): (&Provider, &Assertion),
+) -> Result<MayConnect, Rejection> {
+    let (rows, account, now) = (&*context.rows, context.account, context.at);
+    if context.level < level::GUARDS {
+        return Ok(MayConnect(()));
+    }
+
+    let user = user::existing(rows, account, id)?;
+    let replaces_code = assertion.verifies_address_of(provider, &user)
+        && (factor::is_address_trusted(rows, account, &user)?
+            || !factor::has_more_than_password(rows, account, id)?)
+        && mail::check_former(rows, account, id, now).is_ok();
+    if replaces_code {
+        check_sign_in(rows, account, id, session, now)?;
+    } else {
+        check_connect(rows, account, id, session, now)?;
+    }
+    Ok(MayConnect(()))
 }
 
 pub(super) fn connect(
@@ -38,7 +76,7 @@ pub(super) fn connect(
 ) -> Result<Reply, Rejection> {
     check_connect(context.rows, context.account, user, own_session(context)?.id, context.at)?;
     let provider = assertion.accepted_by(context.rows, context.account)?;
-    add(context, user, attempt, &provider, assertion)
+    add(context, user, attempt, (&provider, assertion), MayConnect(()))
 }
 
 pub(super) fn confirm(
@@ -59,8 +97,10 @@ pub(super) fn confirm(
     if own.opened_at.max(authenticated_at(rows, account, &own)?) < assertion.verified_at {
         return Err(Denial::ConfirmationNeeded.into());
     }
-    let reply = add(context, user, attempt, &provider, assertion)?;
-    link::confirm_email(context, user, assertion)?;
+    let checked = check_confirm(context, user, own.id, (&provider, assertion))?;
+
+    let reply = add(context, user, attempt, (&provider, assertion), checked)?;
+    link::confirm_email(context, user, &provider, assertion)?;
     Ok(reply)
 }
 
@@ -73,8 +113,8 @@ fn add(
     context: &mut Context<'_>,
     id: UserId,
     attempt: SessionId,
-    provider: &Provider,
-    assertion: &Assertion,
+    (provider, assertion): (&Provider, &Assertion),
+    checked: MayConnect,
 ) -> Result<Reply, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     sign_in::check_fresh(context, assertion)?;
@@ -85,8 +125,22 @@ fn add(
     if user.is_root || !exclusive::allows(rows, account, id, provider)? {
         return Err(Denial::NotLinked.into());
     }
+    // Otherwise a stolen session could lock the owner out.
+    if provider.is_exclusive
+        && context.level >= level::GUARDS
+        && !assertion.verifies_address_of(provider, &user)
+    {
+        return Err(Denial::DomainNotAllowed.into());
+    }
+
     let is_used = session::find(rows, account, attempt)?.is_some();
-    let is_new = identity::add_with_notice(context, id, provider, &assertion.subject)?;
+    let is_new = identity::add_with_notice(
+        context,
+        id,
+        provider,
+        &assertion.subject,
+        identity::AddedBy::User(checked),
+    )?;
     if is_used {
         return if is_new { Err(Denial::Expired.into()) } else { Ok(Reply::Changed(false)) };
     }

@@ -1,18 +1,27 @@
 //! Group mapping: each sign-in sets the user's memberships in the mapped groups, and in no others.
+//!
+//! # Why a membership remembers its identity
+//! Only a sign-in with that identity would remove it again. So it ends with the identity, unless the whole provider is deleted: a
+//! company that moves to another provider keeps its groups.
 
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use super::assertion::Assertion;
+use super::identity;
 use super::provider::{self, Provider};
 use crate::binding::{self, Grantee, Target};
+use crate::credential::origin;
 use crate::group::{self, GroupCommand, nested};
-use crate::openid::revocation::Review;
+use crate::openid::revocation::ListedReview;
+use crate::rows::tables;
 use crate::rule::Rule;
 use crate::user::User;
 use crate::{
     AccountId, Action, Context, GroupId, Principal, Read, Rejection, Reply, Resource, UserId, audit,
     directory, factor, sign_in,
 };
+use crate::{IdentityId, ProviderUid, guard, level, user};
 
 /// Whether a provider sets the members of one of these groups, or of a group inside one.
 pub fn is_any_mapped(rows: &dyn Read, account: AccountId, groups: &[GroupId]) -> Result<bool, Rejection> {
@@ -42,15 +51,125 @@ pub(super) fn synchronize(
             (true, true) | (false, false) => {}
         }
     }
+    if commands.is_empty() {
+        return Ok(());
+    }
+
     // One review for all changes: a user who moves between two admitted groups keeps the sessions.
     let whole = Action::Transaction(commands.iter().cloned().map(Action::Group).collect());
-    let review = Review::begin(context, &whole)?;
-    for command in &commands {
-        let reply = command.apply(context)?;
-        let (name, target) = command.audit(&reply);
-        audit::append_beside(context, name, target, &Resource::Provider(provider.id.clone()).to_string())?;
-    }
+    let review = ListedReview::begin(context, &whole)?;
+    // The guards run now, because the rest of the sign-in depends on the credentials that they leave.
+    guard::run(context, |context| {
+        for command in &commands {
+            let reply = command.apply(context)?;
+            let (name, target) = command.audit(&reply);
+            audit::append_beside(
+                context,
+                name,
+                target,
+                &Resource::Provider(provider.id.clone()).to_string(),
+            )?;
+
+            if let GroupCommand::AddMember { group, .. } = command {
+                record_origin(context, user, *group, provider, assertion)?;
+            }
+        }
+        Ok(())
+    })?;
     review.finish(context, &Reply::Done)
+}
+
+fn record_origin(
+    context: &mut Context<'_>,
+    id: UserId,
+    group: GroupId,
+    provider: &Provider,
+    assertion: &Assertion,
+) -> Result<(), Rejection> {
+    if context.level < level::GUARDS {
+        return Ok(());
+    }
+
+    // The address belongs to the very person who gets the rights, whoever has entered it.
+    let user = user::existing(context.rows, context.account, id)?;
+    if assertion.verifies_address_of(provider, &user)
+        && group::is_administrative(context.rows, context.account, group)?
+    {
+        origin::trust_address(context, id)?;
+    }
+
+    let identity = identity::id_of(provider.uid, &assertion.subject);
+    tables::MAPPED_MEMBER.put(context.rows, context.account, &origin_key(id, group), &identity)
+}
+
+/// Call this when a user leaves a group.
+pub(crate) fn forget_origin(context: &mut Context<'_>, user: UserId, group: GroupId) {
+    let key = origin_key(user, group);
+    if tables::MAPPED_MEMBER.has(context.rows, context.account, &key) {
+        tables::MAPPED_MEMBER.delete(context.rows, context.account, &key);
+    }
+}
+
+/// Removes the user from the groups that a removed identity has given.
+pub(super) fn end_memberships(
+    context: &mut Context<'_>,
+    user: UserId,
+    provider: ProviderUid,
+    identity: IdentityId,
+) -> Result<(), Rejection> {
+    let has_provider = provider::state(context.rows, context.account, provider)?.is_some();
+    for (group, _) in
+        mapped_memberships(context.rows, context.account, user)?.into_iter().filter(|(_, by)| *by == identity)
+    {
+        // A directory may have taken the group over since.
+        if has_provider && directory::groups::manager_of(context.rows, context.account, group)?.is_none() {
+            group::remove(context, group, &Principal::User(user));
+        } else {
+            forget_origin(context, user, group);
+        }
+    }
+    Ok(())
+}
+
+/// The identities that have given the user an administrative group.
+pub(crate) fn administrative_identities(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Vec<IdentityId>, Rejection> {
+    let mut identities = Vec::new();
+    for (group, identity) in mapped_memberships(rows, account, user)? {
+        if group::is_administrative(rows, account, group)? {
+            identities.push(identity);
+        }
+    }
+    Ok(identities)
+}
+
+/// The memberships in the groups that a provider maps, counted up to `limit`. They stay if the provider is deleted.
+pub fn count_mapped_members(rows: &dyn Read, account: AccountId, provider: &Provider, limit: usize) -> usize {
+    let groups: BTreeSet<&GroupId> =
+        provider.groups.iter().flat_map(|mapping| mapping.map.values()).collect();
+    groups
+        .into_iter()
+        .fold(0, |count, group| {
+            count + tables::GROUP_MEMBER.count(rows, account, group.uuid().as_bytes(), limit)
+        })
+        .min(limit)
+}
+
+fn mapped_memberships(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Vec<(GroupId, IdentityId)>, Rejection> {
+    let found = tables::MAPPED_MEMBER.scan(rows, account, user.uuid().as_bytes(), None, usize::MAX)?;
+    let group = |key: &[u8]| key.last_chunk().map(|id| GroupId::new(uuid::Uuid::from_bytes(*id)));
+    found.iter().map(|(key, row)| Ok((group(key).ok_or(Rejection::Damaged)?, row.value))).collect()
+}
+
+fn origin_key(user: UserId, group: GroupId) -> Vec<u8> {
+    [*user.uuid().as_bytes(), *group.uuid().as_bytes()].concat()
 }
 
 /// Whether the groups that the user is about to join make MFA required now.

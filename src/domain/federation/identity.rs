@@ -4,9 +4,13 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
+use super::connect::MayConnect;
+use super::groups;
 use super::provider::{self, Provider, ProviderId};
 use super::{exclusive, sessions};
 use crate::authority::Caller;
+use crate::credential::{Cause, Revocation};
+use crate::level;
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
 use crate::user::{self, User};
@@ -23,6 +27,19 @@ pub struct Identity {
     pub provider: ProviderUid,
     pub subject: String,
     pub created_at: Timestamp,
+}
+
+/// On whose word an identity signs its user in.
+#[derive(Clone, Copy)]
+pub(crate) enum AddedBy {
+    /// The user, or an intruder in the user's session.
+    User(MayConnect),
+    /// It has an address that the user, or such an intruder, has entered.
+    OwnAddress,
+    /// Directly, or by entering the user's address.
+    Administrator,
+    /// The provider or directory from which the user comes.
+    Source,
 }
 
 /// The most identities of a user.
@@ -97,6 +114,7 @@ pub(crate) fn add(
     user: UserId,
     provider: &Provider,
     subject: &str,
+    by: AddedBy,
 ) -> Result<bool, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     if !(1..=MAX_SUBJECT_BYTES).contains(&subject.len()) || subject.chars().any(char::is_control) {
@@ -122,6 +140,9 @@ pub(crate) fn add(
         Identity { id, provider: provider.uid, subject: subject.to_owned(), created_at: context.at };
     tables::IDENTITY.put(context.rows, account, &key(user, id), &identity)?;
     tables::IDENTITY_OWNER.put(context.rows, account, &owner_key(provider.uid, id), &user)?;
+
+    let is_own = matches!(by, AddedBy::User(_) | AddedBy::OwnAddress) && context.level >= level::GUARDS;
+    tables::OWN_IDENTITY.set(context.rows, account, &key(user, id), is_own.then_some(&()))?;
     Ok(true)
 }
 
@@ -131,8 +152,9 @@ pub(super) fn add_with_notice(
     user: UserId,
     provider: &Provider,
     subject: &str,
+    by: AddedBy,
 ) -> Result<bool, Rejection> {
-    let is_new = add(context, user, provider, subject)?;
+    let is_new = add(context, user, provider, subject, by)?;
     if is_new {
         notify(context, user, Notice::IdentityAdded(provider.name.clone()))?;
     }
@@ -159,7 +181,7 @@ pub(super) fn remove(
             return Err(Rejection::LastCredential);
         }
     }
-    delete(context, id, identity.provider, identity.id);
+    delete(context, id, identity.provider, identity.id)?;
     sessions::end_those(context, id, &|via| via.identity == identity.id)?;
     Ok(Reply::Done)
 }
@@ -174,29 +196,19 @@ fn has_credential(rows: &dyn Read, account: AccountId, user: &User) -> Result<bo
         || factor::usable(rows, account, user.id)?.iter().any(factor::Factor::is_passkey))
 }
 
-/// Removes and records all identities of a user, because a stranger may have added them. The caller must end all sessions.
-pub(crate) fn revoke_all(context: &mut Context<'_>, user: UserId, cause: &str) -> Result<(), Rejection> {
-    for (_, provider) in of_user(context.rows, context.account, user)? {
-        audit::append_beside(context, "identity.remove", target(user, &provider.id), cause)?;
-    }
-    forget(context, user)
-}
-
-/// The same, except at exclusive providers. Otherwise their users could leave them by changing their email address and undoing
-/// that, and then set a password.
-pub(crate) fn revoke_all_but_exclusive(
+/// Removes these identities. Each gets an audit record, unless its user or its provider is gone too.
+pub(crate) fn revoke_those(
     context: &mut Context<'_>,
-    user: UserId,
-    cause: &str,
+    revocation: &Revocation,
+    meant: &[Identity],
 ) -> Result<(), Rejection> {
-    let kept = exclusive::providers_of(context.rows, context.account, user)?;
+    let (user, cause) = (revocation.user(), revocation.cause());
     for (identity, provider) in of_user(context.rows, context.account, user)? {
-        if !kept.contains(&provider) {
-            audit::append_beside(context, "identity.remove", target(user, &provider.id), cause)?;
-            delete(context, user, identity.provider, identity.id);
+        if meant.contains(&identity) && cause != Cause::UserDeleted {
+            audit::append_beside(context, "identity.remove", target(user, &provider.id), cause.detail())?;
         }
     }
-    Ok(())
+    meant.iter().try_for_each(|identity| delete(context, user, identity.provider, identity.id))
 }
 
 /// Removes the user's identities at one provider, and ends the sessions that it opened.
@@ -207,18 +219,10 @@ pub(crate) fn unlink(
 ) -> Result<(), Rejection> {
     for identity in stored(context.rows, context.account, user)? {
         if identity.provider == provider {
-            delete(context, user, provider, identity.id);
+            delete(context, user, provider, identity.id)?;
         }
     }
     sessions::end_those(context, user, &|via| via.provider == provider)
-}
-
-/// Deletes the identities of a deleted user.
-pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    for identity in stored(context.rows, context.account, user)? {
-        delete(context, user, identity.provider, identity.id);
-    }
-    Ok(())
 }
 
 /// The target of an audit record. It omits the subject, which is personal data.
@@ -226,14 +230,22 @@ pub(super) fn target(user: UserId, provider: &ProviderId) -> String {
     format!("{} {}", Principal::User(user), Resource::Provider(provider.clone()))
 }
 
-pub(super) fn stored(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Identity>, Rejection> {
+pub(crate) fn stored(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<Identity>, Rejection> {
     let page = tables::IDENTITY.scan(rows, account, user.uuid().as_bytes(), None, usize::MAX)?;
     Ok(page.into_iter().map(|(_, row)| row.value).collect())
 }
 
-pub(super) fn delete(context: &mut Context<'_>, user: UserId, provider: ProviderUid, id: IdentityId) {
+/// Deletes an identity, with the memberships that it has given.
+pub(super) fn delete(
+    context: &mut Context<'_>,
+    user: UserId,
+    provider: ProviderUid,
+    id: IdentityId,
+) -> Result<(), Rejection> {
     tables::IDENTITY.delete(context.rows, context.account, &key(user, id));
     tables::IDENTITY_OWNER.delete(context.rows, context.account, &owner_key(provider, id));
+    tables::OWN_IDENTITY.set(context.rows, context.account, &key(user, id), None)?;
+    groups::end_memberships(context, user, provider, id)
 }
 
 /// The identity that a key of either table ends with.
@@ -241,7 +253,7 @@ pub(super) fn id_in(key: &[u8]) -> Result<IdentityId, Rejection> {
     key.last_chunk().map(|id| IdentityId::new(Uuid::from_bytes(*id))).ok_or(Rejection::Damaged)
 }
 
-pub(super) fn key(user: UserId, id: IdentityId) -> Vec<u8> {
+pub(crate) fn key(user: UserId, id: IdentityId) -> Vec<u8> {
     [*user.uuid().as_bytes(), *id.uuid().as_bytes()].concat()
 }
 

@@ -7,7 +7,7 @@
 //! | no email address, or one that `domains` does not allow | denied |
 //! | the address is free | a new user, if the provider creates users |
 //! | `verified-email`, the provider is authoritative, and the user is no administrator | linked |
-//! | the same, but a stranger may have registered the address | linked and [cleared](clear), unless the user has a factor |
+//! | the same, but a stranger may have registered the address | linked and cleared, unless the user has a factor |
 //! | otherwise | the user must confirm the link by a sign-in; with `never`, denied |
 //!
 //! A free address at a provider that creates no users gets the last result too, so that it does not reveal who has a user.
@@ -18,13 +18,11 @@ use super::assertion::{AssertedEmail, Assertion};
 use super::oauth::ANY_TENANT;
 use super::provider::{LinkPolicy, Provider};
 use super::{exclusive, identity};
+use crate::level;
 use crate::mail::{self, ConfirmedEmail};
 use crate::rows::tables;
 use crate::user::{self, User};
-use crate::{
-    AccountId, Context, Label, Principal, Read, Rejection, UserId, directory, effective, factor, openid,
-    session,
-};
+use crate::{AccountId, Context, Label, Read, Rejection, UserId, directory, effective, factor, openid};
 
 /// The user whom an assertion signs in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +57,9 @@ pub enum Denial {
     OperatorNeedsFactor,
     #[error("the sign-in at the identity provider has expired")]
     Expired,
+    /// Whoever knows the password must not add the first factor of a user whose MFA is the provider's.
+    #[error("the user must sign in with MFA at the identity provider")]
+    ProviderMfaNeeded,
 }
 
 impl From<Denial> for Rejection {
@@ -155,6 +156,7 @@ fn by_email(
         || user.is_root
         || effective::is_privileged(rows, account, user.id)?
         || has_identity_at(rows, account, user.id, provider)?
+        || may_be_intruders_address(rows, account, &user)?
     {
         return Err(not_linked(provider));
     }
@@ -167,6 +169,13 @@ fn by_email(
     } else {
         Ok(Decision::LinkAndClear(user.id))
     }
+}
+
+/// Whether the password alone has chosen the address of a user who has more. A link by it would get past the user's factors.
+fn may_be_intruders_address(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    Ok(level::of(rows)? >= level::GUARDS
+        && factor::has_more_than_password(rows, account, user.id)?
+        && !factor::is_address_trusted(rows, account, user)?)
 }
 
 fn not_linked(provider: &Provider) -> Rejection {
@@ -210,26 +219,19 @@ fn has_identity_at(
 pub(super) fn confirm_email(
     context: &mut Context<'_>,
     id: UserId,
+    provider: &Provider,
     assertion: &Assertion,
 ) -> Result<(), Rejection> {
     let user = user::existing(context.rows, context.account, id)?;
-    let Some(asserted) = assertion.email.as_ref().filter(|email| email.is_verified) else { return Ok(()) };
-    let Some(email) = user.email.clone().filter(|own| asserted.keys().contains(&own.folded())) else {
-        return Ok(());
+    let is_verified = if context.level >= level::GUARDS {
+        assertion.verifies_address_of(provider, &user)
+    } else {
+        assertion.verifies(&user)
     };
+    let Some(email) = user.email.clone().filter(|_| is_verified) else { return Ok(()) };
     if mail::is_confirmed(context.rows, context.account, &user)? {
         return Ok(());
     }
     let confirmed = ConfirmedEmail { email, at: context.at, session: None };
     tables::CONFIRMED_EMAIL.put(context.rows, context.account, id.uuid().as_bytes(), &confirmed)
-}
-
-/// Ends all access of a stranger who may have registered the user's email address: password, email links, identities and
-/// sessions. Factors stay.
-pub(crate) fn clear(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    user::forget_password(context, user);
-    crate::ldap::app_password::revoke_all(context, user, "the email address was not confirmed")?;
-    mail::revoke_all(context, user)?;
-    identity::revoke_all(context, user, "the email address was not confirmed")?;
-    session::end_all(context, &Principal::User(user), None).map(drop)
 }

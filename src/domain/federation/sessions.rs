@@ -9,11 +9,13 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::Provider;
 use super::{identity, provider};
-use crate::ldap::app_password;
+use crate::credential::{self, Bounds, Cause, Revocation};
 use crate::leader_work::{self, Work};
+use crate::level;
 use crate::openid::logout::{self, Scope, TargetKey};
-use crate::openid::session as client_session;
+use crate::openid::session::Factor;
 use crate::rows::tables;
 use crate::session::{self, Method};
 use crate::{
@@ -56,6 +58,46 @@ pub(crate) fn is_valid(rows: &dyn Read, account: AccountId, method: Method) -> R
     Ok(provider::state(rows, account, via.provider)?.is_some_and(|state| state.epoch == via.epoch))
 }
 
+/// Whether the provider still admits the tenant of the identity.
+pub(crate) fn is_admitted(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    via: Via,
+) -> Result<bool, Rejection> {
+    let found = tables::IDENTITY.get(rows, account, &identity::key(user, via.identity))?;
+    // Only subjects of Entra name a tenant, so most checks need not decode their provider.
+    let Some((tenant, _)) = found.as_ref().and_then(|row| row.value.subject.split_once('/')) else {
+        return Ok(true);
+    };
+
+    let provider = provider::find_by_uid(rows, account, via.provider)?;
+    let is_removed =
+        provider.as_ref().and_then(Provider::entra).is_some_and(|entra| !entra.admits_tenant(tenant));
+    Ok(!is_removed || level::of(rows)? < level::GUARDS)
+}
+
+/// Whether MFA at the provider of a sign-in still counts.
+pub(crate) fn trusts_mfa(rows: &dyn Read, account: AccountId, via: Via) -> Result<bool, Rejection> {
+    let provider = provider::find_by_uid(rows, account, via.provider)?;
+    Ok(provider.is_none_or(|one| one.trusts_mfa) || level::of(rows)? < level::GUARDS)
+}
+
+/// The factors of a sign-in, without the provider's MFA if that no longer counts.
+pub(crate) fn trusted_factors(
+    rows: &dyn Read,
+    account: AccountId,
+    via: Option<Via>,
+    mut factors: Vec<Factor>,
+) -> Result<Vec<Factor>, Rejection> {
+    if let Some(via) = via
+        && !trusts_mfa(rows, account, via)?
+    {
+        factors.retain(|factor| !factor.is_of_provider_mfa());
+    }
+    Ok(factors)
+}
+
 /// Handles the next page of one sweep.
 pub(super) fn resume(context: &mut Context<'_>) -> Result<Reply, Rejection> {
     let Some((key, row)) = tables::PROVIDER_SWEEP.scan(context.rows, context.account, &[], None, 1)?.pop()
@@ -80,7 +122,7 @@ pub(super) fn sweep(
     for (path, row) in &page {
         end_those(context, row.value, &|via| via.provider == uid && Some(via.epoch) != epoch)?;
         if epoch.is_none() {
-            identity::delete(context, row.value, uid, identity::id_in(path)?);
+            identity::delete(context, row.value, uid, identity::id_in(path)?)?;
         }
     }
     let next = page.last().filter(|_| page.len() == PAGE).map(|(path, _)| Sweep { after: path.clone() });
@@ -89,29 +131,34 @@ pub(super) fn sweep(
     leader_work::set(context.rows, account, Work::Providers, has_work)
 }
 
-/// Ends some of the user's sessions by a provider, queues their logout tokens, and revokes the app passwords created in them.
-pub(super) fn end_those(
+/// Revokes what some sign-ins of the user through a provider have created.
+pub(crate) fn end_those(
     context: &mut Context<'_>,
     user: UserId,
+    is_lost: &dyn Fn(Via) -> bool,
+) -> Result<(), Rejection> {
+    credential::revoke_within(
+        context,
+        user,
+        Cause::ProviderLost,
+        Bounds { is_lost: Some(is_lost), ..Bounds::default() },
+    )
+}
+
+/// Ends these sessions, and queues their logout tokens.
+pub(crate) fn revoke(
+    context: &mut Context<'_>,
+    revocation: &Revocation,
     is_meant: &dyn Fn(Via) -> bool,
 ) -> Result<(), Rejection> {
-    let cause = "the identity provider was disabled, deleted or unlinked";
-    app_password::revoke_those(context, user, cause, &|password| password.via.is_some_and(is_meant))?;
-    let (account, prefix) = (context.account, Principal::User(user).key());
-    for (key, _) in tables::PRINCIPAL_SESSION.scan(context.rows, account, &prefix, None, usize::MAX)? {
-        let id = SessionId::new(Uuid::from_bytes(*key.last_chunk().ok_or(Rejection::Damaged)?));
-        if !via(context.rows, account, id)?.is_some_and(is_meant)
-            || session::end(context, id)? == Reply::Changed(false)
-        {
-            continue;
-        }
-        // `end` tells no application about a command of the system, which continues a sweep.
-        if let Some(own) = client_session::find(context.rows, account, id)?
-            && let Some(browser) = own.parent
-        {
-            logout::notify(context, Scope::Session(TargetKey { user, browser, client: own.client }))?;
+    let user = revocation.user();
+    let account = context.account;
+    for one in session::stored(context.rows, account, &Principal::User(user))? {
+        if one.method.via().is_some_and(is_meant) {
+            session::end_and_notify(context, one.id)?;
         }
     }
+
     // An application's own session outlives ours. How these began is no longer known, so they end too.
     let mut expired = BTreeSet::new();
     for (key, _) in

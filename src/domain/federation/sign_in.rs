@@ -7,11 +7,15 @@
 use serde::{Deserialize, Serialize};
 
 use super::assertion::Assertion;
+use super::identity::AddedBy;
 use super::link::{self, Decision, Denial};
 use super::provider::{self, Provider};
 use super::sessions::Via;
 use super::{groups, identity};
+use crate::credential::{self, Cause};
+use crate::factor::required::{self, Way};
 use crate::factor::{self, PROVE_WITHIN};
+use crate::openid::email;
 use crate::openid::session::Factor;
 use crate::rule::Rule;
 use crate::session::{Factors, First, NewFactor, Proof};
@@ -64,6 +68,7 @@ impl Proof {
             | Self::Passkey { .. }
             | Self::MailCode { .. }
             | Self::Ldap(_)
+            | Self::Link { .. }
             | Self::Provider(_) => return self,
         };
         Self::Provider(Box::new(ProviderProof { assertion, step }))
@@ -145,14 +150,14 @@ pub(crate) fn admit(
         }
     };
     if let Decision::LinkAndClear(_) = decision {
-        link::clear(context, user)?;
+        credential::revoke(context, user, Cause::OwnerSignedIn)?;
     }
     if let Decision::Provisioned(_) | Decision::Link(_) | Decision::LinkAndClear(_) = decision {
         attach(context, user, &provider, assertion, decision)?;
         groups::synchronize(context, user, &provider, assertion)?;
     } else {
         // The provider may have verified the address since the link.
-        link::confirm_email(context, user, assertion)?;
+        link::confirm_email(context, user, &provider, assertion)?;
     }
     update_profile(context, user, &provider, assertion)?;
     lockout::signed_in(context, user)?;
@@ -162,6 +167,7 @@ pub(crate) fn admit(
         Via { provider: provider.uid, identity: identity::id_of(provider.uid, &assertion.subject), epoch };
     let mut factors = vec![Factor::Provider];
     if provider.trusts_mfa && assertion.has_mfa {
+        factor::provider_mfa::record_sign_in(context, user, provider.uid)?;
         let is_dated = assertion.authenticated_at.is_some();
         factors.push(if is_dated { Factor::ProviderMfa } else { Factor::UndatedProviderMfa });
     }
@@ -222,12 +228,12 @@ fn needs_factor(
     wanted: Wanted,
 ) -> Result<bool, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
-    let has_any = factor::has_any(rows, account, user.id)?;
     if provider.trusts_mfa && assertion.has_mfa {
-        return Ok(wanted == Wanted::OwnFactor && has_any);
+        return Ok(wanted == Wanted::OwnFactor && factor::has_any(rows, account, user.id)?);
     }
-    Ok((wanted != Wanted::Nothing && has_any)
-        || factor::is_required(rows, account, user, context.at)?
+
+    let way = Way::SignIn { wants_mfa: wanted != Wanted::Nothing };
+    Ok(required::lacks_mfa(rows, account, user, way, context.at)?
         || groups::would_require_mfa(context, user, provider, assertion)?)
 }
 
@@ -247,14 +253,17 @@ fn attach(
     decision: Decision,
 ) -> Result<(), Rejection> {
     let cause = if let Decision::Link(_) | Decision::LinkAndClear(_) = decision {
-        identity::add_with_notice(context, user, provider, &assertion.subject)?;
+        let owner = user::existing(context.rows, context.account, user)?;
+        let is_own = email::is_own(context.rows, context.account, &owner)?;
+        let by = if is_own { AddedBy::OwnAddress } else { AddedBy::Administrator };
+        identity::add_with_notice(context, user, provider, &assertion.subject, by)?;
         "email address"
     } else {
         // The user was created for this provider, so an email would tell nothing new.
-        identity::add(context, user, provider, &assertion.subject)?;
+        identity::add(context, user, provider, &assertion.subject, AddedBy::Source)?;
         if decision == Decision::Create { "new user" } else { "directory" }
     };
-    link::confirm_email(context, user, assertion)?;
+    link::confirm_email(context, user, provider, assertion)?;
     audit::append_beside(context, "identity.add", identity::target(user, &provider.id), cause)
 }
 

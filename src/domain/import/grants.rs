@@ -12,10 +12,8 @@ use super::{Source, marks};
 use crate::authority::permission;
 use crate::binding::{self, Filter, Grantee};
 use crate::group::{self, nested};
-use crate::role::{self, Role};
-use crate::{
-    AccountId, GroupId, Label, Noun, Read, Rejection, RoleName, UserId, delegation, directory, user,
-};
+use crate::role::{self};
+use crate::{AccountId, GroupId, Label, Noun, Read, Rejection, RoleName, UserId, directory, user};
 
 /// The decisions of a step so far. Most users of a file share a few roles and groups.
 #[derive(Default)]
@@ -33,14 +31,8 @@ pub fn may_copy_role(
     source: &Source,
     name: &RoleName,
 ) -> Result<bool, Rejection> {
-    let Some(role) = role::find(rows, account, name)? else { return Ok(true) };
-    Ok(!is_administrative(rows, account, &role.value)?
+    Ok(!role::is_administrative(rows, account, name)?
         || (source.is_own() && marks::has(rows, account, &role_key(source, name))))
-}
-
-pub(super) fn is_administrative(rows: &dyn Read, account: AccountId, role: &Role) -> Result<bool, Rejection> {
-    Ok(role.permissions.iter().any(|one| permission::is_administrative(one.as_str()))
-        || delegation::of_role(rows, account, &role.name)?.is_some())
 }
 
 pub(super) fn role_key(source: &Source, role: &RoleName) -> marks::Key {

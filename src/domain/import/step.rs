@@ -4,7 +4,9 @@ use super::grants::Grants;
 use super::report::{Line, Outcome, Part, Position, Reason};
 use super::{Author, Entry, Import, MAX_RECORDS, Plan, Record, may_run};
 use crate::authority::{Caller, Me};
-use crate::openid::revocation::Review;
+use crate::guard;
+use crate::level;
+use crate::openid::revocation::ListedReview;
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::tables;
 use crate::{Action, Context, Rejection, Reply, apply};
@@ -43,20 +45,25 @@ pub(super) fn run(
     may_run(&author.me(rows, account)?, import.plan.mode)?;
     let caller =
         Caller::SignedIn { principal: author.principal, session: author.session, is_root: standing.is_root };
-    let mut step = Step {
-        context: Context { rows: context.rows, caller: &caller, ..*context },
-        plan: &import.plan,
-        author: &author,
-        grants: Grants::default(),
-        outcome: Outcome::default(),
-        position: Position::default(),
+    let import_records = |context: &mut Context<'_>| {
+        let mut step = Step {
+            context: Context { rows: context.rows, ..*context },
+            plan: &import.plan,
+            author: &author,
+            grants: Grants::default(),
+            outcome: Outcome::default(),
+            position: Position::default(),
+        };
+        for record in records {
+            step.position = record.position;
+            step.outcome.tally.read += 1;
+            step.apply(&record.entry)?;
+        }
+        Ok(step.outcome)
     };
-    for record in records {
-        step.position = record.position;
-        step.outcome.tally.read += 1;
-        step.apply(&record.entry)?;
-    }
-    Ok(step.outcome)
+
+    let context = &mut Context { rows: context.rows, caller: &caller, ..*context };
+    if context.level < level::GUARDS { import_records(context) } else { guard::run(context, import_records) }
 }
 
 impl Step<'_> {
@@ -108,8 +115,10 @@ impl Step<'_> {
             return Ok(Err(denial));
         }
         attempt(&mut self.context, |context| {
-            let review = Review::begin(context, action)?;
-            let reply = apply::perform_authorized(context, action)?;
+            let review = ListedReview::begin(context, action)?;
+            // So that a guard rejects this record, and not the whole step.
+            let reply =
+                guard::keep_administrator(context, |context| apply::perform_authorized(context, action))?;
             review.finish(context, &reply)?;
             Ok(reply)
         })

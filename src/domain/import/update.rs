@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use super::marks::{self, Key, UserMark};
 use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
-use super::{EmailState, ImportedUser, grants};
+use super::{EmailState, ImportedUser};
 use crate::group::GroupCommand;
 use crate::user::{self, User, UserChanges, UserCommand, UserStatus};
 use crate::{
@@ -82,9 +82,7 @@ impl Step<'_> {
         let (rows, account, principal) =
             (&*self.context.rows, self.context.account, Principal::User(user.id));
         for name in effective::roles_of(rows, account, &principal)? {
-            if let Some(role) = role::find(rows, account, &name)?
-                && grants::is_administrative(rows, account, &role.value)?
-            {
+            if role::is_administrative(rows, account, &name)? {
                 return Ok(false);
             }
         }

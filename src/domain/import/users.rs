@@ -7,6 +7,7 @@ use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
 use super::{Digests, EmailState, ImportedUser, invitations};
 use crate::authority::permission;
+use crate::federation::identity::AddedBy;
 use crate::openid::{self, legacy_id};
 use crate::user::{self, User, UserStatus};
 use crate::{
@@ -91,9 +92,22 @@ impl Step<'_> {
         };
         marks::save_user(&mut self.context, key, &mark)?;
         self.outcome.tally.created += 1;
-        let names: Vec<&str> = mark.roles.iter().map(crate::RoleName::as_str).collect();
-        let detail = if names.is_empty() { String::new() } else { format!("roles: {}", names.join(", ")) };
+        let detail = self.describe_memberships(&mark)?;
         audit::append_beside(&mut self.context, "user.import", member.to_string(), &detail)
+    }
+
+    /// The roles and groups of a new user, for its audit record.
+    fn describe_memberships(&self, mark: &UserMark) -> Result<String, Rejection> {
+        let roles: Vec<String> = mark.roles.iter().map(ToString::to_string).collect();
+        let mut groups = Vec::new();
+        if self.context.level >= crate::level::GUARDS {
+            for id in &mark.groups {
+                groups.push(group::existing(&self.context, *id)?.name.to_string());
+            }
+        }
+
+        let lists = [("roles", roles), ("groups", groups)].into_iter().filter(|(_, names)| !names.is_empty());
+        Ok(lists.map(|(kind, names)| format!("{kind}: {}", names.join(", "))).collect::<Vec<_>>().join("; "))
     }
 
     /// The ID of a new user, and its legacy ID. Applications know users by these, so neither may be or have been another's.
@@ -157,7 +171,7 @@ impl Step<'_> {
                 Ok(()) => attempt(&mut self.context, |context| {
                     let found = federation::provider::find(context.rows, context.account, provider)?;
                     let found = found.ok_or(Rejection::NotFound(Noun::Provider))?.value;
-                    federation::identity::add(context, user, &found, subject)
+                    federation::identity::add(context, user, &found, subject, AddedBy::Administrator)
                 })?,
                 Err(denial) => Err(denial),
             };

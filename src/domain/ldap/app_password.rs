@@ -8,7 +8,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::credential::Revocation;
+use crate::factor::required::{self, Way};
 use crate::federation::{Via, exclusive, sessions};
+use crate::level;
 use crate::mail::outbox::{Notice, notify};
 use crate::openid::access::{self, Denial};
 use crate::openid::assurance::Assurance;
@@ -32,6 +35,10 @@ pub struct AppPassword {
     pub created_at: Timestamp,
     /// The identity provider that opened that session.
     pub via: Option<Via>,
+    /// Whether its assurance rests on that provider's MFA. Unknown below [`level::GUARDS`]; that is not stored, so that earlier
+    /// releases can read the row.
+    #[serde(deserialize_with = "crate::rows::added", skip_serializing_if = "Option::is_none")]
+    pub is_by_provider_mfa: Option<bool>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,6 +59,28 @@ const AFTER_EXCLUSIVE_SIGN_IN: Lifetime = Lifetime::from_secs(30 * 86_400);
 pub(super) const REVOKED: &str = "app-password.revoke";
 
 impl AppPassword {
+    /// Its assurance, without the MFA of a provider that is no longer trusted with it.
+    ///
+    /// # Errors
+    /// [`Rejection::Damaged`] if a row cannot be read.
+    pub fn current_assurance(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        user: UserId,
+    ) -> Result<Assurance, Rejection> {
+        let Some(via) = self.via.filter(|_| self.assurance == Assurance::TwoFactors) else {
+            return Ok(self.assurance);
+        };
+        let is_by_provider_mfa = match self.is_by_provider_mfa {
+            Some(known) => known,
+            None => !factor::has_any(rows, account, user)?,
+        };
+
+        let is_lost = is_by_provider_mfa && !sessions::trusts_mfa(rows, account, via)?;
+        Ok(if is_lost { Assurance::Password } else { self.assurance })
+    }
+
     /// A disabled or deleted provider invalidates it at once, before the provider's sweep deletes it.
     fn has_lost_provider(&self, rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
         let Some(via) = self.via else { return Ok(false) };
@@ -110,7 +139,8 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<
         return Err(unknown());
     }
     let session = context.caller.session().ok_or(Rejection::Unauthenticated)?;
-    let assurance = Assurance::of(&factors(rows, account, session)?);
+    let shown = factors(rows, account, session)?;
+    let assurance = Assurance::of(&shown);
     match access::denial(rows, account, &Principal::User(user), (&client, &[]), assurance)? {
         Some(Denial::NotAdmitted(_)) => return Err(unknown()),
         Some(Denial::Assurance(_, required)) => {
@@ -119,9 +149,8 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<
         None => {}
     }
     // Otherwise a session from before MFA was required would let its user avoid MFA for good.
-    if assurance == Assurance::Password
-        && factor::is_required(rows, account, &user::existing(rows, account, user)?, context.at)?
-    {
+    let owner = user::existing(rows, account, user)?;
+    if required::lacks_mfa(rows, account, &owner, Way::Standing(assurance), context.at)? {
         return Err(Rejection::Forbidden("a sign-in with MFA".to_owned()));
     }
     if label.as_str().trim().is_empty() {
@@ -135,10 +164,17 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<
         return Err(Rejection::LimitReached { what, limit: MAX_APP_PASSWORDS as u64 });
     }
     let via = sessions::via(rows, account, session)?;
-    let password = AppPassword { id, client, label, hash, assurance, created_at: context.at, via };
-    tables::APP_PASSWORD.put(context.rows, account, &key(user, id), &password)?;
+    let is_by_provider_mfa = (via.is_some() && context.level >= level::GUARDS)
+        .then(|| shown.last().is_some_and(|last| last.is_of_provider_mfa()));
+    let password =
+        AppPassword { id, client, label, hash, assurance, created_at: context.at, via, is_by_provider_mfa };
+    save(context, user, &password)?;
     notify(context, user, Notice::AppPasswordCreated(password.label))?;
     Ok(Reply::Done)
+}
+
+pub(crate) fn save(context: &mut Context<'_>, user: UserId, password: &AppPassword) -> Result<(), Rejection> {
+    tables::APP_PASSWORD.put(context.rows, context.account, &key(user, password.id), password)
 }
 
 pub(super) fn revoke(
@@ -154,20 +190,17 @@ pub(super) fn revoke(
     Ok(Reply::Changed(exists))
 }
 
-/// Revokes all app passwords of a user. `cause` goes into their audit records.
-pub(crate) fn revoke_all(context: &mut Context<'_>, user: UserId, cause: &str) -> Result<(), Rejection> {
-    revoke_those(context, user, cause, &|_| true)
-}
-
+/// Revokes some app passwords of a user, each with an audit record.
 pub(crate) fn revoke_those(
     context: &mut Context<'_>,
-    user: UserId,
-    cause: &str,
+    revocation: &Revocation,
     is_meant: &dyn Fn(&AppPassword) -> bool,
 ) -> Result<(), Rejection> {
+    let user = revocation.user();
     for password in stored(context.rows, context.account, user)?.into_iter().filter(is_meant) {
         tables::APP_PASSWORD.delete(context.rows, context.account, &key(user, password.id));
-        audit::append_beside(context, REVOKED, target(user, &password.client, password.id), cause)?;
+        let target = target(user, &password.client, password.id);
+        audit::append_beside(context, REVOKED, target, revocation.cause().detail())?;
     }
     Ok(())
 }

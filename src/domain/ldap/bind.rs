@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::credential::Basis;
 use crate::federation::{exclusive, identity, provider};
 use crate::openid::access;
 use crate::openid::assurance::Assurance;
@@ -9,8 +10,7 @@ use crate::openid::client::ClientId;
 use crate::session::{self, Proof};
 use crate::user::{self, User};
 use crate::{
-    AccountId, Context, Origin, Principal, ProviderUid, Read, Rejection, Reply, Timestamp, UserId, factor,
-    settings,
+    AccountId, Context, Origin, Principal, ProviderUid, Read, Rejection, Reply, Timestamp, UserId, settings,
 };
 
 /// A password that the node has verified for the user whom the DN names.
@@ -33,16 +33,18 @@ pub struct PasswordState {
 
 const AGENT: &str = "LDAP bind";
 
-/// `None` if the user's password is not enough now: it has expired, or the user needs a second factor.
+/// `None` if the user's password is not enough now: it has expired, or does not [hold](Basis) at this client.
 pub fn password_state(
     rows: &dyn Read,
     account: AccountId,
     user: &User,
+    client: &ClientId,
     now: Timestamp,
 ) -> Result<Option<PasswordState>, Rejection> {
     let set_at = user::find_password(rows, account, user.id)?.map(|row| row.value.set_at);
     let policy = settings::of(rows, account)?.passwords;
-    if set_at.is_some_and(|at| policy.has_expired(at, now)) || factor::is_required(rows, account, user, now)?
+    if set_at.is_some_and(|at| policy.has_expired(at, now))
+        || !Basis::of_bound_password(user.id, client).holds(rows, account, now)?
     {
         return Ok(None);
     }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::{Me, permission, system_only};
 use crate::openid::client::ClientId;
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, SESSION, Spec, UNAUDITED};
+use crate::rule::{Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
 use crate::user::User;
 use crate::{AccountId, AppPasswordId, Context, Principal, Read, Rejection, Reply, UserId, level};
 use app_password::NewAppPassword;
@@ -79,6 +79,15 @@ impl Rule for LdapCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(matches!(self, Self::CreateAppPassword(_)))
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::CreateAppPassword(_)
+            | Self::RevokeAppPassword { .. }
+            | Self::Bind(_)
+            | Self::ContinueNumbering => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

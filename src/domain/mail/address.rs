@@ -11,11 +11,12 @@ use super::sent::{self, Kind};
 use super::{ItemId, address_change, author, must_be_configured};
 use crate::address::is_same;
 use crate::authority::Caller;
+use crate::credential::{self, Bounds, Cause};
 use crate::rows::tables;
 use crate::user::{self, User, UserChanges};
 use crate::{
     AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId,
-    directory, level, openid, session,
+    directory, level, openid,
 };
 
 /// An address that its user has confirmed.
@@ -163,11 +164,9 @@ pub(super) fn undo(context: &mut Context<'_>, id: UserId, link: ItemId) -> Resul
         openid::email::written(context, id, Some(&issued.email))?;
     }
     confirmed(context, id, &issued.email)?;
-    user::forget_password(context, id);
-    crate::ldap::app_password::revoke_all(context, id, "the email address was restored")?;
-    crate::federation::identity::revoke_all_but_exclusive(context, id, "the email address was restored")?;
-    session::end_all(context, &Principal::User(id), None)?;
-    sent::revoke_all_but_undo(context, id)?;
+
+    let since = (context.level >= level::GUARDS).then_some(issued.issued_at);
+    credential::revoke_within(context, id, Cause::EmailRestored, Bounds { since, ..Bounds::default() })?;
     // Older links stay valid: if an attacker changed the address twice, the later link went to the attacker's address.
     sent::revoke(context, id, Kind::Link(Purpose::Undo), |other| other >= link)?;
     let to = Recipient { user: Some(id), email: &issued.email, language: None };

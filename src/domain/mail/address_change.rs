@@ -12,6 +12,9 @@ use super::sent::{self, Kind};
 use super::{ItemId, author, is_configured};
 use crate::address::is_same;
 use crate::authority::Caller;
+use crate::credential::origin::{self, Chosen};
+use crate::credential::recovery::{self, Step};
+use crate::credential::{self, Cause};
 use crate::openid::email as claims;
 use crate::user::{self, Login, User, UserChanges};
 use crate::{Context, Email, Principal, Rejection, UserId, UserName, directory, level, self_service};
@@ -56,7 +59,7 @@ pub(crate) fn address_changed(
 pub(crate) fn address_assigned(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
     address::forget(context, id);
     claims::forget(context, id);
-    sent::revoke_all(context, id)
+    credential::revoke(context, id, Cause::EmailAssigned)
 }
 
 /// Ends the links that could change the address of a user.
@@ -84,6 +87,7 @@ pub(super) fn by_link(
         return Ok(());
     }
     let author = author::of(context.rows, context.account, link)?;
+    origin::record_link_author(context, id, link, Chosen::Address)?;
     let is_administrators = matches!(author, Some(Principal::User(author)) if author != id);
     let by = match By::caller(context, id) {
         _ if is_administrators => By::Administrator,
@@ -118,9 +122,8 @@ pub(crate) fn can_undo_to(context: &Context<'_>, user: UserId, email: &Email) ->
     Ok(link_to(&undo_links(context, user)?, Some(email)).is_some())
 }
 
-/// Ends the links of a user who has a new password.
+/// Call this after a user has got a new password.
 pub(crate) fn password_changed(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
-    sent::revoke_all_but_undo(context, id)?;
     if By::caller(context, id).is_user() { Ok(()) } else { finish_repair(context, id) }
 }
 
@@ -130,9 +133,9 @@ pub(super) fn finish_repair(context: &mut Context<'_>, id: UserId) -> Result<(),
     let user = user::existing(context.rows, context.account, id)?;
     let is_assigned = user.email.is_some() && !claims::is_own(context.rows, context.account, &user)?;
     if context.level >= level::ADDRESSES && is_assigned {
-        sent::revoke(context, id, UNDO, |_| true)?;
+        credential::revoke(context, id, Cause::PasswordAssigned)?;
     }
-    Ok(())
+    recovery::note_step(context, id, Step::Password)
 }
 
 fn changed(context: &mut Context<'_>, before: &User, now: Option<&Email>, by: By) -> Result<(), Rejection> {
@@ -143,7 +146,7 @@ fn changed(context: &mut Context<'_>, before: &User, now: Option<&Email>, by: By
         return Ok(());
     }
     let id = before.id;
-    sent::revoke_all_but_undo(context, id)?;
+    credential::revoke(context, id, Cause::EmailChanged)?;
     let links = undo_links(context, id)?;
     // Unproven, an earlier address is like any other. Otherwise it would end a confirmation without a mail and without a wait.
     let proven: Vec<_> =
@@ -167,6 +170,8 @@ fn changed(context: &mut Context<'_>, before: &User, now: Option<&Email>, by: By
     claims::forget(context, id);
     if by.is_user() {
         claims::written(context, id, now)?;
+    } else {
+        recovery::note_step(context, id, Step::Address)?;
     }
     back.map_or(Ok(()), |(_, issued)| confirm_again(context, id, now, issued))
 }
@@ -181,7 +186,7 @@ fn changed_as_before(
     if now.is_some() {
         claims::written(context, before.id, now)?;
     }
-    sent::revoke_all_but_undo(context, before.id)?;
+    credential::revoke(context, before.id, Cause::EmailChanged)?;
     if before.email.is_none() || is_same(level::ADDRESSES, before.email.as_ref(), now) {
         return Ok(());
     }

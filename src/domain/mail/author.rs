@@ -7,6 +7,7 @@
 use super::ItemId;
 use super::link::{LinkCommand, Purpose};
 use crate::authority::{Caller, Me};
+use crate::credential;
 use crate::openid::api_access;
 use crate::rows::tables;
 use crate::rule::Rule;
@@ -33,8 +34,20 @@ pub(super) fn record_limit(context: &mut Context<'_>, link: ItemId) -> Result<()
     Ok(())
 }
 
-pub(super) fn of(rows: &dyn Read, account: AccountId, link: ItemId) -> Result<Option<Principal>, Rejection> {
+pub(crate) fn of(rows: &dyn Read, account: AccountId, link: ItemId) -> Result<Option<Principal>, Rejection> {
     Ok(tables::LINK_AUTHOR.get(rows, account, &link.to_bytes())?.map(|row| row.value))
+}
+
+/// The limit of the application that has acted for the author, if any.
+pub(crate) fn limit_of(
+    rows: &dyn Read,
+    account: AccountId,
+    link: ItemId,
+) -> Result<Option<api_access::Limit>, Rejection> {
+    match tables::LINK_LIMIT.get(rows, account, &link.to_bytes())?.map(|row| row.value) {
+        Some((session, mark)) => mark.limit(rows, account, session),
+        None => Ok(None),
+    }
 }
 
 /// Deletes the author of a link whose mail is deleted.
@@ -54,10 +67,15 @@ pub(super) fn may_repeat(
     (link, author): (ItemId, &Principal),
     command: &LinkCommand,
 ) -> Result<bool, Rejection> {
-    let limit = match tables::LINK_LIMIT.get(rows, account, &link.to_bytes())?.map(|row| row.value) {
-        Some((session, mark)) => mark.limit(rows, account, session)?,
-        None => None,
-    };
+    // An intruder may have created it in the author's name.
+    if let Principal::User(user) = author
+        && credential::last_lasting(rows, account, *user)?
+            .is_some_and(|last| link.revision < last.recovered_at)
+    {
+        return Ok(false);
+    }
+
+    let limit = limit_of(rows, account, link)?;
     match Me::of(rows, account, author).and_then(|me| command.authorize(&me.limited(limit))) {
         Ok(()) => Ok(true),
         Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => Ok(false),

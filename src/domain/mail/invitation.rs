@@ -14,6 +14,7 @@ use super::queue::{self, Recipient};
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, is_configured, must_be_configured, must_have_address, password};
 use crate::authority::{self, Caller};
+use crate::credential::origin::{self, Chosen};
 use crate::rows::tables;
 use crate::user::{self, NewUser};
 use crate::{
@@ -329,6 +330,9 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
     if outbox::is_shown(context, id)? {
         // The administrator entered the address, not the user.
         openid::email::forget(context, new.id);
+        if let Some(inviter) = &by {
+            origin::record_inviter(context, new.id, (accepted, inviter), Chosen::Secret)?;
+        }
     } else {
         address::confirmed(context, new.id, &email)?;
     }

@@ -8,7 +8,7 @@ use super::{ItemId, address, author, invitation, password, sign_in, support};
 use crate::authority::{Me, permission};
 use crate::lockout::beginning_of_hash;
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::user::NewUser;
 use crate::{
     AccountId, Context, Email, GroupId, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply,
@@ -255,6 +255,42 @@ impl Rule for LinkCommand {
             | Self::ConfirmSupport { .. }
             | Self::AskFactorCode { .. } => false,
         })
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::AskAddress { user, email, .. } => vec![
+                Effect::TakesControlOf(*user),
+                Effect::ChangesCredentialOf(*user),
+                Effect::RequestsEmail(*user, email),
+                Effect::SendsEmailTo(email),
+            ],
+            Self::CreatePasswordLink { user } => {
+                vec![Effect::TakesControlOf(*user), Effect::ChangesCredentialOf(*user)]
+            }
+            Self::ConfirmAddress { user, link } => {
+                vec![Effect::UsesEmailLink(*user, Purpose::Address, *link)]
+            }
+            Self::UndoAddress { user, link } => vec![Effect::UsesEmailLink(*user, Purpose::Undo, *link)],
+            Self::AcceptInvitation { user, .. } => vec![Effect::CreatesLogin(user.login())],
+            Self::Invite { emails, .. } | Self::InviteToGroups { emails, .. } => {
+                emails.iter().map(Effect::SendsEmailTo).collect()
+            }
+            Self::AskRegistration { email, .. } | Self::AskSupport { email, .. } => {
+                vec![Effect::SendsEmailTo(email)]
+            }
+            Self::AskNewPassword { .. }
+            | Self::SetPassword { .. }
+            | Self::RefuseCode { .. }
+            | Self::Uninvite { .. }
+            | Self::AskSignIn { .. }
+            | Self::AskFactorCode { .. }
+            | Self::VerifyAddress { .. }
+            | Self::AskStepUpCode { .. }
+            | Self::DemandPassword { .. }
+            | Self::ConfirmSupport { .. }
+            | Self::RemoveSupport => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

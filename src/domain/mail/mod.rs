@@ -12,12 +12,12 @@ mod address;
 mod address_change;
 pub(crate) mod administrators;
 pub mod approval;
-mod author;
+pub(crate) mod author;
 pub mod first_password;
 pub mod invitation;
 pub mod link;
 pub mod outbox;
-mod password;
+pub(crate) mod password;
 mod queue;
 mod sent;
 pub mod server;
@@ -38,7 +38,7 @@ pub(super) use address_change::{
 };
 pub(super) use queue::{due_key, links_of_command, prefer_stored_language};
 pub use sent::next_confirmation_at;
-pub(super) use sent::{revoke_all, revoke_all_but_undo};
+pub(super) use sent::{revoke_links, revoke_undo_links};
 
 /// Why a transaction cannot hold a command about emails or links.
 const STANDALONE: &str = "mails and links have commands of their own";

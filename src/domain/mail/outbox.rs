@@ -10,7 +10,7 @@ use super::text::{self, MailText, TextKind};
 use super::{ItemId, server};
 use crate::authority::{Caller, Me, permission, system_only};
 use crate::rows::{check_available, tables};
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::user::{self, UserStatus};
 use crate::{
     AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Sealed, Timestamp, UserId, level,
@@ -355,6 +355,20 @@ impl Rule for MailCommand {
             | Self::Test { .. }
             | Self::TryText { .. } => false,
         })
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::SetServer(_)
+            | Self::RecordResults(_)
+            | Self::Retry { .. }
+            | Self::Test { .. }
+            | Self::SetText { .. }
+            | Self::ResetText { .. }
+            | Self::TryText { .. }
+            | Self::SetServerWith { .. }
+            | Self::RotateToken { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -5,8 +5,10 @@ use super::outbox::{self, Content, Notice};
 use super::queue::{self, Recipient};
 use super::sent::{self, Kind};
 use super::{ItemId, address, address_change, author, invitation, must_be_configured, must_have_address};
+use crate::credential::origin::{self, Chosen};
+use crate::credential::{self, Cause};
 use crate::directory::ldap;
-use crate::federation::{exclusive, identity};
+use crate::federation::exclusive;
 use crate::openid::email::is_claimed;
 use crate::{Context, Label, PasswordHash, Rejection, Reply, UserId, account, level, lockout, user};
 
@@ -73,6 +75,28 @@ pub(super) fn demand(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     Ok(Reply::Done)
 }
 
+/// Sends the link to a user who has just been recovered, if the user can get one and may have a password here. No limit applies,
+/// because the intruder may have used it up.
+pub(crate) fn send_after_recovery(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let user = user::existing(rows, account, id)?;
+    let takes_password =
+        !exclusive::applies_to(rows, account, id)? && ldap::password_holder(rows, account, id)?.is_none();
+
+    if let Some(email) = &user.email
+        && user.is_active()
+        && takes_password
+        && super::is_configured(rows)?
+    {
+        queue::write_always(
+            context,
+            &Recipient { user: Some(id), email, language: None },
+            Content::PasswordDemanded,
+        )?;
+    }
+    Ok(())
+}
+
 /// Creates a link that the caller passes on to the user.
 pub(super) fn create_link(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
     let user = user::existing(context.rows, context.account, id)?;
@@ -104,13 +128,15 @@ pub(super) fn set(
     // This also ends the link.
     user::set_password(context, id, password, history)?;
     if outbox::is_shown(context, link)? {
+        origin::record_link_author(context, id, link, Chosen::Secret)?;
         address_change::finish_repair(context, id)?;
     } else {
         if is_claimed(context.rows, context.account, &user::existing(context.rows, context.account, id)?)? {
-            identity::revoke_all(context, id, "the email address was not confirmed")?;
+            credential::revoke(context, id, Cause::UnconfirmedAddressProven)?;
         }
         // The link was sent to the address, so its use confirms the address.
         address::confirmed(context, id, &issued.email)?;
+        origin::forget_after_reset(context, id)?;
     }
     // An attacker who guessed passwords did not have the link, so the lockout is no longer needed.
     lockout::unlock(context, id)?;

@@ -19,6 +19,7 @@ use sha2::{Digest, Sha256};
 use super::link::{IssuedLink, Purpose};
 use super::outbox::{Content, Mail};
 use super::{ItemId, address, support};
+use crate::credential::Revocation;
 use crate::rows::tables;
 use crate::{AccountId, Context, Email, Lifetime, Read, Rejection, Timestamp, UserId};
 
@@ -168,19 +169,16 @@ pub(super) fn revoke(
     Ok(())
 }
 
-/// Ends the links and codes of a user whose password or address changed, or who was disabled. Only links that restore an
-/// address stay valid.
-pub(crate) fn revoke_all_but_undo(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+/// Ends the links and codes of a user, except those that restore an address.
+pub(crate) fn revoke_links(context: &mut Context<'_>, revocation: &Revocation) -> Result<(), Rejection> {
     for purpose in [Purpose::NewPassword, Purpose::Address, Purpose::SignIn] {
-        revoke(context, user, Kind::Link(purpose), |_| true)?;
+        revoke(context, revocation.user(), Kind::Link(purpose), |_| true)?;
     }
     Ok(())
 }
 
-/// Ends all links and codes of a user whose account was closed for a while.
-pub(crate) fn revoke_all(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    revoke_all_but_undo(context, user)?;
-    revoke(context, user, Kind::Link(Purpose::Undo), |_| true)
+pub(crate) fn revoke_undo_links(context: &mut Context<'_>, revocation: &Revocation) -> Result<(), Rejection> {
+    revoke(context, revocation.user(), Kind::Link(Purpose::Undo), |_| true)
 }
 
 /// Whether the link in the mail is still valid.

@@ -291,6 +291,10 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewClient) -> Result<Reply
     save(context, &client)?;
     plain_http::check(context, &client, &options, None)?;
     options::save(context, &new.id, &options)?;
+    // This row ends the sessions that a self-registered client had without one. They must not return when it is deleted.
+    if new.id.is_self_made() && context.level >= level::GUARDS {
+        cutoff::set(context, &new.id)?;
+    }
     if let Some(first) = &new.secret {
         secret::put(context, &new.id, first, &SecretTerms::default())?;
     }
@@ -319,6 +323,7 @@ pub(super) fn update(
     resource::release(context, id, &before.resources)?;
     save(context, &client)?;
     if options != options_before {
+        cutoff::keep_expired(context, id, &options_before, &options)?;
         options::save(context, id, &options)?;
     }
     if client.is_enabled && !before.is_enabled {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::client::{self, ClientId};
 use super::logout::{self, Scope};
 use super::{session, signed_in};
+use crate::credential::Revocation;
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId,
@@ -153,7 +154,16 @@ pub(super) fn withdraw(context: &mut Context<'_>, user: UserId, id: &ClientId) -
     let mut is_changed = tables::CONSENT.has(context.rows, context.account, &key(user, id));
     tables::CONSENT.delete(context.rows, context.account, &key(user, id));
     is_changed |= logout::notify(context, Scope::Consent(user, id.clone()))?;
-    for one in sessions::list(context.rows, context.account, &Principal::User(user), context.at)? {
+
+    let (rows, account, principal) = (&*context.rows, context.account, &Principal::User(user));
+    // Also sessions that only a setting rejects: they could come back.
+    let meant = if context.level >= crate::level::GUARDS {
+        let is_open = |one: &sessions::Session| one.ended_at.is_none() && context.at < one.expires_at;
+        sessions::stored(rows, account, principal)?.into_iter().filter(is_open).collect()
+    } else {
+        sessions::list(rows, account, principal, context.at)?
+    };
+    for one in meant {
         let own = session::find(context.rows, context.account, one.id)?;
         if own.is_some_and(|own| own.client == *id) {
             sessions::end(context, one.id)?;
@@ -163,8 +173,8 @@ pub(super) fn withdraw(context: &mut Context<'_>, user: UserId, id: &ClientId) -
     Ok(Reply::Changed(is_changed))
 }
 
-/// Deletes the consents of a deleted user.
-pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+pub(crate) fn revoke_all(context: &mut Context<'_>, revocation: &Revocation) -> Result<(), Rejection> {
+    let user = revocation.user();
     for (key, _) in
         tables::CONSENT.scan(context.rows, context.account, user.uuid().as_bytes(), None, usize::MAX)?
     {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::OpenIdCommand;
 use super::client::{self, ClientId, ClientSetting, NewClient};
 use super::options::ClientOption;
-use super::revocation::Review;
+use super::revocation::ListedReview;
 use super::secret::ClientSecretId;
 use crate::authority::{Me, permission};
 use crate::rows::tables;
@@ -76,7 +76,7 @@ pub(crate) fn create(context: &mut Context<'_>, imported: &ImportedClient) -> Re
         new.settings.push(ClientSetting::ActsAs(Some(*id)));
     }
     // The access rule of a new client may deny sessions that exist, by its resources or as an audience.
-    let review = Review::begin(context, &Action::OpenId(OpenIdCommand::CreateClient(new.clone())))?;
+    let review = ListedReview::begin(context, &Action::OpenId(OpenIdCommand::CreateClient(new.clone())))?;
     let reply = client::create(context, &new)?;
     review.finish(context, &reply)?;
     let weak_secret = new.secret.as_ref().map(|secret| secret.id).filter(|_| imported.has_weak_secret);

@@ -15,13 +15,16 @@ use uuid::Uuid;
 
 use super::client::{self, ClientId};
 use super::expiry::{self, Expires};
+use super::session::Factor;
 use super::{notice, session as client_session};
 use crate::authority::Caller;
+use crate::federation::Via;
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
 use crate::session::{Session, TokenProfile};
 use crate::user::User;
 use crate::{AccountId, Context, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, UserId};
+use crate::{Label, level};
 
 /// A sign-in to an application, as its ID token names it: `sub`, `sid` and `aud`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -41,6 +44,17 @@ pub struct Target {
     pub offline_until: Timestamp,
     /// Whether the application was already notified that the browser signed out.
     pub is_signed_out: bool,
+    /// `None` below [`level::GUARDS`]. That is not stored, so that earlier releases can read the row.
+    #[serde(deserialize_with = "crate::rows::added", skip_serializing_if = "Option::is_none")]
+    pub terms: Option<Terms>,
+}
+
+/// What the last sign-in to an application rested on, so that the rules can be applied to it after our session is gone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Terms {
+    pub factors: Vec<Factor>,
+    pub via: Option<Via>,
+    pub resources: Vec<Label>,
 }
 
 /// A logout token that must be delivered.
@@ -62,6 +76,8 @@ pub enum Scope {
     User(UserId),
     Client(ClientId),
     Account,
+    /// One sign-in to an application, with its offline sessions.
+    Revoked(TargetKey),
 }
 
 /// The position in the targets of a scope.
@@ -115,7 +131,7 @@ impl Scope {
     /// The beginning of the keys of its targets.
     fn prefix(&self) -> Vec<u8> {
         match self {
-            Self::Session(key) => key.bytes(),
+            Self::Session(key) | Self::Revoked(key) => key.bytes(),
             Self::Browser(user, browser) => [*user.uuid().as_bytes(), *browser.uuid().as_bytes()].concat(),
             Self::Consent(user, _) | Self::User(user) => user.uuid().as_bytes().to_vec(),
             Self::Client(_) | Self::Account => Vec::new(),
@@ -125,9 +141,10 @@ impl Scope {
     /// Whether it includes a target that has its prefix.
     fn includes(&self, key: &TargetKey, target: &Target) -> bool {
         match self {
-            Self::Session(TargetKey { client, .. }) | Self::Consent(_, client) | Self::Client(client) => {
-                key.client == *client
-            }
+            Self::Session(TargetKey { client, .. })
+            | Self::Revoked(TargetKey { client, .. })
+            | Self::Consent(_, client)
+            | Self::Client(client) => key.client == *client,
             Self::Browser(..) => !target.is_signed_out,
             Self::User(_) | Self::Account => true,
         }
@@ -181,6 +198,7 @@ pub(super) fn track(
     key: &TargetKey,
     lifetime: Lifetime,
     is_offline: bool,
+    terms: Option<Terms>,
 ) -> Result<(), Rejection> {
     let (key, end) = (key.bytes(), context.at.plus(lifetime));
     let mut target = Target {
@@ -188,6 +206,7 @@ pub(super) fn track(
         expires_at: end.plus(KEPT),
         offline_until: if is_offline { end } else { Timestamp(0) },
         is_signed_out: false,
+        terms: terms.filter(|_| context.level >= level::GUARDS),
     };
     if let Some(before) = tables::LOGOUT_TARGET.get(context.rows, context.account, &key)? {
         target.expires_at = target.expires_at.max(before.value.expires_at);
@@ -282,7 +301,12 @@ fn queue(
         matches!(sweep.scope, Scope::Session(_) | Scope::Browser(..)) && context.at < target.offline_until;
     if survives {
         let is_signed_out = target.is_signed_out || matches!(sweep.scope, Scope::Browser(..));
-        expiry::put(context, &tables::LOGOUT_TARGET, &key.bytes(), &Target { is_signed_out, ..*target })?;
+        expiry::put(
+            context,
+            &tables::LOGOUT_TARGET,
+            &key.bytes(),
+            &Target { is_signed_out, ..target.clone() },
+        )?;
     } else {
         expiry::delete(context, &tables::LOGOUT_TARGET, &key.bytes())?;
     }

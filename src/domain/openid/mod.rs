@@ -49,7 +49,7 @@ use super::audit::session_of;
 use super::authority::{Caller, Me, permission, system_only};
 use super::factor::FactorKind;
 use super::rows::{Ungated, tables};
-use super::rule::{Callers, Rule, SESSION, Spec, UNAUDITED};
+use super::rule::{Audited, Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
 use super::session::{NewSession, Succession};
 use super::{
     AccountId, Context, Label, Principal, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, UserId,
@@ -322,6 +322,38 @@ impl Rule for OpenIdCommand {
             | Self::KeepAlive { .. }
             | Self::Withdraw { .. } => false,
         })
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::ChangeSettings(_) => vec![Effect::Changes(Audited::OpenIdSettings)],
+            Self::SetBase { .. }
+            | Self::AddKeys { .. }
+            | Self::RotateKeys { .. }
+            | Self::CreateClient(_)
+            | Self::UpdateClient { .. }
+            | Self::DeleteClient { .. }
+            | Self::AddSecret { .. }
+            | Self::RevokeSecret { .. }
+            | Self::SignInBrowser { .. }
+            | Self::GiveConsent { .. }
+            | Self::Disconnect { .. }
+            | Self::RedeemCode(_)
+            | Self::OpenProgram(_)
+            | Self::VoidTokens { .. }
+            | Self::ForgetNotices { .. }
+            | Self::RequestDevice(_)
+            | Self::DecideDevice { .. }
+            | Self::AddSecretOnTerms { .. }
+            | Self::Withdraw { .. }
+            | Self::UseAssertion { .. }
+            | Self::RefreshWithKey { .. }
+            | Self::SignOutExpired { .. }
+            | Self::ContinueLogouts
+            | Self::SettleLogouts { .. }
+            | Self::ContinueRevocation
+            | Self::KeepAlive { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

@@ -81,7 +81,7 @@ pub(super) fn convert(context: &mut Context<'_>, limit: usize) -> Result<bool, R
         let Some(row) = client::find(context.rows, context.account, &key.client)? else { continue };
         let target = TargetKey { user, browser: key.browser, client: key.client };
         // A notice does not say whether the application has `offline_access`.
-        logout::track(context, &target, row.value.refresh.unwrap_or(DEFAULT_REFRESH), true)?;
+        logout::track(context, &target, row.value.refresh.unwrap_or(DEFAULT_REFRESH), true, None)?;
         if state == BrowserState::Ended {
             logout::notify(context, Scope::Browser(user, key.browser))?;
         }

@@ -349,6 +349,27 @@ pub fn clients_naming_role(
     Ok(clients)
 }
 
+/// The clients whose access rule names the user.
+pub(crate) fn clients_naming_user(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<BTreeSet<ClientId>, Rejection> {
+    clients_with(&tables::CLIENT_ACCESS, rows, account, |access| access.users.contains(&user))
+}
+
+/// The keys of the attributes that any claim or SAML attribute reads.
+pub(crate) fn mapped_attributes(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<Label>, Rejection> {
+    let claims = tables::CLIENT_CLAIMS.scan(rows, account, &[], None, usize::MAX)?;
+    let saml = tables::CLIENT_SAML.scan(rows, account, &[], None, usize::MAX)?;
+    let of_claims = claims.into_iter().flat_map(|(_, row)| row.value).map(|claim| claim.source);
+    let of_saml =
+        saml.into_iter().flat_map(|(_, row)| row.value.attributes).map(|attribute| attribute.source);
+
+    let key_of = |source| if let mapping::Source::Attribute(key) = source { Some(key) } else { None };
+    Ok(of_claims.chain(of_saml).filter_map(key_of).collect())
+}
+
 /// The roles that any access rule or claim names.
 pub(super) fn named_roles(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<RoleName>, Rejection> {
     let rules = tables::CLIENT_ACCESS.scan(rows, account, &[], None, usize::MAX)?;
@@ -402,8 +423,7 @@ pub(crate) fn forget_role(context: &mut Context<'_>, role: &RoleName) -> Result<
 }
 
 pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    let names = |access: &Access| access.users.contains(&user);
-    let clients = clients_with(&tables::CLIENT_ACCESS, context.rows, context.account, names)?;
+    let clients = clients_naming_user(context.rows, context.account, user)?;
     edit(context, &clients, |options| {
         if let Some(access) = &mut options.access {
             access.users.retain(|one| *one != user);

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Base;
 use super::client::ClientId;
+use crate::Timestamp;
 use crate::rows::tables;
 use crate::{AccountId, Label, Lifetime, Read, Rejection};
 
@@ -66,6 +67,23 @@ impl ProxyChanges {
 
 pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Option<Proxy>, Rejection> {
     Ok(tables::CLIENT_PROXY.get(rows, account, client.as_str().as_bytes())?.map(|row| row.value))
+}
+
+/// Whether a cookie for this origin is still valid, if its session is live.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row cannot be read.
+pub fn accepts_cookie(
+    rows: &dyn Read,
+    account: AccountId,
+    (client, proxy): (&ClientId, &Proxy),
+    (origin, issued_at): (&str, Timestamp),
+    now: Timestamp,
+) -> Result<bool, Rejection> {
+    // An administrator may have shortened the lifetime since.
+    Ok(now < issued_at.plus(proxy.session)
+        && proxy.has_origin(origin)
+        && !super::cutoff::of(rows, account, client)?.has_ended_cookie(origin, issued_at))
 }
 
 /// Whether the account has a client with forward auth.

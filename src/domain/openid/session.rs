@@ -11,10 +11,12 @@ use serde::{Deserialize, Serialize};
 
 use super::assurance::Assurance;
 use super::client::{self, Client, ClientId};
+use super::logout::Terms;
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
 use super::{access, api_access, consent, cutoff};
+use crate::credential::{Basis, Lapse};
 use crate::federation::sessions;
 use crate::rows::tables;
 use crate::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
@@ -100,6 +102,10 @@ pub enum Factor {
 }
 
 impl Factor {
+    pub(crate) const fn is_of_provider_mfa(self) -> bool {
+        matches!(self, Self::ProviderMfa | Self::UndatedProviderMfa)
+    }
+
     /// The factor for a passkey or security key, depending on whether it verified its user.
     pub(crate) const fn of_passkey(is_verified: bool) -> Self {
         if is_verified { Self::Passkey } else { Self::SecurityKey }
@@ -166,8 +172,31 @@ pub fn authenticated_at(
 /// The factors that the user of a session proved at the last authentication: a password, or more. Works for all kinds of
 /// sessions, including those of applications.
 pub fn factors(rows: &dyn Read, account: AccountId, id: SessionId) -> Result<Vec<Factor>, Rejection> {
-    let proof = tables::SESSION_PROOF.get(rows, account, id.uuid().as_bytes())?;
-    Ok(proof.map_or_else(|| vec![Factor::Password], |row| row.value.factors))
+    Ok(proof(rows, account, id)?.map_or_else(|| vec![Factor::Password], |proof| proof.factors))
+}
+
+/// The stored proof of a session, as far as it counts now.
+pub(crate) fn proof(
+    rows: &dyn Read,
+    account: AccountId,
+    id: SessionId,
+) -> Result<Option<SessionProof>, Rejection> {
+    let Some(row) = tables::SESSION_PROOF.get(rows, account, id.uuid().as_bytes())? else { return Ok(None) };
+    let SessionProof { at, mut factors } = row.value;
+    if factors.iter().any(|factor| factor.is_of_provider_mfa()) {
+        factors = sessions::trusted_factors(rows, account, sessions::via(rows, account, id)?, factors)?;
+    }
+    Ok(Some(SessionProof { at, factors }))
+}
+
+/// The same, only if less counts than is stored.
+pub(super) fn weakened_proof(
+    rows: &dyn Read,
+    account: AccountId,
+    id: SessionId,
+) -> Result<Option<SessionProof>, Rejection> {
+    let stored = tables::SESSION_PROOF.get(rows, account, id.uuid().as_bytes())?.map(|row| row.value);
+    Ok(proof(rows, account, id)?.filter(|current| Some(current) != stored.as_ref()))
 }
 
 /// Whether these are the default factors, for which no row is stored.
@@ -200,52 +229,58 @@ pub(crate) fn show_more(context: &mut Context<'_>, id: SessionId, factor: Factor
     tables::SESSION_PROOF.put(context.rows, context.account, id.uuid().as_bytes(), &proof)
 }
 
-/// Whether the browser is still signed in, the client still enabled, the user still admitted, and the consent still valid. Called at each use of a
-/// token of the session.
-pub(crate) fn is_live(
+/// Why the session of an application is not live, apart from its own row. Called at each use of a token of the session.
+pub(crate) fn lapse(
     rows: &dyn Read,
     account: AccountId,
     session: &Session,
     now: Timestamp,
-) -> Result<bool, Rejection> {
-    let Some(own) = find(rows, account, session.id)? else { return Ok(false) };
-    if super::idle::deadline(rows, account, &own.client, session)?.is_some_and(|deadline| deadline <= now) {
-        return Ok(false);
+) -> Result<Option<Lapse>, Rejection> {
+    let Some(own) = find(rows, account, session.id)? else { return Ok(Some(Lapse::Ended)) };
+    let is_idle =
+        super::idle::deadline(rows, account, &own.client, session)?.is_some_and(|deadline| deadline <= now);
+    if is_idle || cutoff::of(rows, account, &own.client)?.has_ended(session) {
+        return Ok(Some(Lapse::Ended));
     }
-    match may_go_on(rows, account, session, &own, now) {
-        Ok(()) => Ok(true),
-        Err(Rejection::BadCredentials | Rejection::Unauthenticated) => Ok(false),
+
+    if let Some(parent) = own.parent.filter(|_| !own.is_offline()) {
+        let Some(parent) = session::find(rows, account, parent)? else { return Ok(Some(Lapse::Ended)) };
+        if let Err(lapse) = session::judge(rows, account, &parent.value, now)? {
+            return Ok(Some(lapse));
+        }
+    }
+
+    match check_client(rows, account, session, &own) {
+        Ok(()) => Basis::of_client_session(rows, account, session, &own)?.lapse(rows, account, now),
+        Err(Rejection::BadCredentials) => Ok(Some(Lapse::ClientChanged)),
         Err(other) => Err(other),
     }
 }
 
-fn may_go_on(
+/// Rejects a session that its client would no longer open.
+fn check_client(
     rows: &dyn Read,
     account: AccountId,
     session: &Session,
     own: &ClientSession,
-    now: Timestamp,
 ) -> Result<(), Rejection> {
     let client = client::enabled(rows, account, &own.client)?;
     // A new client may have the id of a deleted one.
-    if client.as_ref().is_some_and(|client| session.opened_at < client.created_at) {
+    let is_of_predecessor = client.as_ref().is_some_and(|client| session.opened_at < client.created_at);
+    if is_of_predecessor || api_access::is_withdrawn(rows, account, session.id, own)? {
         return Err(Rejection::BadCredentials);
     }
-    if cutoff::applies(rows, account, &own.client, session.opened_at)?
-        || api_access::is_withdrawn(rows, account, session.id, own)?
-    {
-        return Err(Rejection::BadCredentials);
-    }
-    check_access(rows, account, &session.principal, own, session.id)?;
-    let Some(parent) = own.parent else {
+
+    if own.parent.is_none() {
         let acts_as = client.and_then(|client| client.acts_as).map(Principal::Service);
         return if acts_as == Some(session.principal) { Ok(()) } else { Err(Rejection::BadCredentials) };
-    };
-    // For a delegated session, the consent for the client that passed on the token is enough.
-    if !own.is_delegated {
-        check_consent(rows, account, session.principal, client.as_ref(), own)?;
     }
-    if own.is_offline() { Ok(()) } else { session::live(rows, account, parent, now).map(drop) }
+    // For a delegated session, the consent for the client that passed on the token is enough.
+    if own.is_delegated {
+        Ok(())
+    } else {
+        check_consent(rows, account, session.principal, client.as_ref(), own)
+    }
 }
 
 /// Applies the access rules to a session, with the factors of the session `proven_in`.
@@ -304,7 +339,9 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         return Err(Rejection::BadCredentials);
     }
     let browser = session::live(context.rows, context.account, code.browser, context.at).map_err(gone)?;
-    if browser.session.grant.profile != TokenProfile::Browser {
+    if browser.session.grant.profile != TokenProfile::Browser
+        || !Basis::of_single_sign_on(&browser.session).holds(context.rows, context.account, context.at)?
+    {
         return Err(Rejection::BadCredentials);
     }
     let own = ClientSession {
@@ -336,7 +373,9 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
             notice::add(context, &NoticeKey { browser: code.browser, client: code.client.clone() })?;
         } else if let Principal::User(user) = opening.principal {
             let key = TargetKey { user, browser: code.browser, client: code.client.clone() };
-            logout::track(context, &key, code.lifetime, own.is_offline())?;
+            let factors = factors(context.rows, context.account, code.browser)?;
+            let terms = Terms { factors, via: opening.method.via(), resources: code.resources.clone() };
+            logout::track(context, &key, code.lifetime, own.is_offline(), Some(terms))?;
         }
     }
     session::open_as(context, opening, &code.refresh)
@@ -439,10 +478,8 @@ pub(super) fn void(context: &mut Context<'_>, id: SessionId, until: Timestamp) -
 
 /// Copies the factors of the parent session to an application's session, because the parent may later change or end.
 fn hand_down_proof(context: &mut Context<'_>, from: SessionId, to: SessionId) -> Result<(), Rejection> {
-    match tables::SESSION_PROOF.get(context.rows, context.account, from.uuid().as_bytes())? {
-        Some(proof) if !is_usual(&proof.value.factors) => {
-            tables::SESSION_PROOF.put(context.rows, context.account, to.uuid().as_bytes(), &proof.value)
-        }
+    match proof(context.rows, context.account, from)? {
+        Some(proof) if !is_usual(&proof.factors) => show(context, to, &proof),
         Some(_) | None => Ok(()),
     }
 }

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use crate::account::{Account, AccountState};
 use crate::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
 use crate::binding::Validity;
+use crate::credential::origin::Authors;
 use crate::directory::Directory;
 use crate::factor::{Factor, FactorKind, FailedAttempts, TOTP_STEP, Totp};
 use crate::federation::{Identity, Provider};
@@ -204,7 +205,8 @@ has_times! {
     SubjectKey { created_at, expires_at, revoked_at, last_used_at } but { id, hash, prefix, label };
     ServiceAccount { created_at, updated_at } but { id, name, is_active, epoch, client };
     ApiKey { created_at, expires_at, revoked_at } but { id, hash, label };
-    AppPassword { created_at } but { id, client, label, hash, assurance, via };
+    AppPassword { created_at } but { id, client, label, hash, assurance, via, is_by_provider_mfa };
+    Authors { since } but { principals, has_unknown, has_chosen_address };
     Role { created_at, updated_at } but { name, description, permissions };
     Directory { created_at, updated_at } but { id, name, provider, trusted_domains, passwords };
     Membership { since } but {};

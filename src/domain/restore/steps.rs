@@ -17,7 +17,7 @@ use super::{NewPart, WholeRestore, begun, complete, conclude, stage};
 use crate::authority::{Me, system_only};
 use crate::leader_work::{self, Work};
 use crate::rows::{Ungated, tables};
-use crate::rule::{Callers, RESTORE, Rule, Spec};
+use crate::rule::{Callers, Effect, RESTORE, Rule, Spec};
 use crate::{AccountId, Action, Context, Origin, Rejection, Reply, Rows, audit, level, user};
 
 /// The commands of a restore in steps. New variants go at the end: the log stores variants by their index.
@@ -62,6 +62,12 @@ impl Rule for RestoreCommand {
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(false)
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Stage(_) | Self::Commit { .. } | Self::Continue => vec![Effect::Restores],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

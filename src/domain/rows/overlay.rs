@@ -1,6 +1,7 @@
 //! Changes that are kept apart from the rows below them, until they are committed or dropped.
 
 use std::collections::BTreeMap;
+use std::ops::Deref;
 use std::ops::{Bound, ControlFlow};
 
 use super::{RawRow, Read, Rows};
@@ -10,9 +11,9 @@ use super::{RawRow, Read, Rows};
 pub(crate) struct Changes(BTreeMap<Vec<u8>, Option<Vec<u8>>>);
 
 /// Rows that read as `base` with the changes.
-pub(crate) struct Overlay<'r> {
+pub(crate) struct Overlay<'r, C = &'r mut Changes> {
     pub(crate) base: &'r dyn Read,
-    pub(crate) changes: &'r mut Changes,
+    pub(crate) changes: C,
     /// The revision that changed rows report.
     pub(crate) revision: u64,
 }
@@ -20,6 +21,27 @@ pub(crate) struct Overlay<'r> {
 impl Changes {
     pub(crate) fn append(&mut self, later: Self) {
         self.0.extend(later.0);
+    }
+
+    /// Stores a value, unless the key has one.
+    pub(crate) fn keep_first(&mut self, key: &[u8], value: impl FnOnce() -> Option<Vec<u8>>) {
+        if !self.0.contains_key(key) {
+            self.0.insert(key.to_vec(), value());
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The keys with this prefix and their values, in key order.
+    pub(crate) fn below<'c>(
+        &'c self,
+        prefix: &'c [u8],
+    ) -> impl Iterator<Item = (&'c [u8], Option<&'c [u8]>)> {
+        let from = self.0.range::<[u8], _>((Bound::Included(prefix), Bound::Unbounded));
+        from.take_while(|(key, _)| key.starts_with(prefix))
+            .map(|(key, value)| (key.as_slice(), value.as_deref()))
     }
 
     pub(crate) fn commit(self, rows: &mut dyn Rows) {
@@ -32,13 +54,13 @@ impl Changes {
     }
 }
 
-impl Overlay<'_> {
+impl<C> Overlay<'_, C> {
     const fn row<'v>(&self, value: &'v [u8]) -> RawRow<'v> {
         RawRow { revision: self.revision, value }
     }
 }
 
-impl Read for Overlay<'_> {
+impl<C: Deref<Target = Changes>> Read for Overlay<'_, C> {
     fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
         match self.changes.0.get(key) {
             Some(value) => value.as_deref().map(|value| self.row(value)),

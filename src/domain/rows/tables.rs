@@ -6,6 +6,9 @@ use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
 use crate::configuration::Ownership;
+use crate::credential::LastingRevocation;
+use crate::credential::origin::Authors;
+use crate::credential::recovery::RepairStep;
 use crate::delegation::Manages;
 use crate::directory::Directory;
 use crate::directory::activity::Activity;
@@ -26,6 +29,7 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
+use crate::level::GUARDS;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE, DELEGATION,
     DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, IMPORTS, LDAP,
@@ -91,6 +95,7 @@ use crate::{
     AccountId, ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SessionId,
     StatusListId, SubjectId, Timestamp, UserId,
 };
+use crate::{IdentityId, ProviderUid};
 
 /// Makes a constant for each table of accounts, and [`OF_ACCOUNTS`].
 ///
@@ -133,6 +138,7 @@ tables! {
     SETTINGS: Settings = 0x03, since FIRST, restore FromBackup, times none;
     SIGN_IN: SignInPolicy = 0x04, since FACTORS, restore FromBackup, times shift;
     SELF_SERVICE: SelfService = 0x05, since ADDRESSES, restore FromBackup, times none;
+    PASSKEYS_ENABLE_MFA: () = 0x06, since GUARDS, restore FromBackup, times none;
     /// By user id.
     USER: User = 0x10, since FIRST, restore FromBackup, times shift;
     /// By folded name.
@@ -183,6 +189,18 @@ tables! {
     IDENTITY: Identity = 0x28, since FEDERATION, restore Merge, times shift;
     /// By provider uid, then identity id.
     IDENTITY_OWNER: UserId = 0x29, since FEDERATION, restore Merge, times none;
+    /// By user id, then identity id: only if the user connected it.
+    OWN_IDENTITY: () = 0x2a, since GUARDS, restore KeepCurrent, times none;
+    /// By user id, then group id: the identity whose sign-in has added the member.
+    MAPPED_MEMBER: IdentityId = 0x2b, since GUARDS, restore FromBackup, times none;
+    /// By user id: only if an administrator without `*` has set a credential.
+    CREDENTIAL_AUTHORS: Authors = 0x2c, since GUARDS, restore KeepCurrent, times shift;
+    /// By user id.
+    REPAIR_STEP: RepairStep = 0x2d, since GUARDS, restore Never, times dropped;
+    /// By user id. It outlives the user, whom a restore may bring back.
+    LASTING_REVOCATION: LastingRevocation = 0x2e, since GUARDS, restore KeepCurrent, times none;
+    /// By user id: the last provider whose MFA has replaced a factor.
+    PROVIDER_MFA: ProviderUid = 0x2f, since GUARDS, restore KeepCurrent, times none;
     /// By name.
     ROLE: Role = 0x30, since FIRST, restore FromBackup, times shift;
     /// By permission, NUL, role.
@@ -371,7 +389,7 @@ tables! {
     /// By client id.
     CLIENT_LDAP: Ldap = 0xe7, since LDAP, restore FromBackup, times none;
     /// By user id, then the id of the app password.
-    APP_PASSWORD: AppPassword = 0xe8, since LDAP, restore Merge, times shift;
+    APP_PASSWORD: AppPassword = 0xe8, since LDAP, restore Merge, times shift, check is_app_password;
     POSIX_NUMBERING: Numbering = 0xe9, since LDAP, restore KeepCurrent, times none;
     /// By the id of the user or group.
     POSIX_NUMBER: u32 = 0xea, since LDAP, restore KeepCurrent, times none;
@@ -457,6 +475,11 @@ fn is_session(value: &[u8], level: u32) -> bool {
 fn is_client(value: &[u8], level: u32) -> bool {
     let Ok(client) = from_bytes::<Client>(value) else { return false };
     level >= CLIENT_SESSIONS || client.groups_claim.is_default()
+}
+
+/// Nor an app password that says whose MFA has created it.
+fn is_app_password(value: &[u8], level: u32) -> bool {
+    from_bytes::<AppPassword>(value).is_ok_and(|one| level >= GUARDS || one.is_by_provider_mfa.is_none())
 }
 
 /// The same applies to the proofs of their users.

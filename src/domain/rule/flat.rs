@@ -1,11 +1,12 @@
-//! The [`Spec`] of each flat variant of [`Action`]: those that hold no enum of commands. Their other rules are arms in
+//! The [`Spec`] and the effects of each flat variant of [`Action`]: those that hold no enum of commands. Their other rules are arms in
 //! `Me::may`, `is_sensitive`, `dispatch` and `described`.
 
 use super::Callers::{Anyone, KeyHolder, SignedIn, System};
-use super::{RESTORE, Rule, SESSION, Spec, WHOLE_COMMAND};
+use super::{Audited, Effect, Logins, RESTORE, Rule, SESSION, Spec, WHOLE_COMMAND};
 use crate::Action;
 use crate::level::{FACTORS, FAMILIES, FIRST, HISTORY, HOSTED_FLOWS, OPERATIONS, ORDINARY_LIFE};
 use crate::sign_in::SignInSetting;
+use crate::user::UserStatus;
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
 pub(super) fn spec(action: &Action) -> Spec {
@@ -89,5 +90,42 @@ pub(super) fn spec(action: &Action) -> Spec {
 
         // No cluster reaches that level, so a variant with neither a line here nor a rule is never applied.
         _ => action.rule().map_or(Spec::new(u32::MAX, System), Rule::spec),
+    }
+}
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
+pub(super) fn effects(action: &Action) -> Vec<Effect<'_>> {
+    match action {
+        Action::CreateAccount(new) => vec![Effect::CreatesRootLogin(new.root.login())],
+        Action::ReopenAccount(new) => vec![Effect::RestoresRootLogin(new.email.as_ref())],
+        Action::CreateUser(new) | Action::Register(new) | Action::CreateFirstAdmin(new) => {
+            vec![Effect::CreatesLogin(new.login())]
+        }
+        Action::UpdateUser { user, changes } => {
+            let login = Logins { user: *user, name: changes.name.as_ref(), email: changes.email.as_ref() };
+            vec![Effect::SetsLogin(login), Effect::Changes(Audited::User(*user))]
+        }
+        Action::RemoveLogin { user, .. } => {
+            vec![Effect::ChangesCredentialOf(*user), Effect::Changes(Audited::User(*user))]
+        }
+        Action::SetPassword { user, .. } => {
+            vec![Effect::TakesControlOf(*user), Effect::ChangesCredentialOf(*user)]
+        }
+        Action::SetUserStatus { user, status: UserStatus::Active } => vec![Effect::TakesControlOf(*user)],
+        Action::CreateRole(new) => vec![Effect::Changes(Audited::Role(&new.name))],
+        // The target of the record already names a single permission.
+        Action::UpdateRole { changes, .. }
+            if changes.description.is_none() && changes.add.len() + changes.remove.len() == 1 =>
+        {
+            vec![]
+        }
+        Action::UpdateRole { role, .. } | Action::DeleteRole { role } => {
+            vec![Effect::Changes(Audited::Role(role))]
+        }
+        Action::SetRoles { principal, .. } => vec![Effect::Changes(Audited::RolesOf(principal))],
+        Action::ChangeSettings(_) => vec![Effect::Changes(Audited::Settings)],
+        Action::ChangeSignIn(_) => vec![Effect::Changes(Audited::SignInSettings)],
+        Action::FinishRestore(_) => vec![Effect::Restores],
+        _ => action.rule().map(Rule::effects).unwrap_or_default(),
     }
 }

@@ -6,6 +6,7 @@ use super::{
     expiry_key, find, live, opened, save,
 };
 use crate::directory::ldap::{self, LdapProof};
+use crate::factor::required::{self, Way};
 use crate::federation::{self, ProviderProof};
 use crate::openid::session::{self as proofs, Factor, SessionProof};
 use crate::rows::tables;
@@ -135,6 +136,7 @@ fn hold_back(
         | Proof::Passkey { .. }
         | Proof::Provider(_)
         | Proof::Ldap(_)
+        | Proof::Link { .. }
         | Proof::MailCode { .. } => {
             let wants_more = matches!(
                 proof,
@@ -142,8 +144,8 @@ fn hold_back(
                     | Proof::MailCode { wants_more: true, .. }
                     | Proof::Ldap(LdapProof { wants_more: true, .. })
             );
-            let is_asked = factor::is_required(context.rows, context.account, user, context.at)?
-                || (wants_more && factor::has_any(context.rows, context.account, user.id)?);
+            let way = Way::SignIn { wants_mfa: wants_more };
+            let is_asked = required::lacks_mfa(context.rows, context.account, user, way, context.at)?;
             if refused.is_some() || !is_asked {
                 return Ok(refused);
             }
@@ -228,7 +230,11 @@ fn open_proven(
 
 fn shown(proof: &Proof) -> Vec<Factor> {
     let (first, second) = match proof {
-        Proof::Password { .. } | Proof::PasswordAndMore { .. } | Proof::ApiKey { .. } | Proof::Ldap(_) => {
+        Proof::Password { .. }
+        | Proof::PasswordAndMore { .. }
+        | Proof::ApiKey { .. }
+        | Proof::Ldap(_)
+        | Proof::Link { .. } => {
             return vec![Factor::Password];
         }
         Proof::Passkey { .. } => return vec![Factor::Passkey],
@@ -315,7 +321,9 @@ pub(crate) fn open_as(
 /// outlive the key that opened it.
 fn prove(context: &Context<'_>, proof: &Proof) -> Result<(Principal, Method, Timestamp), Rejection> {
     let (user, method) = match proof {
-        Proof::Password { user, revision } | Proof::PasswordAndMore { user, revision } => {
+        Proof::Password { user, revision }
+        | Proof::PasswordAndMore { user, revision }
+        | Proof::Link { user, revision } => {
             let stored = user::find_password(context.rows, context.account, *user)?;
             if stored.is_none_or(|password| password.revision != *revision) {
                 return Err(Rejection::BadCredentials);

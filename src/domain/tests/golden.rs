@@ -14,6 +14,7 @@ mod credentials;
 mod directories;
 mod factors;
 mod federation;
+mod guards;
 mod imports;
 mod ldap;
 mod ldap_sources;
@@ -21,6 +22,7 @@ mod mails;
 mod migration;
 mod openid;
 mod refusals;
+mod revocations;
 mod saml;
 mod samples;
 mod sessions;
@@ -107,7 +109,7 @@ fn the_page_on_the_audit_log_lists_all_actions() {
 fn what_is_added_inside_a_command_is_given_a_level() {
     let counts = [
         ("Principal", variants::of::<crate::Principal>().len(), 3),
-        ("Proof", variants::of::<crate::session::Proof>().len(), 9),
+        ("Proof", variants::of::<crate::session::Proof>().len(), 10),
         ("Second", variants::of::<crate::session::Second>().len(), 5),
         ("NewKind", variants::of::<crate::session::NewKind>().len(), 3),
         ("SmsProtocol", variants::of::<crate::sms::Protocol>().len(), 2),
@@ -330,6 +332,7 @@ fn access_lines(text: &mut String) {
     variants_of("LauncherSetting", &access::launcher_settings(), text);
     variants_of("LdapCommand", &ldap::commands(), text);
     variants_of("PosixSweep", &ldap::sweeps(), text);
+    guards::lines(text);
     variants_of("RevocationSweep", &openid::revocation_sweeps(), text);
     variants_of("Source", &access::sources(), text);
     variants_of("Destination", &access::destinations(), text);
@@ -523,6 +526,13 @@ fn rows(text: &mut String) {
         PROVIDER_FAILURE(b"id") = federation::failure();
         IDENTITY(b"id") = federation::identity();
         IDENTITY_OWNER(b"id") = sample::user();
+        OWN_IDENTITY(b"ids") = ();
+        MAPPED_MEMBER(b"ids") = federation::identity().id;
+        CREDENTIAL_AUTHORS(b"id") = guards::authors();
+        REPAIR_STEP(b"id") = guards::repair_step();
+        LASTING_REVOCATION(b"id") = guards::lasting_revocation();
+        PROVIDER_MFA(b"id") = federation::via().provider;
+        PASSKEYS_ENABLE_MFA(&[]) = ();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }
     cluster_rows(rows, text);

@@ -27,6 +27,11 @@ impl Attributes {
         &self.0
     }
 
+    pub(crate) fn may_have(&self, key: &str) -> bool {
+        // Without a parser, a nested key counts too, and so does any key that JSON would escape.
+        key.contains(['"', '\\']) || self.0.contains(&format!("\"{key}\":"))
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0 == EMPTY
     }

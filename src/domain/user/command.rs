@@ -3,9 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::attributes::{self, Attributes};
+use crate::PasswordHash;
 use crate::authority::{Me, permission};
+use crate::credential::recovery;
 use crate::mail::first_password;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Logins, Rule, Spec};
 use crate::{Context, Email, Label, Principal, Rejection, Reply, RoleName, UserId, UserName, level};
 
 /// New variants go at the end: the log stores variants by their number.
@@ -20,6 +22,12 @@ pub enum UserCommand {
     /// Emails a user without a password a link to choose one.
     SendFirstPassword {
         user: UserId,
+    },
+    /// Revokes all credentials of a user after a takeover. `email` is the owner's address.
+    Recover {
+        user: UserId,
+        email: Option<Email>,
+        password: Option<PasswordHash>,
     },
 }
 
@@ -41,6 +49,7 @@ impl Rule for UserCommand {
             Self::CreatePasswordless(_) | Self::SendFirstPassword { .. } => {
                 Spec::new(level::ONBOARDING, Callers::SignedIn)
             }
+            Self::Recover { .. } => Spec::new(level::GUARDS, Callers::SignedIn),
         }
     }
 
@@ -53,6 +62,11 @@ impl Rule for UserCommand {
             }
             // The link goes to the user's own address, like one that anybody can request.
             Self::SendFirstPassword { .. } => me.need(permission::WRITE_USERS),
+            // An intruder would use it to lock the owner out.
+            Self::Recover { user, .. } if me.is(*user) => {
+                Err(Rejection::Forbidden("another administrator".to_owned()))
+            }
+            Self::Recover { user, .. } => me.take_over_user(*user),
         }
     }
 
@@ -63,6 +77,27 @@ impl Rule for UserCommand {
             }
             Self::CreatePasswordless(new) => Ok(!new.roles.is_empty()),
             Self::SendFirstPassword { .. } => Ok(false),
+            Self::Recover { .. } => Ok(true),
+        }
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::CreatePasswordless(new) => {
+                let login = Logins { user: new.id, name: new.name.as_ref(), email: new.email.as_ref() };
+                vec![Effect::CreatesLogin(login)]
+            }
+            Self::Recover { user, email, .. } => {
+                let login = Logins { user: *user, name: None, email: email.as_ref() };
+                let mut effects = vec![
+                    Effect::TakesControlOf(*user),
+                    Effect::ChangesCredentialOf(*user),
+                    Effect::SetsLogin(login),
+                ];
+                effects.extend(email.iter().map(Effect::SendsEmailTo));
+                effects
+            }
+            Self::SetAttributes { .. } | Self::SendFirstPassword { .. } => vec![],
         }
     }
 
@@ -71,6 +106,9 @@ impl Rule for UserCommand {
             Self::SetAttributes { user, attributes } => attributes::set(context, *user, attributes),
             Self::CreatePasswordless(new) => super::insert(context, new, None, false),
             Self::SendFirstPassword { user } => first_password::send(context, *user),
+            Self::Recover { user, email, password } => {
+                recovery::recover(context, *user, email.as_ref(), password.as_ref())
+            }
         }
     }
 
@@ -79,6 +117,7 @@ impl Rule for UserCommand {
             Self::SetAttributes { user, .. } => ("user.set-attributes", Principal::User(*user).to_string()),
             Self::CreatePasswordless(new) => ("user.create", Principal::User(new.id).to_string()),
             Self::SendFirstPassword { user } => ("password-link.send", Principal::User(*user).to_string()),
+            Self::Recover { user, .. } => ("recovery.complete", Principal::User(*user).to_string()),
         }
     }
 }

@@ -7,13 +7,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, system_only};
+use crate::credential::{self, Cause};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
-use crate::rule::{Callers, Rule, Spec};
+use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::user::{self, UserStatus};
 use crate::{
     AccountId, Actor, Context, Lifetime, Principal, Read, Rejection, Reply, Rows, Timestamp, UserId,
-    directory, level, mail, session, sign_in,
+    directory, level, mail, sign_in,
 };
 
 /// The scheduled deletion of a user.
@@ -75,6 +76,12 @@ impl Rule for DeletionCommand {
         })
     }
 
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Schedule { .. } | Self::Finish { .. } => vec![],
+        }
+    }
+
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Schedule { user } => schedule(context, *user),
@@ -125,7 +132,7 @@ fn schedule(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
         return Ok(Reply::Changed(false));
     }
     if is_own {
-        session::end_all(context, &Principal::User(id), None)?;
+        credential::revoke(context, id, Cause::SignedOutEverywhere)?;
     } else {
         mail::approval::deny(context, &found)?;
         user::set_status(context, id, UserStatus::Disabled)?;

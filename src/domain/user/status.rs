@@ -1,8 +1,8 @@
 //! Enables and disables users.
 
 use super::{UserStatus, deletion, existing, save};
-use crate::ldap::app_password;
-use crate::{Context, Rejection, Reply, UserId, directory, factor, level, mail};
+use crate::credential::{self, Cause};
+use crate::{Context, Rejection, Reply, UserId, directory, level, mail};
 
 pub(crate) fn set_status(
     context: &mut Context<'_>,
@@ -38,14 +38,10 @@ pub(crate) fn switch(context: &mut Context<'_>, id: UserId, status: UserStatus) 
         return Ok(false);
     }
     user.status = status;
-    // When the user is enabled again, old sessions, links and remembered devices must stay invalid.
-    user.raise_epoch(context)?;
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
-    factor::forget_devices(context, id)?;
-    if !user.is_active() {
-        mail::revoke_all_but_undo(context, id)?;
-        app_password::revoke_all(context, id, "the user was disabled")?;
-    }
+
+    let cause = if user.is_active() { Cause::UserEnabled } else { Cause::UserDisabled };
+    credential::revoke(context, id, cause)?;
     Ok(true)
 }

@@ -84,6 +84,7 @@ pub(in crate::api::console) fn method(detail: &str) -> Option<(&'static str, &'s
         "code from a mail" => ("Email code", "an email code"),
         "code from a mail and second factor" => ("Email code and MFA", "an email code and MFA"),
         "API key" => ("API key", "an API key"),
+        "sign-in link" => ("Sign-in link", "a sign-in link"),
         _ => return None,
     })
 }

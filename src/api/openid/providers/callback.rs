@@ -216,6 +216,7 @@ pub(super) const fn setback_of(denial: Denial) -> Setback {
         | Denial::DomainNotAllowed
         | Denial::NotLinked
         | Denial::ConfirmationNeeded
+        | Denial::ProviderMfaNeeded
         | Denial::OperatorNeedsFactor => Setback::Refused,
     }
 }

@@ -21,6 +21,7 @@ use super::visit::Visit;
 use super::with_query;
 use crate::api::ui::icons;
 use crate::app::openid::request::AuthorizationRequest;
+use crate::domain::Principal;
 use crate::domain::Rejection;
 use crate::domain::federation::{Provider, ProviderId, exclusive, provider};
 
@@ -57,7 +58,19 @@ pub(super) fn first_page(
         (None, Some(login)) => exclusive::for_login(&visit.view, visit.account, login)?,
         (named, _) => named,
     };
+    let hinted = hinted.map_or_else(|| required_by_browser(visit), |named| Ok(Some(named)))?;
     Ok(hinted.map_or_else(|| "sign-in".to_owned(), |provider| start_page(&provider)))
+}
+
+/// The exclusive provider of a user who has signed in in another way, before it became exclusive.
+fn required_by_browser(visit: &Visit<'_>) -> Result<Option<Provider>, Rejection> {
+    let browser = visit.browser.as_ref().filter(|browser| browser.needs_provider);
+    let Some(Principal::User(user)) = browser.map(|browser| browser.session.principal) else {
+        return Ok(None);
+    };
+
+    let only = exclusive::providers_of(&visit.view, visit.account, user)?;
+    Ok(only.into_iter().find(|provider| provider.is_enabled && provider.has_sign_in_page()))
 }
 
 fn start_page(provider: &Provider) -> String {

@@ -18,6 +18,7 @@ use crate::app::{App, Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::auth::token;
 use crate::domain::audit::{Observation, Trail};
+use crate::domain::credential::Basis;
 use crate::domain::ldap::LdapCommand;
 use crate::domain::ldap::app_password::{self, AppPassword};
 use crate::domain::ldap::bind::{self, PasswordBind, PasswordState};
@@ -212,7 +213,7 @@ impl Goal for UserBind<'_> {
         let Some(row) = user::find(&view, account, self.user)?.filter(|_| reply == Reply::Done) else {
             return Ok(None);
         };
-        let state = bind::password_state(&view, account, &row.value, at)?;
+        let state = bind::password_state(&view, account, &row.value, self.client, at)?;
         Ok(state.map(|state| Ok(Credential::Password(self.user, state))))
     }
 }
@@ -272,14 +273,16 @@ impl Bound {
                 return Ok(valid_secrets(&tree)?.iter().any(|secret| secret.id == *id).then_some(tree));
             }
             Credential::AppPassword(user, id) => {
-                let found = app_password::find(&tree.rows, tree.account, *user, *id)?;
+                let is_listed = tree.person(*user)?.is_some();
+                let found = app_password::find(&tree.rows, tree.account, *user, *id)?.filter(|_| is_listed);
                 let is_valid = found.map(|found| is_valid(&tree, *user, &found)).transpose()?;
-                (*user, is_valid == Some(true) && tree.person(*user)?.is_some())
+                (*user, is_valid == Some(true))
             }
             Credential::Password(user, state) => {
-                let person = tree.person(*user)?.filter(|_| tree.access.assurance == Assurance::Password);
-                let current =
-                    person.map(|person| bind::password_state(&tree.rows, tree.account, &person.user, now));
+                let person = tree.person(*user)?;
+                let current = person.map(|person| {
+                    bind::password_state(&tree.rows, tree.account, &person.user, &tree.client, now)
+                });
                 (*user, current.transpose()?.flatten().as_ref() == Some(state))
             }
         };
@@ -297,7 +300,7 @@ fn valid_secrets(tree: &Tree) -> Result<Vec<ClientSecret>, Rejection> {
 }
 
 fn is_valid(tree: &Tree, user: UserId, password: &AppPassword) -> Result<bool, Rejection> {
+    let (rows, account) = (&tree.rows, tree.account);
     Ok(password.client == tree.client
-        && password.assurance >= tree.access.assurance
-        && app_password::expiry(&tree.rows, tree.account, user)?.is_none_or(|end| tree.now < end))
+        && Basis::of_app_password(rows, account, user, password)?.holds(rows, account, tree.now)?)
 }

@@ -2,8 +2,7 @@
 
 use lettre::Address;
 
-use crate::domain::mail::link::LinkCommand;
-use crate::domain::{Action, Command, Email, Read, Rejection, mail};
+use crate::domain::{Action, Command, Effect, Email, Read, Rejection, mail};
 
 /// The address as SMTP needs it.
 pub(super) fn address(email: &Email) -> Result<Address, Rejection> {
@@ -21,17 +20,8 @@ pub fn check(rows: &dyn Read, email: &Email) -> Result<(), Rejection> {
 
 /// The same for all new addresses that a command sends a link to.
 pub(in crate::app) fn check_command(rows: &dyn Read, command: &Command) -> Result<(), Rejection> {
-    for action in command.action.each() {
-        if let Action::Link(LinkCommand::Invite { emails, .. } | LinkCommand::InviteToGroups { emails, .. }) =
-            action
-        {
-            emails.iter().try_for_each(|email| check(rows, email))?;
-        } else if let Action::Link(
-            LinkCommand::AskRegistration { email, .. }
-            | LinkCommand::AskAddress { email, .. }
-            | LinkCommand::AskSupport { email, .. },
-        ) = action
-        {
+    for effect in command.action.each().iter().flat_map(Action::effects) {
+        if let Effect::SendsEmailTo(email) = effect {
             check(rows, email)?;
         }
     }

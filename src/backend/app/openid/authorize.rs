@@ -13,6 +13,7 @@ use super::request::AuthorizationRequest;
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::sealed_value::{self, Purpose};
 use crate::auth::token;
+use crate::domain::credential::Basis;
 use crate::domain::factor::is_on;
 use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME};
@@ -49,6 +50,8 @@ pub struct Browser {
     pub within_reach: Assurance,
     /// Whether the user's sign-ins need a second factor, but this session has none, for example on a remembered device.
     pub lacks_factor: bool,
+    /// Whether the user must sign in at an exclusive provider before an application accepts this session.
+    pub needs_provider: bool,
 }
 
 /// The next step for a request.
@@ -86,7 +89,7 @@ pub fn decide(
         let is_sure = authorization.is_silent
             || browser.assurance >= browser.within_reach
             || authorization.acr.is_none_or(|least| least <= browser.assurance);
-        !authorization.wants_sign_in && is_fresh && is_expected && is_sure
+        !authorization.wants_sign_in && !browser.needs_provider && is_fresh && is_expected && is_sure
     });
     let wants_consent = authorization.wants_consent || !is_allowed;
     match (is_good, wants_consent, authorization.is_silent) {
@@ -121,7 +124,8 @@ impl App {
             }
             Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => false,
         };
-        Ok(Browser { session, authenticated_at, assurance, within_reach, lacks_factor })
+        let needs_provider = !Basis::of_single_sign_on(&session).holds(view, account, self.now(view))?;
+        Ok(Browser { session, authenticated_at, assurance, within_reach, lacks_factor, needs_provider })
     }
 
     /// Whether the user does not have to be asked for consent.
@@ -294,7 +298,14 @@ mod tests {
         };
         let (assurance, within_reach) = (Assurance::Password, Assurance::TwoFactors);
         let authenticated_at = Timestamp(100_000);
-        Browser { session, authenticated_at, assurance, within_reach, lacks_factor: false }
+        Browser {
+            session,
+            authenticated_at,
+            assurance,
+            within_reach,
+            lacks_factor: false,
+            needs_provider: false,
+        }
     }
 
     fn asked() -> AuthorizationRequest {

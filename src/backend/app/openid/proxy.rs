@@ -280,12 +280,16 @@ impl App {
         let is_for_site = |cookie: &Cookie| cookie.client == site.client.id && cookie.origin == site.origin;
         let Some(cookie) = cookie.ok().filter(is_for_site) else { return Ok(None) };
         let now = self.now(view);
-        match session::live(view, site.account, cookie.session, now) {
-            // An administrator may have shortened the lifetime since.
-            Ok(live) => Ok(Some(live.session).filter(|own| now < own.opened_at.plus(site.settings.session))),
-            Err(Rejection::Unauthenticated) => Ok(None),
-            Err(rejection) => Err(rejection.into()),
-        }
+        let own = match session::live(view, site.account, cookie.session, now) {
+            Ok(live) => live.session,
+            Err(Rejection::Unauthenticated) => return Ok(None),
+            Err(rejection) => return Err(rejection.into()),
+        };
+
+        let issued = (site.origin.as_str(), own.opened_at);
+        let is_accepted =
+            proxy::accepts_cookie(view, site.account, (&site.client.id, &site.settings), issued, now)?;
+        Ok(is_accepted.then_some(own))
     }
 
     /// The owner of an access token for one of the client's resources, if the client admits it.

@@ -8,7 +8,7 @@ use super::sync::{self, Mode, Report};
 use super::{CAUSE, directory_id};
 use crate::authority::{Me, permission, system_only};
 use crate::federation::{Denial, Provider, ProviderRef, provider};
-use crate::rule::{Callers, Rule, Spec, UNAUDITED};
+use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{Context, PasswordHash, Principal, Rejection, Reply, Resource, Timestamp, directory, level};
 
 /// New variants go at the end: the log stores variants by their number.
@@ -67,6 +67,16 @@ impl Rule for LdapSourceCommand {
     /// A confirmed sync can disable everybody. Any other does only what the schedule would.
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
         Ok(matches!(self, Self::RequestSync { is_dry_run: false, is_confirmed: true, .. }))
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::RequestSync { .. }
+            | Self::ScheduleSync { .. }
+            | Self::Store { .. }
+            | Self::FinishSync { .. }
+            | Self::MigratePassword { .. } => vec![],
+        }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {

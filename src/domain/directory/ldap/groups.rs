@@ -9,7 +9,7 @@ use super::{CAUSE, MAX_MEMBERS, directory_id};
 use crate::directory::{ExternalName, GroupChanges, groups, index, provision_group, users};
 use crate::group::{self, GroupCommand};
 use crate::import::attempt;
-use crate::openid::revocation::Review;
+use crate::openid::revocation::ListedReview;
 use crate::{
     AccountId, Action, Context, GroupId, Label, Principal, ProviderUid, Read, Rejection, Reply, Resource,
     UserId, audit,
@@ -161,7 +161,7 @@ fn begin(
     group: GroupId,
     users: &[UserId],
     command: impl Fn(Principal) -> GroupCommand,
-) -> Result<Option<Review>, Rejection> {
+) -> Result<Option<ListedReview>, Rejection> {
     if users.len() > MAX_MEMBERS {
         return Err(Rejection::LimitReached {
             what: "members at once".to_owned(),
@@ -172,12 +172,12 @@ fn begin(
         return Ok(None);
     }
     let actions = users.iter().map(|user| Action::Group(command(Principal::User(*user))));
-    Review::begin(context, &Action::Transaction(actions.collect())).map(Some)
+    ListedReview::begin(context, &Action::Transaction(actions.collect())).map(Some)
 }
 
 fn finish(
     context: &mut Context<'_>,
-    review: Review,
+    review: ListedReview,
     group: GroupId,
     outcome: Outcome,
 ) -> Result<Outcome, Rejection> {

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::change::{Counts, Outcome, Skip, Source};
 use super::{directory_id, password_holder};
+use crate::credential::{self, Cause};
 use crate::directory::{ExternalName, UserState, index, leavers, provision_user, users};
 use crate::effective::is_privileged;
 use crate::federation::{LinkPolicy, identity};
@@ -20,7 +21,6 @@ use crate::rows::tables;
 use crate::user::{self, User, attributes};
 use crate::{
     AccountId, Context, Email, Label, Principal, ProviderUid, Read, Rejection, Reply, UserId, UserName, mail,
-    session,
 };
 
 /// What a node has read about a person.
@@ -125,7 +125,7 @@ pub(super) fn store(
         };
         // A disabled entry disables an administrator without taking it over.
         if users::manager_of(context.rows, context.account, id)? == Some(source.directory.id) {
-            identity::add(context, id, source.provider, entry.subject.as_str())?;
+            identity::add(context, id, source.provider, entry.subject.as_str(), identity::AddedBy::Source)?;
             // The versions of an earlier entry say nothing about this one.
             tables::LDAP_PASSWORD_VERSION.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
             follow_password(context, id, entry)?;
@@ -168,7 +168,13 @@ fn update(
             vacate_names(context, source, id, entry)?;
             let state = UserState { active: may_enable.then_some(true), ..state_of(context, id, entry)? };
             let reply = provision_user::update(context, directory, id, &state)?;
-            let is_relinked = identity::add(context, id, source.provider, entry.subject.as_str())?;
+            let is_relinked = identity::add(
+                context,
+                id,
+                source.provider,
+                entry.subject.as_str(),
+                identity::AddedBy::Source,
+            )?;
             Ok(reply != Reply::Changed(false) || is_relinked)
         })
     };
@@ -332,7 +338,7 @@ fn follow_password(context: &mut Context<'_>, id: UserId, entry: &UserEntry) -> 
         || crate::password_source::is_waiting(context.rows, account, id);
     let loses_own = has_own && password_holder(context.rows, account, id)?.is_some();
     if loses_own {
-        user::forget_password(context, id);
+        credential::revoke(context, id, Cause::PasswordMovedToDirectory)?;
     }
     // Replicas lag, so only a greater version is new.
     let (known, version) = (password_version(context.rows, account, id)?, entry.password_version);
@@ -343,14 +349,14 @@ fn follow_password(context: &mut Context<'_>, id: UserId, entry: &UserEntry) -> 
     }
     tables::LDAP_PASSWORD_VERSION.put(context.rows, account, key, &version)?;
     if known.is_some() {
-        let user = Principal::User(id);
         // A reset after a leak must also stop the migrated copy. The next sign-in migrates the new password.
-        if has_own && crate::operator::rights(context.rows, account, &user)?.is_none() {
-            user::forget_password(context, id);
-        }
-        session::end_all(context, &user, None)?;
-        crate::ldap::app_password::revoke_all(context, id, "the password was changed")?;
-        crate::audit::append_beside(context, "user.set-password", user.to_string(), super::CAUSE)?;
+        credential::revoke(context, id, Cause::DirectoryPasswordChanged)?;
+        crate::audit::append_beside(
+            context,
+            "user.set-password",
+            Principal::User(id).to_string(),
+            super::CAUSE,
+        )?;
     }
     Ok(true)
 }

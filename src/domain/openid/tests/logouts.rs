@@ -170,7 +170,7 @@ fn many_targets_are_queued_in_bounded_steps_and_later_sign_ins_stay() {
         origin: &origin,
     };
     for browser in 100..2_599 {
-        logout::track(&mut context, &target(browser), Lifetime(0), false).unwrap();
+        logout::track(&mut context, &target(browser), Lifetime(0), false, None).unwrap();
     }
     let queued = |world: &World| logout::due(&world.rows, account(), usize::MAX).unwrap().len();
     world.act(disable_client());

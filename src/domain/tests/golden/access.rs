@@ -69,6 +69,11 @@ pub(super) fn user_commands() -> Vec<UserCommand> {
         UserCommand::SetAttributes { user: user(), attributes: attributes() },
         UserCommand::CreatePasswordless(new),
         UserCommand::SendFirstPassword { user: user() },
+        UserCommand::Recover {
+            user: user(),
+            email: Some(super::samples::email()),
+            password: Some(super::samples::password()),
+        },
     ]
 }
 

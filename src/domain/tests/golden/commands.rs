@@ -9,12 +9,13 @@ use crate::{Action, Rejection};
 
 #[test]
 fn each_command_keeps_its_level_callers_and_audit() {
-    let mut text = format!("{:48} level callers       transaction audited\n", "command");
+    let mut text = format!("{:48} level callers       transaction audited effects\n", "command");
     let yes = |is: bool| if is { "yes" } else { "no" };
     for action in all_actions() {
         let (name, level, callers) = (name_of(&action), action.level(), callers_of(&action));
         let (fits, is_audited) = (yes(action.spec().standalone.is_none()), yes(action.spec().is_audited));
-        let line = format!("{name:48} {level:<5} {callers:13} {fits:11} {is_audited}");
+        let line =
+            format!("{name:48} {level:<5} {callers:13} {fits:11} {is_audited:7} {}", effects_of(&action));
         // The samples of `Action` contain one command of each nested enum.
         if !text.lines().any(|known| known == line) {
             writeln!(text, "{line}").unwrap();
@@ -35,6 +36,12 @@ fn name_of(action: &Action) -> String {
         _ => 1,
     };
     shown.split(['(', ')', ' ']).take(depth).collect::<Vec<_>>().join(" ")
+}
+
+fn effects_of(action: &Action) -> String {
+    let name = |effect| format!("{effect:?}").split('(').next().unwrap().to_owned();
+    let names: Vec<String> = action.effects().into_iter().map(name).collect();
+    if names.is_empty() { "-".to_owned() } else { names.join(" ") }
 }
 
 fn callers_of(action: &Action) -> &'static str {

@@ -140,7 +140,7 @@ pub(super) const KINDS: &[ProviderKind] =
 pub(super) const OAUTH_KINDS: [OAuthKind; 5] =
     [OAuthKind::Oidc, OAuthKind::Google, OAuthKind::Entra, OAuthKind::GitHub, OAuthKind::Apple];
 pub(super) const WANTED: [Wanted; 3] = [Wanted::Nothing, Wanted::Mfa, Wanted::OwnFactor];
-pub(super) const DENIALS: [Denial; 8] = [
+pub(super) const DENIALS: [Denial; 9] = [
     Denial::ProviderDisabled,
     Denial::NoEmail,
     Denial::DomainNotAllowed,
@@ -149,6 +149,7 @@ pub(super) const DENIALS: [Denial; 8] = [
     Denial::UserDisabled,
     Denial::OperatorNeedsFactor,
     Denial::Expired,
+    Denial::ProviderMfaNeeded,
 ];
 
 pub(super) fn commands() -> Vec<FederationCommand> {

@@ -36,6 +36,7 @@ pub(super) fn app_password() -> AppPassword {
         assurance: Assurance::TwoFactors,
         created_at: at(),
         via: Some(super::federation::via()),
+        is_by_provider_mfa: None,
     }
 }
 

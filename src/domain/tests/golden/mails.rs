@@ -26,6 +26,7 @@ pub(super) fn sign_in_settings() -> Vec<SignInSetting> {
         SignInSetting::UsersLeave(true),
         SignInSetting::UsersChangeNames(false),
         SignInSetting::UsersChangeEmail(false),
+        SignInSetting::PasskeysEnableMfa(true),
     ]
 }
 

@@ -354,11 +354,12 @@ pub(super) fn logout_scopes() -> Vec<Scope> {
         Scope::User(user()),
         Scope::Client(client_id()),
         Scope::Account,
+        Scope::Revoked(TargetKey { user: user(), browser: session(), client: client_id() }),
     ]
 }
 
 pub(super) fn stored_target() -> Target {
-    Target { revision: 300, expires_at: at(), offline_until: at(), is_signed_out: true }
+    Target { revision: 300, expires_at: at(), offline_until: at(), is_signed_out: true, terms: None }
 }
 
 pub(super) fn stored_sweep() -> Sweep {
@@ -370,9 +371,13 @@ pub(super) fn stored_assertion() -> UsedAssertion {
 }
 
 pub(super) fn stored_cutoff() -> Cutoff {
-    Cutoff { at: at() }
+    Cutoff { at: at(), expired: None }
 }
 
 pub(super) fn revocation_sweeps() -> Vec<revocation::Sweep> {
-    vec![revocation::Sweep::Targets(None), revocation::Sweep::Sessions(Some(vec![4, 5]))]
+    vec![
+        revocation::Sweep::Targets(None),
+        revocation::Sweep::Sessions(Some(vec![4, 5])),
+        revocation::Sweep::AppPasswords(None),
+    ]
 }

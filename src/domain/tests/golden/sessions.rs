@@ -42,6 +42,7 @@ pub(super) fn proofs() -> Vec<Proof> {
         Proof::PasswordAndMore { user: user(), revision: 300 },
         Proof::Provider(super::federation::proof()),
         Proof::Ldap(super::ldap_sources::proof()),
+        Proof::Link { user: user(), revision: 300 },
     ]
 }
 

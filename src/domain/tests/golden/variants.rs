@@ -12,6 +12,11 @@ pub(super) fn of<V: DeserializeOwned>() -> &'static [&'static str] {
     variants
 }
 
+/// The values of an enum whose variants have no fields.
+pub(super) fn all<V: DeserializeOwned>() -> Vec<V> {
+    (0..).take(of::<V>().len()).map(|number: u8| postcard::from_bytes(&[number]).unwrap()).collect()
+}
+
 struct Asker<'a>(&'a mut &'static [&'static str]);
 
 /// The error that stops the deserializer as soon as the names are known.

@@ -175,6 +175,7 @@ impl World {
                 | Proof::Passkey { .. }
                 | Proof::Provider(_)
                 | Proof::Ldap(_)
+                | Proof::Link { .. }
                 | Proof::MailCode { .. } => {}
             }
         }

@@ -1,0 +1,309 @@
+//! Who may know the credentials of a user, apart from the user.
+//!
+//! An administrator may set the password of a user only if the user has no more rights than the administrator. But a group mapping
+//! or a directory can give the user more later, and nobody looks at the user then. So these authors are stored, and what they may
+//! know or have added is revoked when the user gets administrative rights beyond theirs.
+//!
+//! # Why the user's own new password does not end that
+//! The author may be the one who has set it.
+//!
+//! # Why a grant by an administrator revokes nothing
+//! Programs create a user with a password, and then have an administrator give it roles. That administrator has chosen the user.
+//!
+//! A holder of `*` is never stored: nothing is beyond their rights. Nor is the author of a credential from before
+//! [`level::GUARDS`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::{Bounds, Cause, revoke_within};
+use crate::authority::{Caller, Me, permission};
+use crate::federation::identity;
+use crate::guard::Diff;
+use crate::mail::{self, ItemId, author};
+use crate::openid::api_access::{self, Limit};
+use crate::rows::tables;
+use crate::user::{self, User};
+use crate::{
+    AccountId, Context, IdentityId, Principal, Read, Rejection, Timestamp, UserId, UserName, audit,
+    directory, factor, group, level, membership, role,
+};
+
+/// The administrators without `*` who have set a credential of a user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Authors {
+    pub principals: BTreeSet<Principal>,
+    /// An application that acted for an administrator, or more principals than are stored.
+    pub has_unknown: bool,
+    /// When the first of them could sign in as the user.
+    pub since: Timestamp,
+    /// Whether one of them may have changed the email address, which can reset the password.
+    pub has_chosen_address: bool,
+}
+
+/// What somebody has chosen for a user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Chosen {
+    /// A password or a factor.
+    Secret,
+    /// Another address. The first one is not stored: providers and directories find the user by it.
+    Address,
+}
+
+const MAX_AUTHORS: usize = 16;
+
+/// # Errors
+/// [`Rejection::Damaged`] if the row cannot be read.
+pub fn authors_of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<Authors>, Rejection> {
+    Ok(tables::CREDENTIAL_AUTHORS.get(rows, account, user.uuid().as_bytes())?.map(|row| row.value))
+}
+
+/// Whether the user has connected the identity, or an address that the user entered has linked it.
+pub(super) fn is_own_identity(rows: &dyn Read, account: AccountId, user: UserId, id: IdentityId) -> bool {
+    tables::OWN_IDENTITY.has(rows, account, &identity::key(user, id))
+}
+
+/// The credentials that a command has set.
+pub(crate) fn find_chosen(diff: &Diff<'_>) -> Result<BTreeSet<(UserId, Chosen)>, Rejection> {
+    let mut secrets = Vec::new();
+    secrets
+        .extend(diff.of(&tables::PASSWORD)?.into_iter().filter(|one| !one.is_removed()).map(|one| one.key));
+    secrets.extend(
+        diff.of(&tables::AWAITED_PASSWORD)?.into_iter().filter(|one| !one.is_removed()).map(|one| one.key),
+    );
+    secrets.extend(diff.of(&tables::FACTOR)?.into_iter().filter(|one| one.is_added()).map(|one| one.key));
+
+    let mut chosen = BTreeSet::new();
+    for key in secrets {
+        let user = key.first_chunk().map(|id| UserId::new(Uuid::from_bytes(*id)));
+        chosen.insert((user.ok_or(Rejection::Damaged)?, Chosen::Secret));
+    }
+    for change in diff.of(&tables::USER)? {
+        if let (Some(before), Some(after)) = (change.before, change.after)
+            && after.email.is_some()
+            && !crate::is_same_address(level::GUARDS, before.email.as_ref(), after.email.as_ref())
+        {
+            chosen.insert((after.id, Chosen::Address));
+        }
+    }
+    Ok(chosen)
+}
+
+/// Stores the caller as the author of these credentials.
+pub(crate) fn record_authors(
+    context: &mut Context<'_>,
+    chosen: &BTreeSet<(UserId, Chosen)>,
+) -> Result<(), Rejection> {
+    for (user, chosen) in chosen.iter().copied() {
+        match *context.caller {
+            Caller::SignedIn { principal, session, .. } if principal != Principal::User(user) => {
+                let limit = api_access::limit_of(context.rows, context.account, session)?;
+                record(context, user, (&principal, limit), chosen)?;
+            }
+            _ if chosen == Chosen::Secret => {}
+            // An author may be in the user's session.
+            Caller::SignedIn { .. } | Caller::Anonymous => set_address_chosen(context, user, true)?,
+            Caller::System | Caller::KeyHolder(_) => trust_address(context, user)?,
+        }
+    }
+    Ok(())
+}
+
+/// The same for a link that an administrator has created, and may have used.
+pub(crate) fn record_link_author(
+    context: &mut Context<'_>,
+    user: UserId,
+    link: ItemId,
+    chosen: Chosen,
+) -> Result<(), Rejection> {
+    let author = author::of(context.rows, context.account, link)?;
+    author.map_or(Ok(()), |author| record_inviter(context, user, (link, &author), chosen))
+}
+
+/// The same for an invitation, which names its author itself.
+pub(crate) fn record_inviter(
+    context: &mut Context<'_>,
+    user: UserId,
+    (link, author): (ItemId, &Principal),
+    chosen: Chosen,
+) -> Result<(), Rejection> {
+    if context.level < level::GUARDS || *author == Principal::User(user) {
+        return Ok(());
+    }
+    let limit = author::limit_of(context.rows, context.account, link)?;
+    record(context, user, (author, limit), chosen)
+}
+
+fn record(
+    context: &mut Context<'_>,
+    user: UserId,
+    (author, limit): (&Principal, Option<Limit>),
+    chosen: Chosen,
+) -> Result<(), Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let is_application = limit.as_ref().is_some_and(|limit| !limit.covers(permission::EVERYTHING));
+    let holds_everything = match Me::of(rows, account, author) {
+        Ok(me) => !is_application && me.holds(permission::EVERYTHING)?,
+        Err(Rejection::NotFound(_)) => false,
+        Err(other) => return Err(other),
+    };
+    if holds_everything || directory::is_one(rows, account, author) {
+        return if chosen == Chosen::Address { trust_address(context, user) } else { Ok(()) };
+    }
+
+    let mut authors = authors_of(rows, account, user)?.unwrap_or(Authors {
+        principals: BTreeSet::new(),
+        has_unknown: false,
+        since: context.at,
+        has_chosen_address: false,
+    });
+    if is_application || (authors.principals.len() >= MAX_AUTHORS && !authors.principals.contains(author)) {
+        authors.has_unknown = true;
+    } else {
+        authors.principals.insert(*author);
+    }
+    authors.has_chosen_address |= chosen == Chosen::Address;
+    tables::CREDENTIAL_AUTHORS.put(context.rows, account, user.uuid().as_bytes(), &authors)
+}
+
+/// Call this if the user's address comes from somebody who could give the user any rights.
+pub(crate) fn trust_address(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    set_address_chosen(context, user, false)
+}
+
+fn set_address_chosen(
+    context: &mut Context<'_>,
+    user: UserId,
+    has_chosen_address: bool,
+) -> Result<(), Rejection> {
+    let stored = authors_of(context.rows, context.account, user)?;
+    let Some(authors) = stored.filter(|authors| authors.has_chosen_address != has_chosen_address) else {
+        return Ok(());
+    };
+    let authors = Authors { has_chosen_address, ..authors };
+    tables::CREDENTIAL_AUTHORS.put(context.rows, context.account, user.uuid().as_bytes(), &authors)
+}
+
+/// Call this after an email has reset the password. The authors stay while they may have another way in.
+pub(crate) fn forget_after_reset(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let Some(authors) = authors_of(rows, account, user)? else { return Ok(()) };
+
+    let has_factor = factor::list(rows, account, user)?.iter().any(|one| authors.since <= one.created_at);
+    let is_suspect = |one: &identity::Identity| {
+        authors.since <= one.created_at && is_own_identity(rows, account, user, one.id)
+    };
+    let has_identity = identity::stored(rows, account, user)?.iter().any(is_suspect);
+    if authors.has_chosen_address || has_factor || has_identity {
+        Ok(())
+    } else {
+        forget_authors(context, user)
+    }
+}
+
+pub(super) fn forget_authors(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    tables::CREDENTIAL_AUTHORS.set(context.rows, context.account, user.uuid().as_bytes(), None)
+}
+
+/// For a deleted user.
+pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    tables::REPAIR_STEP.set(context.rows, context.account, user.uuid().as_bytes(), None)?;
+    forget_authors(context, user)
+}
+
+/// The users with authors to whom a command has given administrative rights, unless an administrator has sent it.
+pub(crate) fn find_grants(diff: &Diff<'_>, caller: &Caller) -> Result<BTreeSet<UserId>, Rejection> {
+    let (rows, account) = (diff.after, diff.account);
+    if matches!(caller, Caller::SignedIn { principal, .. } if !directory::is_one(rows, account, principal)) {
+        return Ok(BTreeSet::new());
+    }
+    let with_authors = |member| match member {
+        Principal::User(user) if tables::CREDENTIAL_AUTHORS.has(rows, account, user.uuid().as_bytes()) => {
+            Some(user)
+        }
+        Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => None,
+    };
+
+    let mut joining = BTreeMap::<_, Vec<UserId>>::new();
+    for change in diff.of(&tables::GROUP_MEMBER)?.iter().filter(|one| one.is_added()) {
+        let (id, member) = group::parse_member_key(&change.key)?;
+        if let Some(user) = with_authors(member) {
+            joining.entry(id).or_default().push(user);
+        }
+    }
+
+    let mut promoted = BTreeSet::new();
+    for (id, users) in joining {
+        if group::is_administrative(rows, account, id)? {
+            promoted.extend(users);
+        }
+    }
+    for change in diff.of(&tables::MEMBERSHIP)?.iter().filter(|one| one.is_added()) {
+        let (member, name) = membership::parse_key(&change.key)?;
+        if let Some(user) = with_authors(member)
+            && role::is_administrative(rows, account, &name)?
+        {
+            promoted.insert(user);
+        }
+    }
+    Ok(promoted)
+}
+
+/// Revokes the credentials of those users whose authors could no longer set them.
+pub(crate) fn review_promotions(
+    context: &mut Context<'_>,
+    users: &BTreeSet<UserId>,
+) -> Result<(), Rejection> {
+    for id in users.iter().copied() {
+        let Some(authors) = authors_of(context.rows, context.account, id)? else { continue };
+        if authors.outrank(context.rows, context.account, id)? {
+            continue;
+        }
+
+        revoke_within(
+            context,
+            id,
+            Cause::Promoted,
+            Bounds { since: Some(authors.since), ..Bounds::default() },
+        )?;
+        let mut detail = Cause::Promoted.detail().to_owned();
+        if authors.has_chosen_address {
+            remove_address(context, id)?;
+            detail.push_str("; email address removed");
+        }
+
+        forget_authors(context, id)?;
+        audit::append_beside(context, "user.revoke-credentials", Principal::User(id).to_string(), &detail)?;
+    }
+    Ok(())
+}
+
+impl Authors {
+    /// Whether all of them may take the user over now.
+    ///
+    /// # Errors
+    /// [`Rejection::Damaged`] if a row cannot be read.
+    pub fn outrank(&self, rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+        for author in &self.principals {
+            match Me::of(rows, account, author).and_then(|me| me.outrank(&Principal::User(user))) {
+                Ok(()) => {}
+                Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => return Ok(false),
+                Err(other) => return Err(other),
+            }
+        }
+        Ok(!self.has_unknown)
+    }
+}
+
+/// A user who has no other login gets a generated name.
+fn remove_address(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+    let user = user::existing(context.rows, context.account, id)?;
+    // The time keeps an author from taking this name first.
+    let name =
+        user.name.clone().map_or_else(|| UserName::parse(&format!("user-{id}-{}", context.at.0)), Ok)?;
+
+    mail::address_assigned(context, id)?;
+    user::set_names(context, &User { name: Some(name), email: None, ..user })
+}

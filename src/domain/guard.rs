@@ -1,0 +1,84 @@
+//! The guards that follow from the rows that a command writes, whoever the writer is: the API, a plan, SCIM, an LDAP sync, a group
+//! mapping or an import. A new command gets them without a line of its own.
+//!
+//! | the rows show | guard |
+//! |---|---|
+//! | a credential that somebody else has set | [`origin::record_authors`] |
+//! | administrative rights that no administrator gave in person | [`origin::review_promotions`] |
+//! | lost access, or a tighter rule | [`Review`] |
+//! | a new or removed member | [`members::find_unrecorded`] |
+//! | fewer administrators in `default` | [`administrators::check`] |
+//!
+//! Nodes of earlier releases decide by lists of commands. So only the last guard, whose results equal theirs, runs below
+//! [`level::GUARDS`].
+
+mod journal;
+mod members;
+
+pub(crate) use journal::{Change, Diff};
+
+use crate::authority::administrators;
+use crate::credential::origin;
+use crate::openid::revocation::Review;
+use crate::{AccountId, Context, Rejection, audit, level};
+use journal::Journal;
+
+/// Runs `write`, and then the guards on what it has changed. Calls may be nested, if later steps of a command depend on the guards.
+pub(crate) fn run<T>(
+    context: &mut Context<'_>,
+    write: impl FnOnce(&mut Context<'_>) -> Result<T, Rejection>,
+) -> Result<T, Rejection> {
+    let has_all_guards = context.level >= level::GUARDS;
+    let keeps_administrator = context.account == AccountId::DEFAULT && context.level >= level::CONSOLE;
+    if !has_all_guards && !keeps_administrator {
+        return write(context);
+    }
+
+    let (caller, at, revision) = (context.caller, context.at, context.revision);
+    let mut journal = Journal::new(context.rows, context.account);
+    let result = write(&mut Context { rows: &mut journal, ..*context })?;
+    if journal.is_empty() {
+        return Ok(result);
+    }
+
+    // These can remove identities, and with them memberships, which the other guards must see.
+    if has_all_guards {
+        let chosen = origin::find_chosen(&journal.diff())?;
+        let grants = origin::find_grants(&journal.diff(), caller)?;
+        let context = &mut Context { rows: &mut journal, ..*context };
+        origin::record_authors(context, &chosen)?;
+        origin::review_promotions(context, &grants)?;
+    }
+
+    let diff = journal.diff();
+    if keeps_administrator {
+        administrators::check(&diff, caller)?;
+    }
+    if has_all_guards {
+        let review = Review::of(&diff, at)?;
+        let records = members::find_unrecorded(&diff, revision)?;
+
+        review.store(context)?;
+        for record in records {
+            audit::append_beside(context, record.action, record.target, &record.cause)?;
+        }
+    }
+    Ok(result)
+}
+
+/// Runs `write`, and only the guard that can reject a loss. For one part of a command whose other parts go on.
+pub(crate) fn keep_administrator<T>(
+    context: &mut Context<'_>,
+    write: impl FnOnce(&mut Context<'_>) -> Result<T, Rejection>,
+) -> Result<T, Rejection> {
+    if context.account != AccountId::DEFAULT || context.level < level::GUARDS {
+        return write(context);
+    }
+
+    let caller = context.caller;
+    let mut journal = Journal::new(context.rows, context.account);
+    let result = write(&mut Context { rows: &mut journal, ..*context })?;
+
+    administrators::check(&journal.diff(), caller)?;
+    Ok(result)
+}

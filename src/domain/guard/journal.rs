@@ -1,0 +1,157 @@
+//! Remembers what a command has overwritten, so that guards can compare the rows before and after it.
+
+use std::ops::ControlFlow;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::rows::overlay::{Changes, Overlay};
+use crate::rows::{Table, from_bytes, tables};
+use crate::{AccountId, RawRow, Read, Rejection, Rows};
+
+/// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
+/// are applied to the current sessions.
+const WATCHED: [u8; 24] = [
+    tables::USER.tag(),
+    tables::DELETION.tag(),
+    tables::PASSWORD.tag(),
+    tables::AWAITED_PASSWORD.tag(),
+    tables::FACTOR.tag(),
+    tables::SERVICE.tag(),
+    tables::PERMISSION_ROLE.tag(),
+    tables::MEMBERSHIP.tag(),
+    tables::ROLE_MEMBER.tag(),
+    tables::GROUP_MEMBER.tag(),
+    tables::MEMBER_GROUP.tag(),
+    tables::GROUP_CHILD.tag(),
+    tables::GROUP_PARENT.tag(),
+    tables::BINDING.tag(),
+    tables::PROVIDER.tag(),
+    tables::OPENID_SETTINGS.tag(),
+    tables::OPENID_CLIENT.tag(),
+    tables::CLIENT_ACCESS.tag(),
+    tables::CLIENT_API_ACCESS.tag(),
+    tables::CLIENT_KEYCLOAK.tag(),
+    tables::CLIENT_CLAIMS.tag(),
+    tables::CLIENT_SHARED_GROUPS.tag(),
+    tables::RESOURCE.tag(),
+    tables::CONSENT.tag(),
+];
+
+/// Rows that keep the value of a watched row before the first write to it.
+pub(super) struct Journal<'r> {
+    rows: &'r mut dyn Rows,
+    account: AccountId,
+    overwritten: Changes,
+}
+
+/// The rows of an account before and after a command.
+pub(crate) struct Diff<'d> {
+    pub(crate) account: AccountId,
+    pub(crate) after: &'d dyn Read,
+    overwritten: &'d Changes,
+}
+
+/// A row whose value has changed. `None` if it does not exist.
+pub(crate) struct Change<V> {
+    /// Without account and table.
+    pub(crate) key: Vec<u8>,
+    pub(crate) before: Option<V>,
+    pub(crate) after: Option<V>,
+}
+
+impl<'r> Journal<'r> {
+    pub(super) fn new(rows: &'r mut dyn Rows, account: AccountId) -> Self {
+        Self { rows, account, overwritten: Changes::default() }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.overwritten.is_empty()
+    }
+
+    pub(super) fn diff(&self) -> Diff<'_> {
+        Diff { account: self.account, after: self.rows, overwritten: &self.overwritten }
+    }
+
+    fn remember(&mut self, key: &[u8]) {
+        let below = key.strip_prefix(b"a").and_then(|key| key.strip_prefix(self.account.as_bytes()));
+        if below.and_then(<[u8]>::first).is_some_and(|tag| WATCHED.contains(tag)) {
+            self.overwritten.keep_first(key, || self.rows.get(key).map(|row| row.value.to_vec()));
+        }
+    }
+}
+
+impl Diff<'_> {
+    /// The rows with the earlier values of all watched tables.
+    pub(crate) fn before(&self) -> impl Read + '_ {
+        Overlay { base: self.after, changes: self.overwritten, revision: 0 }
+    }
+
+    /// The changed rows of a table, in key order.
+    pub(crate) fn of<V: Serialize + DeserializeOwned>(
+        &self,
+        table: &Table<V>,
+    ) -> Result<Vec<Change<V>>, Rejection> {
+        debug_assert!(WATCHED.contains(&table.tag()), "a guard reads a table that is not watched");
+
+        let prefix = table.key(self.account, &[]);
+        let mut changes = Vec::new();
+        for (key, before) in self.overwritten.below(&prefix) {
+            let after = self.after.get(key).map(|row| row.value);
+            if before != after {
+                changes.push(Change {
+                    key: key.get(prefix.len()..).unwrap_or_default().to_vec(),
+                    before: before.map(from_bytes).transpose()?,
+                    after: after.map(from_bytes).transpose()?,
+                });
+            }
+        }
+        Ok(changes)
+    }
+}
+
+impl<V> Change<V> {
+    pub(crate) const fn is_added(&self) -> bool {
+        self.before.is_none()
+    }
+
+    pub(crate) const fn is_removed(&self) -> bool {
+        self.after.is_none()
+    }
+}
+
+impl Read for Journal<'_> {
+    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
+        self.rows.get(key)
+    }
+
+    fn scan(
+        &self,
+        prefix: &[u8],
+        after: Option<&[u8]>,
+        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
+    ) {
+        self.rows.scan(prefix, after, visit);
+    }
+
+    fn count(&self, prefix: &[u8], most: usize) -> usize {
+        self.rows.count(prefix, most)
+    }
+}
+
+impl Rows for Journal<'_> {
+    fn put(&mut self, key: &[u8], value: &[u8]) {
+        self.remember(key);
+        self.rows.put(key, value);
+    }
+
+    fn delete(&mut self, key: &[u8]) {
+        self.remember(key);
+        self.rows.delete(key);
+    }
+
+    fn forget(&mut self, key: &[u8]) {
+        self.remember(key);
+        self.rows.forget(key);
+    }
+}

@@ -1,0 +1,229 @@
+//! Derives from the changed rows whose credentials may have become invalid, and whose may have become valid.
+//!
+//! Every row that [`session::judge`](crate::session::judge) reads is compared here, unless its change is final by itself: epochs
+//! never fall, and a [cutoff](crate::openid::cutoff) keeps what has expired.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use uuid::Uuid;
+
+use super::{Affected, has_rules};
+use crate::binding::{BindingKey, Grantee};
+use crate::federation::Provider;
+use crate::federation::oauth::ANY_TENANT;
+use crate::guard::{Change, Diff};
+use crate::openid::access::Access;
+use crate::openid::api_access::ApiAccess;
+use crate::openid::client::ClientId;
+use crate::openid::keycloak::KeycloakFormat;
+use crate::openid::options;
+use crate::openid::resource::ResourceOwner;
+use crate::openid::settings::OpenIdSettings;
+use crate::rows::tables;
+use crate::{GroupId, Label, Principal, Read, Rejection, UserId, group, membership};
+
+#[derive(Default)]
+pub(super) struct Impact {
+    pub(super) losses: Affected,
+    pub(super) gains: Affected,
+}
+
+impl Impact {
+    /// Gains matter only while a sweep runs.
+    pub(super) fn of(diff: &Diff<'_>, is_sweeping: bool) -> Result<Self, Rejection> {
+        let mut impact = Self::default();
+        if has_rules(diff.after, diff.account) || has_rules(&diff.before(), diff.account) {
+            impact.add_members(diff, is_sweeping)?;
+            impact.add_group_rights(diff)?;
+            impact.add_access_rules(diff)?;
+            impact.add_audiences(diff)?;
+        }
+        impact.add_clients(diff)?;
+        impact.add_consents(diff)?;
+        impact.add_providers(diff)?;
+
+        if !is_sweeping {
+            impact.gains = Affected::default();
+        }
+        Ok(impact)
+    }
+
+    fn side_of<V>(&mut self, change: &Change<V>) -> &mut Affected {
+        if change.is_removed() { &mut self.losses } else { &mut self.gains }
+    }
+
+    /// Notes that something was allowed to many before or afterwards.
+    const fn add_switch(&mut self, before: bool, after: bool) {
+        self.losses.is_wide |= before && !after;
+        self.gains.is_wide |= after && !before;
+    }
+
+    fn add_members(&mut self, diff: &Diff<'_>, has_gains: bool) -> Result<(), Rejection> {
+        for change in diff.of(&tables::MEMBERSHIP)? {
+            let (member, _) = membership::parse_key(&change.key)?;
+            self.side_of(&change).principals.push(member);
+        }
+
+        let mut matters = BTreeMap::new();
+        for change in diff.of(&tables::GROUP_MEMBER)?.iter().filter(|one| has_gains || one.is_removed()) {
+            let (id, member) = group::parse_member_key(&change.key)?;
+            let gives_rights = match matters.entry(id) {
+                Entry::Occupied(known) => *known.get(),
+                Entry::Vacant(unknown) => *unknown.insert(gives_rights(diff, id)?),
+            };
+            if gives_rights {
+                self.side_of(change).principals.push(member);
+            }
+        }
+        Ok(())
+    }
+
+    /// What all members of a group get: its outer groups, and its roles.
+    fn add_group_rights(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for change in diff.of(&tables::GROUP_CHILD)? {
+            let outer = GroupId::new(first_id(&change.key)?);
+            self.side_of(&change).is_wide |= gives_rights(diff, outer)?;
+        }
+
+        let bindings = diff.of(&tables::BINDING)?;
+        if bindings.is_empty() {
+            return Ok(());
+        }
+        let mut named = options::named_roles(diff.after, diff.account)?;
+        named.extend(options::named_roles(&diff.before(), diff.account)?);
+        for change in bindings {
+            let key = BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
+            let may_admit =
+                matches!(key.grantee, Grantee::Group(_)) && key.on.is_all() && named.contains(&key.role);
+            self.side_of(&change).is_wide |= may_admit;
+        }
+        Ok(())
+    }
+
+    fn add_access_rules(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for Change { key, before, after } in diff.of(&tables::CLIENT_ACCESS)? {
+            // The sessions of a deleted client never return. But its rule has also guarded it as an audience.
+            if !tables::OPENID_CLIENT.has(diff.after, diff.account, &key)
+                && !parse_client(&key)?.is_self_made()
+            {
+                self.gains.is_wide |= tables::CLIENT_KEYCLOAK.count(diff.after, diff.account, &[], 1) > 0;
+                continue;
+            }
+
+            let mut before = before.unwrap_or_else(Access::open);
+            let mut after = after.unwrap_or_else(Access::open);
+            let named_before = std::mem::take(&mut before.users);
+            let named_after = std::mem::take(&mut after.users);
+
+            self.losses.is_wide |= before.is_wider_than(&after);
+            self.gains.is_wide |= after.is_wider_than(&before);
+            self.losses.principals.extend(only_in(&named_before, &named_after).copied().map(Principal::User));
+            self.gains.principals.extend(only_in(&named_after, &named_before).copied().map(Principal::User));
+        }
+        Ok(())
+    }
+
+    /// The rule of a client also guards its resources, and the rules of its audiences guard it.
+    fn add_audiences(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        let is_guarded = |rows: &dyn Read, owner: Option<&ResourceOwner>| {
+            let mut clients = owner.into_iter().flat_map(ResourceOwner::clients);
+            clients.any(|id| tables::CLIENT_ACCESS.has(rows, diff.account, id.as_str().as_bytes()))
+        };
+        for Change { before, after, .. } in diff.of(&tables::RESOURCE)? {
+            self.gains.is_wide |= is_guarded(&diff.before(), before.as_ref());
+            self.losses.is_wide |= is_guarded(diff.after, after.as_ref());
+        }
+
+        let audiences = |format: Option<KeycloakFormat>| format.map(|one| one.audiences).unwrap_or_default();
+        for Change { key, before, after } in diff.of(&tables::CLIENT_KEYCLOAK)? {
+            if is_kept_client(diff, &key) {
+                let before = audiences(before);
+                let after = audiences(after);
+                self.gains.is_wide |= only_in(&before, &after).next().is_some();
+                self.losses.is_wide |= only_in(&after, &before).next().is_some();
+            }
+        }
+        Ok(())
+    }
+
+    fn add_clients(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for change in diff.of(&tables::OPENID_CLIENT)? {
+            // Without a row, a self-registered client asks for consent.
+            if change.is_removed() && parse_client(&change.key)?.is_self_made() {
+                self.losses.is_wide = true;
+            }
+            let (Some(before), Some(after)) = (change.before, change.after) else { continue };
+
+            self.add_switch(!before.asks_consent, !after.asks_consent);
+            if before.acts_as != after.acts_as {
+                self.losses.principals.extend(before.acts_as.map(Principal::Service));
+                self.gains.principals.extend(after.acts_as.map(Principal::Service));
+            }
+        }
+
+        for Change { key, before, after } in diff.of(&tables::CLIENT_API_ACCESS)? {
+            let allows = |access: &Option<ApiAccess>, is_of_user| {
+                access.as_ref().is_some_and(|one| one.allows(is_of_user))
+            };
+            if is_kept_client(diff, &key) {
+                self.add_switch(allows(&before, true), allows(&after, true));
+                self.add_switch(allows(&before, false), allows(&after, false));
+            }
+        }
+
+        let takes_documents =
+            |settings: Option<OpenIdSettings>| settings.is_some_and(|one| !one.document_hosts.is_empty());
+        for Change { before, after, .. } in diff.of(&tables::OPENID_SETTINGS)? {
+            self.add_switch(takes_documents(before), takes_documents(after));
+        }
+        Ok(())
+    }
+
+    fn add_consents(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for change in diff.of(&tables::CONSENT)? {
+            let user = UserId::new(first_id(&change.key)?);
+            self.side_of(&change).principals.push(Principal::User(user));
+        }
+        Ok(())
+    }
+
+    fn add_providers(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for change in diff.of(&tables::PROVIDER)? {
+            let (Some(before), Some(after)) = (change.before, change.after) else { continue };
+            self.add_switch(before.trusts_mfa, after.trusts_mfa);
+            self.losses.is_wide |= has_more_tenants(&before, &after);
+            self.gains.is_wide |= has_more_tenants(&after, &before);
+        }
+        Ok(())
+    }
+}
+
+fn gives_rights(diff: &Diff<'_>, id: GroupId) -> Result<bool, Rejection> {
+    Ok(group::gives_rights(diff.after, diff.account, id)?
+        || group::gives_rights(&diff.before(), diff.account, id)?)
+}
+
+/// Whether the client exists before and after the command. Others have no sessions that could be valid on both sides.
+fn is_kept_client(diff: &Diff<'_>, key: &[u8]) -> bool {
+    tables::OPENID_CLIENT.has(diff.after, diff.account, key)
+        && tables::OPENID_CLIENT.has(&diff.before(), diff.account, key)
+}
+
+fn has_more_tenants(provider: &Provider, other: &Provider) -> bool {
+    let (Some(entra), Some(other)) = (provider.entra(), other.entra()) else { return false };
+    !other.admits_tenant(ANY_TENANT)
+        && entra.tenants.iter().map(Label::as_str).any(|tenant| !other.admits_tenant(tenant))
+}
+
+fn only_in<'l, T: PartialEq>(list: &'l [T], other: &'l [T]) -> impl Iterator<Item = &'l T> {
+    list.iter().filter(|one| !other.contains(one))
+}
+
+fn first_id(key: &[u8]) -> Result<Uuid, Rejection> {
+    key.first_chunk().map(|id| Uuid::from_bytes(*id)).ok_or(Rejection::Damaged)
+}
+
+fn parse_client(key: &[u8]) -> Result<ClientId, Rejection> {
+    ClientId::parse(std::str::from_utf8(key).map_err(|_| Rejection::Damaged)?)
+}
