@@ -170,7 +170,7 @@ fn changed(context: &mut Context<'_>, before: &User, now: Option<&Email>, by: By
     claims::forget(context, id);
     if by.is_user() {
         claims::written(context, id, now)?;
-    } else {
+    } else if now.is_some() {
         recovery::note_step(context, id, Step::Address)?;
     }
     back.map_or(Ok(()), |(_, issued)| confirm_again(context, id, now, issued))

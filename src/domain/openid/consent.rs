@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::client::{self, ClientId};
 use super::logout::{self, Scope};
 use super::{session, signed_in};
+use crate::credential::Lapse;
 use crate::credential::Revocation;
+use crate::level;
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId,
@@ -155,14 +157,14 @@ pub(super) fn withdraw(context: &mut Context<'_>, user: UserId, id: &ClientId) -
     tables::CONSENT.delete(context.rows, context.account, &key(user, id));
     is_changed |= logout::notify(context, Scope::Consent(user, id.clone()))?;
 
-    let (rows, account, principal) = (&*context.rows, context.account, &Principal::User(user));
     // Also sessions that only a setting rejects: they could come back.
-    let meant = if context.level >= crate::level::GUARDS {
-        let is_open = |one: &sessions::Session| one.ended_at.is_none() && context.at < one.expires_at;
-        sessions::stored(rows, account, principal)?.into_iter().filter(is_open).collect()
-    } else {
-        sessions::list(rows, account, principal, context.at)?
-    };
+    let mut meant = Vec::new();
+    for one in sessions::stored(context.rows, context.account, &Principal::User(user))? {
+        let lapse = sessions::judge(context.rows, context.account, &one, context.at)?.err();
+        if lapse.is_none_or(|lapse| lapse != Lapse::Ended && context.level >= level::GUARDS) {
+            meant.push(one);
+        }
+    }
     for one in meant {
         let own = session::find(context.rows, context.account, one.id)?;
         if own.is_some_and(|own| own.client == *id) {

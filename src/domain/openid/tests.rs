@@ -2,6 +2,7 @@
 
 mod clients;
 mod factors;
+mod lapses;
 mod logouts;
 mod revocations;
 mod saml;

@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 use super::factors::{enrol, text, way_on};
 use super::pages::filled;
 use super::{Application, Browser, hidden, posted};
-use crate::client::{Ask, Reply};
+use crate::client::{Ask, Client, Reply};
 use crate::harness::{Account, OPENID_BASE, PASSWORD, World};
 
-const WIKI: &str = "https://wiki.stories.test";
+pub(super) const WIKI: &str = "https://wiki.stories.test";
 const DOCS: &str = "https://docs.elsewhere.test";
 const IDENTITY: [&str; 5] = ["remote-user", "remote-id", "remote-email", "remote-name", "remote-groups"];
 
@@ -25,8 +25,9 @@ struct Setup {
 
 /// A browser at one origin, with the proxy in front of it. Each check goes to the next node.
 #[derive(Clone)]
-struct Site<'s> {
-    setup: &'s Setup,
+pub(super) struct Site<'s> {
+    nodes: &'s Client,
+    account: &'s Account,
     client: &'static str,
     origin: &'static str,
     cookies: BTreeMap<String, String>,
@@ -64,19 +65,7 @@ impl Setup {
     }
 
     fn site(&self, origin: &'static str) -> Site<'_> {
-        Site { setup: self, client: "wiki", origin, cookies: BTreeMap::new(), asked: 0 }
-    }
-
-    /// Follows a redirect to the hosted pages, signs in if they ask, and returns the URL of the callback.
-    async fn authorize(&self, browser: &mut Browser, redirect: &Reply, login: &str) -> String {
-        let page = match browser.go("GET", hosted_path(redirect), &[]).await {
-            Ok(page) => page,
-            Err(callback) => return callback,
-        };
-        let fields = hidden(&page);
-        let mut form: Vec<_> = fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-        form.extend([("login", login), ("password", PASSWORD)]);
-        browser.go("POST", &format!("/oidc/{}/sign-in", self.account.id), &form).await.unwrap_err()
+        Site { origin, ..Site::of_wiki(&self.world, &self.account) }
     }
 
     /// A browser in which ann is signed in at the wiki.
@@ -87,13 +76,17 @@ impl Setup {
     }
 }
 
-impl Site<'_> {
+impl<'s> Site<'s> {
+    pub(super) fn of_wiki(nodes: &'s Client, account: &'s Account) -> Self {
+        Self { nodes, account, client: "wiki", origin: WIKI, cookies: BTreeMap::new(), asked: 0 }
+    }
+
     /// A request to the client's URL with this ending, with the browser's cookies.
     fn call(&mut self, method: &str, ending: &str) -> Ask {
         self.asked += 1;
-        let path = format!("/forward-auth/{}/{}{ending}", self.setup.account.id, self.client);
+        let path = format!("/forward-auth/{}/{}{ending}", self.account.id, self.client);
         let cookies: Vec<_> = self.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        self.setup.world.ask(self.asked, method, path).header("cookie", &cookies.join("; "))
+        self.nodes.ask(self.asked, method, path).header("cookie", &cookies.join("; "))
     }
 
     fn check_at(&mut self, ending: &str, method: &str, uri: &str) -> Ask {
@@ -105,7 +98,7 @@ impl Site<'_> {
     }
 
     /// The check of a script's request.
-    fn fetch(&mut self, uri: &str) -> Ask {
+    pub(super) fn fetch(&mut self, uri: &str) -> Ask {
         self.check_at("", "GET", uri)
     }
 
@@ -130,9 +123,9 @@ impl Site<'_> {
         }
     }
 
-    async fn sign_in(&mut self, browser: &mut Browser, login: &str) {
+    pub(super) async fn sign_in(&mut self, browser: &mut Browser, login: &str) {
         let start = self.open("/").await.is(302);
-        let callback = self.setup.authorize(browser, &start, login).await;
+        let callback = authorize(self.account, browser, &start, login).await;
         assert_eq!(location(&self.open(&callback).await.is(302)), format!("{}/", self.origin));
     }
 
@@ -141,6 +134,18 @@ impl Site<'_> {
             self.fetch("/").await.is(status);
         }
     }
+}
+
+/// Follows a redirect to the hosted pages, signs in if they ask, and returns the URL of the callback.
+async fn authorize(account: &Account, browser: &mut Browser, redirect: &Reply, login: &str) -> String {
+    let page = match browser.go("GET", hosted_path(redirect), &[]).await {
+        Ok(page) => page,
+        Err(callback) => return callback,
+    };
+    let fields = hidden(&page);
+    let mut form: Vec<_> = fields.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    form.extend([("login", login), ("password", PASSWORD)]);
+    browser.go("POST", &format!("/oidc/{}/sign-in", account.id), &form).await.unwrap_err()
 }
 
 fn location(reply: &Reply) -> &str {
@@ -248,10 +253,10 @@ async fn ten_tabs_reach_their_own_urls() {
         tabs.push((wiki.open(&url).await.is(302), url));
     }
     for (start, url) in tabs {
-        let callback = setup.authorize(&mut browser, &start, "ann").await;
+        let callback = authorize(&setup.account, &mut browser, &start, "ann").await;
         let mut reply = wiki.open(&callback).await.is(302);
         if location(&reply) != url {
-            reply = wiki.open(&setup.authorize(&mut browser, &reply, "ann").await).await;
+            reply = wiki.open(&authorize(&setup.account, &mut browser, &reply, "ann").await).await;
         }
         assert_eq!(location(&reply), url);
         // The back button.
@@ -264,13 +269,13 @@ async fn ten_tabs_reach_their_own_urls() {
 async fn a_code_needs_its_nonce_and_its_origin_and_blocked_cookies_end_at_a_page() {
     let setup = Setup::new().await;
     let (mut browser, mut wiki) = (Browser::new(&setup.world), setup.site(WIKI));
-    let callback = setup.authorize(&mut browser, &wiki.open("/").await, "ann").await;
+    let callback = authorize(&setup.account, &mut browser, &wiki.open("/").await, "ann").await;
     let mut docs = Site { origin: DOCS, ..wiki.clone() };
     let elsewhere = docs.open(callback.trim_start_matches(WIKI)).await;
     assert!(hosted_path(&elsewhere).contains("/forward-auth?") && elsewhere.header("set-cookie").is_none());
 
     let again = setup.site(WIKI).open(&callback).await;
-    let second = setup.authorize(&mut browser, &again, "ann").await;
+    let second = authorize(&setup.account, &mut browser, &again, "ann").await;
     let end = setup.site(WIKI).open(&second).await;
     let page = browser.send("GET", hosted_path(&end), &[]).await.is(400);
     assert!(String::from_utf8_lossy(&page.body).contains("Allow cookies"));
@@ -294,7 +299,8 @@ async fn any_client_of_an_origin_completes_a_sign_in_with_the_rules_of_the_right
 
     let mut site = Site { client: "admin", ..setup.site(WIKI) };
     let start = site.open("/admin").await;
-    let callback = setup.authorize(&mut Browser::new(&setup.world), &start, &setup.account.email).await;
+    let callback =
+        authorize(&setup.account, &mut Browser::new(&setup.world), &start, &setup.account.email).await;
     site.client = "wiki";
     assert_eq!(location(&site.open(&callback).await), format!("{WIKI}/admin"));
     site.fetch("/").await.is(401);
@@ -410,7 +416,7 @@ async fn envoy_names_the_request_by_its_own_method_host_and_path() {
     envoy(&mut wiki, "POST", "/public/../a").await.is(401);
     let start = envoy(&mut wiki, "GET", "/a//b;c/?d=1&d=2").await.is(302);
     wiki.keep_cookie(&start);
-    let callback = setup.authorize(&mut Browser::new(&setup.world), &start, "ann").await;
+    let callback = authorize(&setup.account, &mut Browser::new(&setup.world), &start, "ann").await;
     let back = envoy(&mut wiki, "GET", callback.trim_start_matches(WIKI)).await.is(302);
     wiki.keep_cookie(&back);
     assert_eq!(location(&back), format!("{WIKI}/a//b;c/?d=1&d=2"));
@@ -470,7 +476,8 @@ async fn settings_are_normalized_and_give_no_oauth_grants() {
     });
     setup.send("POST", "/clients", both).await.is(201);
     let mut site = Site { client: "both", ..setup.site(WIKI) };
-    let callback = setup.authorize(&mut Browser::new(&setup.world), &site.open("/").await, "ann").await;
+    let callback =
+        authorize(&setup.account, &mut Browser::new(&setup.world), &site.open("/").await, "ann").await;
     let code = callback.split(['=', '&']).nth(1).unwrap();
     let nonce = site.cookies["__Host-conclave-proxy-nonce"].as_str();
     let form = [

@@ -8,6 +8,7 @@ mod linking;
 mod mock;
 mod requests;
 mod saml;
+mod ways_in;
 
 use std::sync::Arc;
 
@@ -51,7 +52,7 @@ impl Stage {
         let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(Forward::default()));
         let settings =
             "outbound_allow = ['127.0.0.1']\nheartbeat = '100ms'\nelection_min = '1s'\nelection_max = '2s'\n";
-        let prepared = Prepared::new(folder.path(), nodes, settings);
+        let prepared = Prepared::new(folder.path(), nodes, &format!("{settings}{}", crate::ldap::LISTEN));
         let starting = (0..usize::from(nodes)).map(async |node| {
             let by = Arc::clone(&clock) as Arc<dyn Clock>;
             Node::start_by(&prepared.config(node), Arc::new(Metrics::new()), by).await.unwrap()

@@ -22,6 +22,8 @@ use crate::{AccountId, Action, Reply};
 /// The records that a command writes for each credential that it adds or revokes on the way.
 const SIDE_EFFECTS: [&str; 3] = ["app-password.revoke", "identity.add", "identity.remove"];
 
+const MEMBERSHIPS: [&str; 4] = ["role.assign", "role.unassign", "group.add-member", "group.remove-member"];
+
 proptest! {
     #![proptest_config(config())]
 
@@ -49,6 +51,9 @@ proptest! {
             // Further records about users may follow the command's own one: see `events`.
             let mut names: Vec<_> = new.iter().map(|record| record.action.as_str()).collect();
             names.retain(|name| !SIDE_EFFECTS.contains(name));
+            // So may records about the members that it has changed.
+            let derived = new.iter().filter(|record| MEMBERSHIPS.contains(&record.action.as_str()) && record.detail == new[0].action);
+            names.truncate(names.len() - derived.count());
             let others = names.iter().skip(1).filter(|name| !name.starts_with("user.")).count();
             let own = usize::from(!new.is_empty()) + others;
             match (&taken.result, &taken.command.action) {

@@ -67,6 +67,9 @@ pub(super) fn action(
         "demand" => return Some(Action::ChangeSignIn(vec![demand(words)])),
         "allow-factors" => return Some(Action::ChangeSignIn(vec![allowed(first)])),
         "demand-nothing" => return Some(Action::ChangeSignIn(vec![SignInSetting::DemandNothing])),
+        "passkeys-enable-mfa" => {
+            return Some(Action::ChangeSignIn(vec![SignInSetting::PasskeysEnableMfa(first == "yes")]));
+        }
         "remember-days" => {
             let days = first.parse().expect("days");
             return Some(Action::ChangeSignIn(vec![SignInSetting::RememberDays(days)]));

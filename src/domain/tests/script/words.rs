@@ -102,6 +102,11 @@ impl<'l> Words<'l> {
             "set-password" => {
                 Action::SetPassword { user: labels.user(first), password: hash(self.at(2)), history: 3 }
             }
+            "recover-user" => Action::User(crate::user::UserCommand::Recover {
+                user: labels.user(first),
+                email: self.option("email").map(|email| Email::parse(email).unwrap()),
+                password: self.option("password").map(hash),
+            }),
             "rehash" => Action::RehashPassword { user: labels.user(first), password: hash(self.at(2)) },
             "delete-user" => Action::DeleteUser { user: labels.user(first) },
             "rotate-key" => Action::RotateSigningKey {
