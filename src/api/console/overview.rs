@@ -64,7 +64,7 @@ const COUNT_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long the page waits for records that are in files.
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 /// The prefixes of the actions that change the account.
-const CHANGES: [&str; 19] = [
+const CHANGES: [&str; 20] = [
     "account.create",
     "api-key.",
     "client.create",
@@ -78,6 +78,7 @@ const CHANGES: [&str; 19] = [
     "invitation.",
     "mail-text.set",
     "openid-settings.",
+    "recovery.",
     "role.",
     "service-account.",
     "settings.",

@@ -137,7 +137,9 @@ fn kind(t: &Texts, action: &str) -> Option<(&'static str, &'static str)> {
             ("user", t.registered)
         }
         "user.update" | "user.set-language" | "email.undo" => ("edit", t.profile_changed),
-        "user.set-password" | "password-reset.complete" => ("lock", t.password_changed),
+        "user.set-password" | "password-reset.complete" | "recovery.complete" | "user.revoke-credentials" => {
+            ("lock", t.password_changed)
+        }
         "email.confirm" | "email.verify" => ("mail", t.address_confirmed),
         "email.request"
         | "factor-code.request"

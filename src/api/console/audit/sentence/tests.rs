@@ -13,7 +13,16 @@ const SECTIONS: [(&str, &[&str]); 11] = [
     ("Sign-ins and sessions", &["session.", "sign-in-", "denied", "identity"]),
     (
         "Users and invitations",
-        &["user.", "import.", "invitation.", "registration.", "password-", "hash-key.", "email."],
+        &[
+            "user.",
+            "import.",
+            "invitation.",
+            "recovery.",
+            "registration.",
+            "password-",
+            "hash-key.",
+            "email.",
+        ],
     ),
     ("MFA", &["factor", "recovery-codes.", "device.", "sms-"]),
     ("Groups and roles", &["binding.", "group.", "role."]),
@@ -109,7 +118,7 @@ const TARGETS: &[(&[&str], &str)] = &[
     (&["webhook.create"], "webhook/ID at HOST"),
     (&["webhook.replay"], "webhook/ID records 1 to 9"),
     (&["webhook"], "webhook/ID"),
-    (&["user.", "account.create", "email.", "factor-code.", "invitation.", "operator.", "password-", "sign-in-link.", "token."], "user/ID"),
+    (&["user.", "account.create", "email.", "factor-code.", "invitation.", "operator.", "password-", "recovery.", "sign-in-link.", "token."], "user/ID"),
 ];
 
 const BY_SYSTEM: [&str; 12] = [
