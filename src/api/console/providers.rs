@@ -22,7 +22,8 @@ use crate::app::federation::redirect_uri;
 use crate::app::permit::ReadSettings;
 use crate::domain::authority::permission;
 use crate::domain::federation::{
-    FederationCommand, Protocol, Provider, ProviderChanges, ProviderId, failure, identity, provider,
+    FederationCommand, Protocol, Provider, ProviderChanges, ProviderId, count_mapped_members, failure,
+    identity, provider,
 };
 use crate::domain::{Action, Label, Lifetime, Stored};
 use crate::http::problem::Problem;
@@ -244,10 +245,22 @@ async fn set_enabled(page: &Page<'_>, is_enabled: bool) -> Answer {
 }
 
 async fn ask_to_delete(page: &Page<'_>) -> Answer {
-    let Provider { id, name, .. } = existing(page, &page.permit()?)?.value;
+    let provider = existing(page, &page.permit()?)?.value;
+    let memberships = match count_mapped_members(page.view, page.account, &provider, COUNTED + 1) {
+        0 => String::new(),
+        1 => " 1 membership in its mapped groups stays, and sign-ins no longer update it.".to_owned(),
+        count => format!(
+            " {} memberships in its mapped groups stay, and sign-ins no longer update them.",
+            counted(count)
+        ),
+    };
+    let text = format!(
+        "Everyone who signed in through it is signed out at once, and all its identities are deleted. The users stay: \
+         those without another way to sign in need a password reset.{memberships}"
+    );
+
+    let Provider { id, name, .. } = provider;
     let frame = Frame::new(page, Section::Providers, format!("Delete {}?", quoted(name.as_str())))?;
-    let text = "Everyone who signed in through it is signed out at once, and all its identities are deleted. The users stay: \
-                those without another way to sign in need a password reset.";
     let same = by_api(&frame, "DELETE", &format!("identity-providers/{id}"));
     ask_first(page, frame, text, "Delete provider", page_of(page, &id), same)
 }

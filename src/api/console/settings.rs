@@ -23,6 +23,7 @@ use crate::app::permit::ReadSettings;
 use crate::app::{Done, Failure};
 use crate::domain::audit::{self, AuditHead, Trail};
 use crate::domain::authority::permission;
+use crate::domain::ldap::app_password::{self, WithoutMfa};
 use crate::domain::{AccountId, Principal, Rejection, Reply, factor, sign_in, user};
 use crate::http::problem::Problem;
 use commands::{Form, InputError, restoring};
@@ -55,6 +56,8 @@ struct SettingsPage {
     keys: Vec<KeyRow>,
     may_rotate: bool,
     own_mfa: Option<OwnMfa>,
+    /// Missing on other tabs, and if there is nothing to report.
+    app_passwords: Option<WithoutMfa>,
 }
 
 /// The form of a [`Part`].
@@ -134,6 +137,7 @@ fn show(page: &Page<'_>, rows: &View, tab: &str, rejected: Option<(Part, &Reject
         keys: if tab == KEYS { keys::list(rows, account, page.now())? } else { Vec::new() },
         may_rotate: page.holds(permission::WRITE_KEYS)?,
         own_mfa: if tab == MFA { own_mfa(page, rows)? } else { None },
+        app_passwords: if tab == MFA { count_app_passwords(page, rows)? } else { None },
     };
     page.render(Rejected::status(rejected.map(|(_, rejected)| rejected)), &template)
 }
@@ -155,6 +159,14 @@ fn own_mfa(page: &Page<'_>, rows: &View) -> Result<Option<OwnMfa>, Rejection> {
     Ok(Some(
         from.map_or(OwnMfa::Missing, |from| OwnMfa::Required((now < from).then(|| Moment::new(from, now)))),
     ))
+}
+
+fn count_app_passwords(page: &Page<'_>, rows: &View) -> Result<Option<WithoutMfa>, Rejection> {
+    /// Bounds the work of the page.
+    const MAX_READ: usize = 2_000;
+
+    let count = app_password::count_without_mfa(rows, page.account, page.now(), MAX_READ)?;
+    Ok((count != WithoutMfa::default()).then_some(count))
 }
 
 /// The number of audit records.

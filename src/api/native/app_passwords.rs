@@ -10,9 +10,12 @@ use crate::api::call::bad_id;
 use crate::api::reply::{self, Page, time};
 use crate::api::signed::{OrOwn, ReaderOf, WriteUsers, Writer, signed_command};
 use crate::app::permit::ReadUsers;
+use crate::domain::credential::{Basis, Lapse};
 use crate::domain::ldap::LdapCommand;
 use crate::domain::ldap::app_password::{self, AppPassword};
-use crate::domain::openid::client::ClientId;
+use crate::domain::openid::access::Denial;
+use crate::domain::openid::assurance::Assurance;
+use crate::domain::openid::client::{self, ClientId};
 use crate::domain::{AccountId, Action, Label, Principal, Read, Rejection, Timestamp, UserId};
 use crate::http::problem::Problem;
 
@@ -53,6 +56,23 @@ pub(in crate::api) struct AppPasswordView {
     /// For a user of an exclusive identity provider: when it stops working, unless the user signs in again (RFC 3339).
     #[schema(format = DateTime, required)]
     expires_at: Option<String>,
+    /// Why it does not work now: `mfa_required` (it was created without MFA, which the user needs by now),
+    /// `assurance_too_low` (for the application), `access_denied`, `application_disabled` or `provider_sign_in_required`. It works
+    /// again when the reason ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    paused_reason: Option<&'static str>,
+}
+
+/// Why an app password does not work now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::api) enum Pause {
+    MfaRequired,
+    /// The application requires this assurance.
+    AssuranceTooLow(Assurance),
+    AccessDenied,
+    ApplicationDisabled,
+    ProviderSignInRequired,
 }
 
 /// A new app password, with its value.
@@ -74,31 +94,69 @@ struct NewAppPassword {
     label: String,
 }
 
+impl Pause {
+    pub(in crate::api) fn of(
+        rows: &dyn Read,
+        account: AccountId,
+        user: UserId,
+        password: &AppPassword,
+        now: Timestamp,
+    ) -> Result<Option<Self>, Rejection> {
+        if !client::find(rows, account, &password.client)?.is_some_and(|row| row.value.is_enabled) {
+            return Ok(Some(Self::ApplicationDisabled));
+        }
+
+        let lapse = Basis::of_app_password(rows, account, user, password)?.lapse(rows, account, now)?;
+        Ok(lapse.map(|lapse| match lapse {
+            Lapse::NeedsMfa => Self::MfaRequired,
+            Lapse::NeedsProvider => Self::ProviderSignInRequired,
+            Lapse::Denied(Denial::Assurance(_, required)) => Self::AssuranceTooLow(required),
+            Lapse::Denied(Denial::NotAdmitted(_))
+            | Lapse::Ended
+            | Lapse::TenantRemoved
+            | Lapse::ClientChanged => Self::AccessDenied,
+        }))
+    }
+
+    const fn code(self) -> &'static str {
+        match self {
+            Self::MfaRequired => "mfa_required",
+            Self::AssuranceTooLow(_) => "assurance_too_low",
+            Self::AccessDenied => "access_denied",
+            Self::ApplicationDisabled => "application_disabled",
+            Self::ProviderSignInRequired => "provider_sign_in_required",
+        }
+    }
+}
+
 impl AppPasswordView {
     pub(in crate::api) fn all_of(
         rows: &dyn Read,
         account: AccountId,
         user: UserId,
+        now: Timestamp,
     ) -> Result<Vec<Self>, Rejection> {
         let expiry = app_password::expiry(rows, account, user)?;
-        Ok(app_password::list(rows, account, user)?.iter().map(|one| Self::new(one, expiry)).collect())
+        let view = |one: &AppPassword| Ok(Self::new(one, expiry, Pause::of(rows, account, user, one, now)?));
+        app_password::list(rows, account, user)?.iter().map(view).collect()
     }
 
-    fn new(password: &AppPassword, expiry: Option<Timestamp>) -> Self {
+    fn new(password: &AppPassword, expiry: Option<Timestamp>, pause: Option<Pause>) -> Self {
         Self {
             id: password.id.to_string(),
             client: password.client.to_string(),
             label: password.label.to_string(),
             created_at: time(password.created_at),
             expires_at: expiry.map(time),
+            paused_reason: pause.map(Pause::code),
         }
     }
 }
 
-async fn list(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
+async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
     let Principal::User(user) = about else { return Err(bad_id()) };
-    let items = AppPasswordView::all_of(permit.rows(), permit.account(), *user)?;
+    let items = AppPasswordView::all_of(permit.rows(), permit.account(), *user, api.app.now(&signed.rows))?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
 }
 
@@ -112,7 +170,8 @@ async fn create(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, user: &s
     })?;
     let (minted, done) = api.app.create_app_password(caller, user, (client, label), request).await?;
     let stored = app_password::find(&done.view, account, user, minted.id)?.ok_or_else(bad_id)?;
-    let view = AppPasswordView::new(&stored, app_password::expiry(&done.view, account, user)?);
+    let pause = Pause::of(&done.view, account, user, &stored, api.app.now(&done.view))?;
+    let view = AppPasswordView::new(&stored, app_password::expiry(&done.view, account, user)?, pause);
     Ok(reply::at(
         done.revision,
         StatusCode::CREATED,

@@ -69,7 +69,7 @@ impl WholeUser {
             groups,
             factors: factors.iter().map(|factor| FactorView::new(rows, factor)).collect::<Result<_, _>>()?,
             identities: identity::of_user(rows, account, id)?.into_iter().map(IdentityView::from).collect(),
-            app_passwords: AppPasswordView::all_of(rows, account, id)?,
+            app_passwords: AppPasswordView::all_of(rows, account, id, now)?,
             devices: factor::devices_of(rows, account, id, now)?.into_iter().map(DeviceView::from).collect(),
             sessions: sessions.iter().map(|session| SessionView::new(session, current)).collect(),
             consents: consents.iter().map(|(client, consent)| ConsentView::new(client, consent)).collect(),

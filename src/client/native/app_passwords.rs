@@ -33,6 +33,9 @@ pub struct AppPassword {
     /// For a user of an exclusive identity provider: when it stops working, unless the user signs in again.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub expires_at: Option<SystemTime>,
+    /// Why it does not work now, such as `mfa_required`.
+    #[serde(default)]
+    pub paused_reason: Option<String>,
 }
 
 /// A new app password, with its value.

@@ -50,6 +50,17 @@ pub struct NewAppPassword {
     pub hash: SecretHash,
 }
 
+/// The app passwords of an account that were created without MFA.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct WithoutMfa {
+    /// Those whose users need MFA by now.
+    pub paused: usize,
+    /// Those that would pause if their users needed it.
+    pub working: usize,
+    /// Whether the account has more app passwords than were read.
+    pub is_partial: bool,
+}
+
 /// The most app passwords of a user.
 pub const MAX_APP_PASSWORDS: usize = 20;
 /// An exclusive provider does not report that a user has left. So the app passwords of its users work only this long after
@@ -128,6 +139,36 @@ pub fn expiry(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Optio
     }
     let signed_in_at = lockout::find(rows, account, user)?.last_success;
     Ok(Some(signed_in_at.map_or(Timestamp(0), |at| at.plus(AFTER_EXCLUSIVE_SIGN_IN))))
+}
+
+/// Reads at most `limit` app passwords.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row cannot be read.
+pub fn count_without_mfa(
+    rows: &dyn Read,
+    account: AccountId,
+    now: Timestamp,
+    limit: usize,
+) -> Result<WithoutMfa, Rejection> {
+    let found = tables::APP_PASSWORD.scan(rows, account, &[], None, limit.saturating_add(1))?;
+    let mut count = WithoutMfa { is_partial: found.len() > limit, ..WithoutMfa::default() };
+
+    for (key, row) in found.into_iter().take(limit) {
+        let id = UserId::new(uuid::Uuid::from_bytes(*key.first_chunk().ok_or(Rejection::Damaged)?));
+        let Some(owner) = user::find(rows, account, id)? else { continue };
+        let assurance = row.value.current_assurance(rows, account, id)?;
+        if assurance != Assurance::Password || row.value.has_lost_provider(rows, account)? {
+            continue;
+        }
+
+        if required::lacks_mfa(rows, account, &owner.value, Way::Standing(assurance), now)? {
+            count.paused += 1;
+        } else {
+            count.working += 1;
+        }
+    }
+    Ok(count)
 }
 
 pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<Reply, Rejection> {

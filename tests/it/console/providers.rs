@@ -76,7 +76,9 @@ async fn a_provider_is_created_tested_changed_and_deleted() {
     ada.post(&format!("{path}/disable"), &[]).await.says("Nobody can sign in through");
     ada.post(&format!("{path}/enable"), &[]).await.says("was enabled");
     ada.get("/audit?about=identity-provider/sso").await.says("created the identity provider");
-    ada.get(&format!("{path}/delete")).await.says("all its identities are deleted");
+    account.ask(&world, 0, "PUT", &format!("/groups/{group}/members/users/me")).await.is(200);
+    let question = ada.get(&format!("{path}/delete")).await;
+    question.says("all its identities are deleted").says("1 membership in its mapped groups stays");
     ada.post(&format!("{path}/delete"), &[]).await.says("was deleted").says("No identity providers yet");
 }
 

@@ -7,7 +7,7 @@ use super::frame::Frame;
 use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::native::app_passwords::revocation;
+use crate::api::native::app_passwords::{Pause, revocation};
 use crate::api::openid::texts::fill;
 use crate::app::Failure;
 use crate::domain::ldap::app_password::{self, MAX_APP_PASSWORDS};
@@ -29,6 +29,8 @@ pub(super) struct Row {
     pub(super) label: Label,
     pub(super) application: String,
     pub(super) created: When,
+    /// Why it does not work now.
+    pub(super) pause: Option<String>,
 }
 
 #[derive(Template)]
@@ -62,11 +64,25 @@ impl AppPasswords {
             let application =
                 client::find(rows, account, &password.client)?.map(|row| row.value.name.to_string());
             let (application, created) = (application.unwrap_or_default(), me.when(password.created_at));
-            list.push(Row { id: password.id, label: password.label, application, created });
+            let pause = Pause::of(rows, account, me.user.id, &password, me.page.now())?;
+            let pause =
+                pause.and_then(|pause| explain(me, pause)).map(|text| fill(text, &[("app", &application)]));
+            list.push(Row { id: password.id, label: password.label, application, created, pause });
         }
         let may_add = list.len() < MAX_APP_PASSWORDS
             && !app_password::clients_of(rows, account, me.user.id)?.is_empty();
         Ok((may_add || !list.is_empty()).then_some(Self { list, may_add }))
+    }
+}
+
+/// A text with the placeholder `app`.
+fn explain(me: &Me<'_>, pause: Pause) -> Option<&'static str> {
+    match pause {
+        Pause::AssuranceTooLow(Assurance::Passkey) => Some(me.t.needs_passkey),
+        Pause::MfaRequired | Pause::AssuranceTooLow(_) => Some(me.t.needs_factor),
+        Pause::AccessDenied | Pause::ApplicationDisabled => Some(me.t.no_access),
+        // Whoever sees this page has signed in recently.
+        Pause::ProviderSignInRequired => None,
     }
 }
 

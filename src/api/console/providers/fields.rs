@@ -67,7 +67,7 @@ const PRIVATE_KEY: Field = Field::new(
     "Paste the whole .p8 file. It is stored encrypted and never shown.",
 );
 const TENANTS: Field =
-    Field::new("tenants", "Tenant IDs", Lines(""), "One per line. * admits every Entra tenant in the world.")
+    Field::new("tenants", "Tenant IDs", Lines(""), "One per line. * admits every Entra tenant in the world. Removing a tenant ends the sessions from it, and revokes their app passwords.")
         .required();
 const SCOPES: Field =
     Field::new("scopes", "Scopes", Lines(""), "What a sign-in requests from the provider.").required();
@@ -113,13 +113,13 @@ pub(super) const TRUST_MFA: Field = Field::new(
     "trust_mfa",
     "Trust its MFA",
     FLAG,
-    "If the provider reports MFA, users are not asked for a factor here.",
+    "If the provider reports MFA, users are not asked for a factor here. If you turn this off, existing sessions and app passwords that rest on its MFA count as without MFA.",
 );
 pub(super) const EXCLUSIVE: Field = Field::new(
     "exclusive",
     "Exclusive",
     FLAG,
-    "Its users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt.",
+    "Its users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application sends the user to this provider.",
 );
 
 /// The fields of a kind. Those that never change are only in the form of a new provider.

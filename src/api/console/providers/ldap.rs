@@ -159,7 +159,7 @@ const RULES: [Field; 7] = [
         "exclusive",
         "Exclusive",
         FLAG,
-        "Its users cannot sign in with an email code, a passkey alone or another provider. Operators are exempt.",
+        "Its users cannot sign in with an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application requires a sign-in with the directory's password.",
     ),
 ];
 
