@@ -9,7 +9,7 @@
 mod basis;
 mod command;
 pub mod origin;
-pub(crate) mod recovery;
+pub mod recovery;
 mod revocation;
 pub mod table;
 

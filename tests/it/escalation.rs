@@ -36,6 +36,8 @@ async fn whoever_manages_all_gives_only_what_they_hold_and_never_touches_the_roo
         ("PUT", "/users/rich/password".into(), json!({"new_password": "x"})),
         ("PATCH", "/users/rich".into(), json!({"email": "mine@x.test"})),
         ("POST", "/users/rich/enable".into(), Value::Null),
+        ("POST", "/users/rich/recover".into(), json!({"password": "x"})),
+        ("POST", format!("/users/{root}/recover"), json!({"email": "mine@x.test"})),
         ("PUT", format!("/users/{root}/password"), json!({"new_password": "x"})),
         ("PATCH", format!("/users/{root}"), json!({"email": "mine@x.test"})),
         ("POST", format!("/users/{root}/disable"), Value::Null),

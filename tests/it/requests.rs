@@ -307,7 +307,7 @@ impl Things {
                 "POST",
                 "disable" | "enable" | "signing-keys" | "reload" | "restore" | "promote" | "demote"
                 | "rotate" | "secrets" | "rotate-keys" | "recovery-codes" | "reset" | "reset-factors"
-                | "imports" | "stop" | "test" | "retry" | "options" | "password-link" | "secret",
+                | "imports" | "stop" | "test" | "retry" | "options" | "password-link" | "secret" | "recover",
             )
             | ("PUT", "{role}") => {
                 return None;

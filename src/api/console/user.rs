@@ -15,6 +15,7 @@ mod memberships;
 pub(super) mod own;
 mod parts;
 mod powers;
+mod recovery;
 mod removal;
 mod why;
 
@@ -47,6 +48,7 @@ use identities::Identities;
 use memberships::Groups;
 use parts::{Button, Devices, Factors, Profile, Sessions};
 use powers::Powers;
+use recovery::CredentialAuthors;
 use removal::Leaving;
 use why::Why;
 
@@ -89,6 +91,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/users/{user}/remove-factor", by_apply => removal::remove_factor),
         page!(GET "/console/{account}/users/{user}/reset-factors", permission::READ_USERS => removal::ask_about_factors),
         page!(POST "/console/{account}/users/{user}/reset-factors", by_apply => removal::reset_factors),
+        page!(GET "/console/{account}/users/{user}/recover", permission::WRITE_USERS => recovery::ask_to_recover),
+        page!(POST "/console/{account}/users/{user}/recover", permission::WRITE_USERS => recovery::recover),
         page!(POST "/console/{account}/users/{user}/delete", by_apply => removal::delete),
         page!(POST "/console/{account}/users/{user}/restore", permission::WRITE_USERS => removal::restore),
         page!(GET "/console/{account}/users/{user}/delete-now", permission::READ_USERS => removal::ask_about_user),
@@ -111,6 +115,7 @@ struct UserPage {
     managed_by: ManagedBy,
     leaving: Option<Leaving>,
     why: Option<Why>,
+    authors: Option<CredentialAuthors>,
     actions: Actions,
     profile: Profile,
     legacy_id: Option<String>,
@@ -136,6 +141,8 @@ struct Actions {
     may_edit: bool,
     may_delete: bool,
     may_set_password: bool,
+    /// The URL of the recovery.
+    recovery: Option<String>,
     /// The button that sends a link to verify the email address.
     confirmation: Option<Button>,
     /// The URL of the export.
@@ -309,6 +316,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         managed_by,
         leaving,
         why,
+        authors: CredentialAuthors::new(&about)?,
         profile: Profile::new(&about)?,
         legacy_id: legacy_id::of(page.view, page.account, user)?,
         factors: Factors::new(&about)?,
@@ -340,6 +348,7 @@ impl Actions {
             may_edit: about.may(&edit::nothing(user))?,
             may_delete: about.may(&Action::DeleteUser { user })?,
             may_set_password: credentials::may_set_password(about)?,
+            recovery: recovery::may_recover(about)?.then(|| format!("{}/recover", about.path)),
             confirmation: mails::confirmation_button(about)?,
             export: may_export.then(|| format!("{}/export", about.path)),
         })

@@ -50,6 +50,7 @@ mod password_source;
 mod passwords;
 mod phones;
 pub(super) mod providers;
+mod recovery;
 pub(super) mod references;
 mod registration;
 mod reopening;
@@ -133,7 +134,13 @@ pub(super) fn operations() -> Vec<Section> {
         section(
             "Users",
             "Users, by ID, username, email address or `me`.",
-            [users::operations(), user_attributes::operations(), app_passwords::operations()].concat(),
+            [
+                users::operations(),
+                recovery::operations(),
+                user_attributes::operations(),
+                app_passwords::operations(),
+            ]
+            .concat(),
         ),
         section("Invitations", "Invite users by email.", invitations::operations()),
         section(

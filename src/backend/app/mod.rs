@@ -49,6 +49,7 @@ pub mod passwords;
 pub mod permit;
 mod provider_secrets;
 pub mod record;
+pub mod recovery;
 pub mod refresh;
 pub mod registration;
 pub mod rotation;

@@ -73,7 +73,7 @@ impl App {
     }
 
     /// The hash of an accepted password, and the number of earlier ones to keep.
-    async fn accepted(
+    pub(super) async fn accepted(
         &self,
         view: &View,
         account: AccountId,
@@ -181,7 +181,12 @@ impl App {
     }
 
     /// Refuses on this node what the caller is not allowed to do. The final decision is in `domain::apply`.
-    fn must_be_allowed(&self, view: &View, caller: &Caller, action: &Action) -> Result<(), Failure> {
+    pub(super) fn must_be_allowed(
+        &self,
+        view: &View,
+        caller: &Caller,
+        action: &Action,
+    ) -> Result<(), Failure> {
         let account = caller.account();
         let known = authority::caller(view, account, &caller.actor(), self.now(view))?;
         Ok(authority::may(view, account, &known, action)?)

@@ -51,6 +51,9 @@ pub(crate) enum UserCommand {
     Enable(UserArg),
     /// Remove all MFA factors of a user.
     ResetMfa(ConfirmedUser),
+    /// Recover a user after a takeover: revoke all credentials. By default, the owner gets a password reset link.
+    #[command(after_help = RECOVER_EXAMPLES)]
+    Recover(RecoverArgs),
 }
 
 #[derive(Debug, Args)]
@@ -110,6 +113,21 @@ pub(crate) struct CreateArgs {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct RecoverArgs {
+    #[command(flatten)]
+    user: ConfirmedUser,
+    /// Email address of the owner. Required if the user entered the current one.
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
+    email: Option<String>,
+    /// Read a new password from standard input.
+    #[arg(long, group = "password")]
+    password_stdin: bool,
+    /// Generate a new password, and print it.
+    #[arg(long, group = "password")]
+    generate_password: bool,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Profile {
     /// Email address.
     #[arg(long)]
@@ -143,6 +161,10 @@ pub(super) const EXAMPLES: &str = "Examples:
 const CREATE_EXAMPLES: &str = "Examples:
   conclave user create maya --email maya@example.com --group Platform --invite
   conclave user create tomas --set attributes.department=Finance --password-stdin < password.txt";
+
+const RECOVER_EXAMPLES: &str = "Examples:
+  conclave user recover maya --email maya@example.com
+  conclave user recover tomas --generate-password --yes";
 
 const COLUMNS: Columns = &[
     ("USER", name),
@@ -205,6 +227,7 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             let request = Request::new(Method::POST, &["users", &id, "factors", "reset"]);
             api.change(request, &format!("Removed the MFA factors of {}", args.user)).await
         }
+        UserCommand::Recover(args) => recover(api, args).await,
     }
 }
 
@@ -277,6 +300,37 @@ async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
         message = format!("{message} with the password {}", password.expose());
     }
     api.report(&user, &message)
+}
+
+async fn recover(api: &mut Connection, args: RecoverArgs) -> Result<(), Failure> {
+    let question = "Revoke all credentials of";
+    let id = args.user.confirmed_id(api, question, "Revoke all credentials of the root user").await?;
+    let chosen = args.password_stdin.then(|| secret_input::from_stdin("password")).transpose()?;
+    let generated = args.generate_password.then(secret_input::generate_password).transpose()?;
+    let password = chosen.as_ref().or(generated.as_ref()).map(|password| password.expose().as_str());
+
+    let body = json!({"email": args.email, "password": password});
+    let mut result = api.send(Request::new(Method::POST, &["users", &id, "recover"]).json(body)).await?;
+
+    let mut lines = vec![format!("Revoked all credentials of {}", args.user.user)];
+    if let (Some(password), Some(fields)) = (generated, result.as_object_mut()) {
+        fields.insert("password".to_owned(), password.expose().as_str().into());
+        lines.push(format!("The new password is {}", password.expose()));
+    }
+    if api.prints_json {
+        return print::json(&result);
+    }
+
+    if text(&result, "password_state") == "link_sent" {
+        lines.push("A password reset link is on its way to the owner".to_owned());
+    }
+    for step in result.get("next_steps").and_then(Value::as_array).into_iter().flatten() {
+        lines.push(format!("Next: {}", text(step, "message")));
+        if text(step, "code") == "create_password_link" {
+            lines.push(format!("  conclave api POST users/{id}/password-link"));
+        }
+    }
+    lines.iter().try_for_each(|line| print::line(line))
 }
 
 async fn invite(api: &mut Connection, body: Value) -> Result<(), Failure> {

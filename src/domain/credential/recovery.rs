@@ -1,6 +1,6 @@
 //! Gives a user back to the owner after a takeover.
 //!
-//! [`recover`] does it in one command. An administrator who sets both a new address and a new password means the same, so that
+//! `recover` does it in one command. An administrator who sets both a new address and a new password means the same, so that
 //! also removes the identities that the intruder may have connected. A new password alone is routine, and keeps them.
 
 use serde::{Deserialize, Serialize};
@@ -8,9 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::{Cause, origin, revoke};
 use crate::openid::email as claims;
 use crate::rows::tables;
-use crate::user::{self, UserChanges, deletion};
+use crate::user::{self, User, UserChanges, deletion};
 use crate::{
-    Context, Email, Lifetime, PasswordHash, Rejection, Reply, Timestamp, UserId, level, lockout, mail,
+    AccountId, Context, Email, Lifetime, PasswordHash, Read, Rejection, Reply, Timestamp, UserId, level,
+    lockout, mail,
 };
 
 /// What an administrator has replaced. New variants go at the end.
@@ -45,6 +46,22 @@ pub(crate) fn note_step(context: &mut Context<'_>, user: UserId, step: Step) -> 
     tables::REPAIR_STEP.put(context.rows, context.account, key, &RepairStep { step, at: context.at })
 }
 
+/// Whether a recovery must name the owner's address.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row cannot be read.
+pub fn needs_address(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    claims::is_own(rows, account, user)
+}
+
+/// Whether a recovery without a password emails a link to this user.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row cannot be read.
+pub fn can_send_link(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    mail::password::can_send_after_recovery(rows, account, user)
+}
+
 /// Revokes all credentials of the user. Without a new `password`, an email lets the owner choose one.
 pub(crate) fn recover(
     context: &mut Context<'_>,
@@ -53,7 +70,7 @@ pub(crate) fn recover(
     password: Option<&PasswordHash>,
 ) -> Result<Reply, Rejection> {
     let user = user::existing(context.rows, context.account, id)?;
-    if email.is_none() && claims::is_own(context.rows, context.account, &user)? {
+    if email.is_none() && needs_address(context.rows, context.account, &user)? {
         let rule = "the user entered the current address, so it may be the intruder's: send the owner's, even if it is the same";
         return Err(Rejection::invalid("email", rule));
     }

@@ -10,7 +10,10 @@ use crate::credential::{self, Cause};
 use crate::directory::ldap;
 use crate::federation::exclusive;
 use crate::openid::email::is_claimed;
-use crate::{Context, Label, PasswordHash, Rejection, Reply, UserId, account, level, lockout, user};
+use crate::user::User;
+use crate::{
+    AccountId, Context, Label, PasswordHash, Read, Rejection, Reply, UserId, account, level, lockout, user,
+};
 
 /// Sends a link to the user with this login. The reply is the same if there is no such user, because it must not reveal
 /// who has an account.
@@ -78,15 +81,9 @@ pub(super) fn demand(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
 /// Sends the link to a user who has just been recovered, if the user can get one and may have a password here. No limit applies,
 /// because the intruder may have used it up.
 pub(crate) fn send_after_recovery(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
-    let (rows, account) = (&*context.rows, context.account);
-    let user = user::existing(rows, account, id)?;
-    let takes_password =
-        !exclusive::applies_to(rows, account, id)? && ldap::password_holder(rows, account, id)?.is_none();
-
+    let user = user::existing(context.rows, context.account, id)?;
     if let Some(email) = &user.email
-        && user.is_active()
-        && takes_password
-        && super::is_configured(rows)?
+        && can_send_after_recovery(context.rows, context.account, &user)?
     {
         queue::write_always(
             context,
@@ -95,6 +92,16 @@ pub(crate) fn send_after_recovery(context: &mut Context<'_>, id: UserId) -> Resu
         )?;
     }
     Ok(())
+}
+
+pub(crate) fn can_send_after_recovery(
+    rows: &dyn Read,
+    account: AccountId,
+    user: &User,
+) -> Result<bool, Rejection> {
+    let takes_password = !exclusive::applies_to(rows, account, user.id)?
+        && ldap::password_holder(rows, account, user.id)?.is_none();
+    Ok(user.email.is_some() && user.is_active() && takes_password && super::is_configured(rows)?)
 }
 
 /// Creates a link that the caller passes on to the user.

@@ -1,7 +1,7 @@
 //! What mails say, as the library changes it, and what is done with those that users get.
 
 use conclave::secret::Secret;
-use conclave_client::native::{Mails, NewInvitations, NewMailText, NewPerson};
+use conclave_client::native::{Mails, NewInvitations, NewMailText, NewPerson, UserRecovery};
 use conclave_client::{Client, Session};
 
 use crate::harness::{NEW_PASSWORD, PASSWORD};
@@ -49,6 +49,10 @@ pub(super) async fn links(client: &Client, root: &Session) {
     account.sign_in("eli@example.com", NEW_PASSWORD).await.unwrap();
     users.verify_email(eli.id, "eli@example.com").await.unwrap();
     assert!(users.get(eli.id).await.unwrap().email_verified);
+    let recovery = UserRecovery::default().with_email("eli@example.com").with_password(PASSWORD);
+    let recovered = users.recover(eli.id, &recovery).await.unwrap().value;
+    assert_eq!((recovered.password_state.as_str(), recovered.revoked.sessions), ("set", 1));
+    account.sign_in("eli@example.com", PASSWORD).await.unwrap();
     let mut own = account.self_service().await.unwrap().value;
     assert!(own.users_change_names && own.users_change_email);
     own.users_change_email = false;

@@ -263,3 +263,51 @@ async fn the_access_of_an_application_is_revoked_on_the_page_of_its_user() {
         .says("not connected to any application");
     world.get(1, userinfo).by(&token).await.is(401);
 }
+
+#[tokio::test]
+async fn a_recovery_shows_what_it_revokes_and_then_offers_a_link() {
+    let world = World::new();
+    let account = world.account().await;
+    let ann = account.user(&world, "ann", &[]).await;
+    Phone::enrol(&world, &account, &ann.token).await;
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+    let page = format!("/users/{}", ann.id);
+    let recover = format!("{page}/recover");
+
+    admin.get(&page).await.says(&recover);
+    admin.get(&recover).await.says("<dt>Sessions</dt><dd>1</dd>").says("<dt>MFA factors</dt><dd>1</dd>");
+    admin.post(&recover, &[("email", "nonsense")]).await.answers(422, "id=\"email-error\"");
+    admin.post(&recover, &[("email", account.email.as_str())]).await.answers(422, "Another user has");
+    world.get(1, account.at("/users/me")).by(&ann.token).await.is(200);
+
+    let recovered = admin.post(&recover, &[("email", "ann@stories.test")]).await;
+    recovered.says("User recovered").says(&format!("{page}/password-link"));
+    world.get(2, account.at("/users/me")).by(&ann.token).await.is(401);
+    admin.post(&format!("{page}/password-link"), &[]).await.says("/link?t=");
+    admin.get(&format!("{page}?tab=activity")).await.says("after a takeover");
+}
+
+#[tokio::test]
+async fn the_page_warns_of_an_author_of_credentials_with_fewer_rights() {
+    const WARNING: &str = "Somebody with fewer rights";
+    let world = World::new();
+    let account = world.account().await;
+    account.role(&world, "helpdesk", &["iam:users:*"]).await;
+    account.role(&world, "auditor", &["iam:audit:read"]).await;
+    let help = account.user(&world, "help", &["helpdesk"]).await;
+    let body = json!({"name": "ann", "password": PASSWORD});
+    let ann = world.post(0, account.at("/users")).by(&help.token).json(&body).await.is(201).text("id");
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+    let page = format!("/users/{ann}?tab=security");
+    let recover = format!("/users/{ann}/recover");
+    assert!(!admin.get(&page).await.says("Credentials set by <bdi>help</bdi>").text.contains(WARNING));
+
+    account.ask(&world, 0, "PUT", "/users/ann/roles/auditor").await.is(200);
+    admin.get(&page).await.says(WARNING).says("Recover user");
+    let mut helpdesk = Visitor::enter(&world, &account, "help").await;
+    assert_eq!(helpdesk.get(&recover).await.status, 403);
+
+    admin.post(&recover, &[]).await.says("User recovered");
+    let after = admin.get(&page).await.says("Password and email");
+    assert!(!after.text.contains(WARNING) && !after.text.contains("Credentials set by"));
+}

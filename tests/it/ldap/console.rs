@@ -81,3 +81,24 @@ async fn a_user_creates_an_app_password_and_either_side_revokes_it() {
         .await
         .answers(422, "Wiki requires two-step verification");
 }
+
+#[tokio::test]
+async fn app_passwords_that_required_mfa_pauses_are_counted_and_marked() {
+    let it = Company::new().await;
+    let world = World::new();
+    let password = it.app_password("ann").await;
+    let mut ada = Visitor::sign_in(&world, &it.account, &it.account.email).await;
+    let mut ann = Visitor::sign_in(&world, &it.account, "ann").await;
+    let security = format!("/users/{}?tab=security", it.call("GET", "/users/ann").await.text("id"));
+    ada.get("/settings").await.says("<dt>Paused now</dt><dd>0</dd><dt>Would pause</dt><dd>1</dd>");
+    assert!(it.call("GET", "/users/ann/app-passwords").await.items()[0].get("paused_reason").is_none());
+
+    let required = json!({"second_factor": {"required": true, "grace_days": 0}, "confirm": true});
+    it.send("PATCH", "/settings", required).await.is(200);
+
+    assert!(!it.binds(&it.dn("ann"), &password).await);
+    assert_eq!(it.call("GET", "/users/ann/app-passwords").await.items()[0]["paused_reason"], "mfa_required");
+    ada.get("/settings").await.says("<dt>Paused now</dt><dd>1</dd><dt>Would pause</dt><dd>0</dd>");
+    ada.get(&security).await.says("Paused").says("created without MFA");
+    ann.get("/me/applications").await.says("requires two-step verification");
+}

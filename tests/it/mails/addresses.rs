@@ -131,3 +131,27 @@ async fn a_person_changes_the_address_on_a_page() {
     send(2, &[("email", &email), ("code", code)]).await.is(303);
     assert_eq!(post.shown(0, &account, "ann").await, (json!(new), json!(true)));
 }
+
+#[tokio::test]
+async fn a_recovery_needs_the_owners_address_and_sends_it_a_link() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let (ann, owner) = post.user(&account, "ann").await;
+    let intruder = address("intruder");
+    post.ask_address(&account, &ann, &intruder).await.is(202);
+    let confirm = link_in(&post.letter(&intruder, "Confirm your email address").await);
+    post.use_link(1, &confirm, "address", &[]).await.is(200);
+    let undo = link_in(&post.letter(&owner, "has changed").await);
+
+    let rejected = account.ask(&post, 0, "POST", "/users/ann/recover").await.is(400);
+    assert_eq!(rejected.json["field"], "email");
+    let recovered =
+        account.send(&post, 2, "POST", "/users/ann/recover", json!({"email": owner})).await.is(200);
+    assert_eq!(recovered.json["password_state"], "link_sent");
+
+    post.get(0, &undo).await.is(410);
+    account.sign_in(&post, 0, "ann", PASSWORD).await.is(401);
+    let reset = link_in(&post.letter(&owner, "new password").await);
+    post.use_link(1, &reset, "password", &[("new", NEW_PASSWORD)]).await.is(200);
+    account.sign_in(&post, 2, &owner, NEW_PASSWORD).await.is(200);
+}

@@ -13,6 +13,7 @@ mod onboarding;
 mod people;
 mod programs;
 mod reading;
+mod recovery;
 mod registration;
 mod repeats;
 mod sessions;

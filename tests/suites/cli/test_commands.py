@@ -41,6 +41,10 @@ class Commands(unittest.TestCase):
         shell.run("user reset-mfa maya --yes")
         self.says("user list --without-mfa", "maya")
 
+        self.says("user recover maya", "--yes", code=2)
+        self.says("user recover maya --email maya@example.com --generate-password --yes", "The new password is")
+        self.says("user recover maya --yes", "Next: Review the audit log")
+
     def test_groups_and_roles(self):
         shell, group = self.shell, "'R&D / Köln?'"
         shell.run(f"group create {group}")

@@ -6,7 +6,7 @@ use crate::api::console::forms::{ask_first, by_api};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
-use crate::api::native::app_passwords::revocation;
+use crate::api::native::app_passwords::{Pause, revocation};
 use crate::domain::Action;
 use crate::domain::ldap::LdapCommand;
 use crate::domain::ldap::app_password::{self, AppPassword};
@@ -15,6 +15,8 @@ use crate::http::problem::Problem;
 pub(super) struct AppPasswordRow {
     pub(super) password: AppPassword,
     pub(super) created: Moment,
+    /// Why it does not work now.
+    pub(super) pause: Option<&'static str>,
     pub(super) may_revoke: bool,
 }
 
@@ -26,9 +28,23 @@ impl AppPasswordRow {
             let revoke =
                 LdapCommand::RevokeAppPassword { user, client: password.client.clone(), id: password.id };
             let may_revoke = about.may(&Action::Ldap(revoke))?;
-            rows.push(Self { created: about.moment(password.created_at), may_revoke, password });
+            let pause = Pause::of(about.permit.rows(), about.permit.account(), user, &password, about.now)?
+                .map(explain);
+            rows.push(Self { created: about.moment(password.created_at), pause, may_revoke, password });
         }
         Ok(rows)
+    }
+}
+
+const fn explain(pause: Pause) -> &'static str {
+    match pause {
+        Pause::MfaRequired => "it was created without MFA, which this user now needs",
+        Pause::AssuranceTooLow(_) => {
+            "the application requires a stronger sign-in than the one that created it"
+        }
+        Pause::AccessDenied => "the user has no access to the application",
+        Pause::ApplicationDisabled => "the application is disabled",
+        Pause::ProviderSignInRequired => "the user has not signed in at their identity provider for 30 days",
     }
 }
 

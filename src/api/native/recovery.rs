@@ -1,0 +1,117 @@
+//! Recovers a user after a takeover.
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::{Answer, Api, Call, Operation, PASSWORDS, find_for_writing, route};
+use crate::api::call::bad_id;
+use crate::api::names::given;
+use crate::api::reply;
+use crate::api::signed::{WriteUsers, Writer, expected};
+use crate::app::passwords::WantedPassword;
+use crate::app::recovery::{Credentials, NextStep, PasswordState, Recovered};
+use crate::domain::{Email, Principal};
+use crate::secret::Secret;
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(POST "/v1/accounts/{account}/users/{user}/recover", Writer<WriteUsers> => recover, user)
+            .write("recoverUser", "Recovers a user after a takeover: revokes all credentials")
+            .about(
+                "Revokes the password, sessions, tokens, MFA factors, identities, app passwords, remembered browsers, \
+                 consents and email links. It also ends a lockout, and a deletion that the user has requested. Without \
+                 `password`, the owner gets a link by email, if one can be sent. You must have all permissions of the \
+                 user. For yourself, ask another administrator.",
+            )
+            .may_take::<UserRecovery>(json!({"email": "dev@example.com"}))
+            .gives::<RecoveredUser>()
+            .refuses(&[409]),
+    ]
+}
+
+/// How the owner gets back in.
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct UserRecovery {
+    /// The owner's email address. Required if the user entered the current one, even if it is the same.
+    email: Option<String>,
+    /// A new password, which must satisfy the password policy.
+    #[schema(value_type = Option<String>, format = Password)]
+    password: Option<Secret<String>>,
+}
+
+/// What a recovery has done, and what is left to do.
+#[derive(Serialize, ToSchema)]
+struct RecoveredUser {
+    /// What the user had just before.
+    revoked: RevokedCredentials,
+    /// `set`: the password of the request. `link_sent`: an email lets the owner choose one. `missing`: the user has none,
+    /// and no email was sent. `in_directory`: an LDAP directory has it. `at_provider`: the user signs in only at an
+    /// exclusive identity provider.
+    password_state: &'static str,
+    /// What you still have to do, in this order.
+    next_steps: Vec<RecoveryStep>,
+}
+
+/// The numbers of revoked credentials.
+#[derive(Serialize, ToSchema)]
+struct RevokedCredentials {
+    /// Sessions, with their tokens.
+    sessions: usize,
+    /// MFA factors, not counting recovery codes.
+    factors: usize,
+    /// Identities at identity providers.
+    identities: usize,
+    /// App passwords.
+    app_passwords: usize,
+    /// Remembered browsers.
+    devices: usize,
+    /// Consents to applications.
+    consents: usize,
+}
+
+/// Something that a recovery cannot do itself.
+#[derive(Serialize, ToSchema)]
+struct RecoveryStep {
+    /// `reset_directory_password`, `secure_provider_accounts`, `enable_user`, `create_password_link`, `set_password` or
+    /// `review_audit_log`.
+    code: &'static str,
+    /// A human-readable message.
+    message: &'static str,
+}
+
+impl From<Recovered> for RecoveredUser {
+    fn from(recovered: Recovered) -> Self {
+        let Credentials { sessions, factors, identities, app_passwords, devices, consents } =
+            recovered.revoked;
+        let view = |step: NextStep| RecoveryStep { code: step.code(), message: step.message() };
+        Self {
+            revoked: RevokedCredentials { sessions, factors, identities, app_passwords, devices, consents },
+            password_state: match recovered.password_state {
+                PasswordState::Set => "set",
+                PasswordState::LinkSent => "link_sent",
+                PasswordState::Missing => "missing",
+                PasswordState::InDirectory => "in_directory",
+                PasswordState::AtProvider => "at_provider",
+            },
+            next_steps: recovered.next_steps.into_iter().map(view).collect(),
+        }
+    }
+}
+
+async fn recover(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let body: UserRecovery = call.json_or_default()?;
+    let email = given(body.email.as_deref(), Email::parse)?;
+    let password = body.password.map(|text| WantedPassword::parse(text, PASSWORDS)).transpose()?;
+    // Rejects `If-Match`: the user's ETag does not cover the credentials.
+    expected(call, None)?;
+    let Principal::User(user) = find_for_writing(api, call, caller, "users", text).await? else {
+        return Err(bad_id());
+    };
+
+    let recovered = api.app.recover_user(caller, user, email, password, request).await?;
+    Ok(reply::at(recovered.revision, StatusCode::OK, &RecoveredUser::from(recovered)))
+}
