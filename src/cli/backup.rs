@@ -7,6 +7,7 @@
 //! conclave backup restore FILE --account ID     one account of the running cluster
 //! ```
 
+mod account;
 mod local;
 mod save;
 
@@ -17,9 +18,9 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 use conclave_cluster::archive::{self, Archive, ArchiveError, ArchivedFile, Contents, Header};
 use conclave_cluster::state::Row;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-use super::{Failure, PlaceArgs, transfer};
+use super::{Failure, PlaceArgs};
 use crate::app::KeyRing;
 use crate::auth::key_file::KeySource;
 use crate::clock::rfc3339;
@@ -68,6 +69,8 @@ pub(super) enum BackupCommand {
         /// In a new cluster, keep the API keys and client secrets, including those that were revoked after the backup.
         #[arg(long)]
         keep_api_keys: bool,
+        #[command(flatten)]
+        options: account::AccountArgs,
         /// Print JSON.
         #[arg(long)]
         json: bool,
@@ -106,23 +109,8 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
                 off_runtime(move || Report::of(&file, &KeyRing::given(KeySource::of(&config))?)).await?;
             print(&report, json, "is valid")
         }
-        BackupCommand::Restore { file, account: Some(account), json, .. } => {
-            let path = format!("/v1/cluster/accounts/{}/restore", in_path(&account)?);
-            // The node checks the file too. But it would refuse a long file in the middle of the upload, and its reason
-            // would be lost.
-            let (keys, checked) = (KeySource::of(&config), file.clone());
-            off_runtime(move || Report::of(&checked, &KeyRing::given(keys)?)).await?;
-            let answer = transfer::post_file(&config, &path, &file).await?;
-            if json {
-                println!("{}", answer.trim_end());
-            } else {
-                let done: PutBack = serde_json::from_str(&answer)?;
-                println!("account {} is restored to {}", done.account, file.display());
-                println!("backup    revision {} of {}", done.backup_revision, done.backup_created_at);
-                println!("rows      {}", done.rows);
-                println!("revision  {}", done.revision);
-            }
-            Ok(())
+        BackupCommand::Restore { file, account: Some(account), options, json, .. } => {
+            account::restore(&config, &file, &account, &options, json).await
         }
         BackupCommand::Restore { file, account: None, keep_api_keys, json, .. } => {
             off_runtime(move || local::restore(&config, &file, keep_api_keys, json)).await
@@ -133,15 +121,13 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
     }
 }
 
-/// The answer of a node that has restored an account.
-#[derive(Debug, Deserialize)]
-struct PutBack {
-    account: String,
-    backup_revision: u64,
-    backup_created_at: String,
-    rows: u64,
-    revision: u64,
-}
+/// For a cluster or an account that knows only what the backup knows.
+const LEFT_TO_DO: &str = "The backup knows nothing of later changes. Left to do:
+  - Create new keys for SCIM directories, and restart provisioning there: they send only changes.
+  - Resume the webhooks.
+  - Disable and delete again whoever has left since the backup, and recover users who were taken over.
+  - Repeat later changes of identity providers, their certificates, identities and SAML keys.
+";
 
 /// The description of a backup that is printed.
 #[derive(Clone, Debug, Serialize)]

@@ -9,6 +9,7 @@
 mod cluster;
 mod local;
 mod mails;
+mod pending;
 mod sign_up;
 
 use serde::Serialize;

@@ -7,7 +7,6 @@
 
 use crate::authority::{self, Caller};
 use crate::openid::revocation::ListedReview;
-use crate::restore::RestoreCommand;
 use crate::rows::check_available;
 use crate::rule::WHOLE_COMMAND;
 use crate::{
@@ -48,7 +47,7 @@ pub fn apply(
     if command.level() > level {
         return Err(Rejection::UnknownCommand);
     }
-    if !matches!(command.action, Action::Restore(RestoreCommand::Continue)) {
+    if !restore::passes_gate(rows, command.account, &command.action)? {
         check_available(rows, command.account)?;
     }
     let caller = authority::caller(rows, command.account, &command.by, at)?;

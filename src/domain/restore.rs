@@ -7,6 +7,7 @@
 //! | rows | into a new cluster | one account into a running cluster |
 //! |---|---|---|
 //! | users, passwords, roles, settings, names | as in the backup | as in the backup |
+//! | password and address after a takeover or a new LDAP password | as in the backup | as in the cluster, see `revoked.rs` |
 //! | sessions and their refresh tokens | none | those live in both, as in the cluster; none of browsers or applications |
 //! | API keys, keys of subjects | none, unless the operator keeps them | those that exist in both, as in the cluster |
 //! | the key that owns an account | as in the backup | as in the cluster |
@@ -17,7 +18,8 @@
 //! | mails, the links in them, invitations | none | none |
 //! | remembered devices | none | none |
 //! | token status lists | none | none; a session that is kept gets a new index at its next refresh |
-//! | logout targets, used client assertions | none | as in the cluster; applications get logout tokens |
+//! | logout targets | none | as in the cluster; applications get logout tokens |
+//! | used client assertions | as in the backup | as in the cluster |
 //! | signing keys, audit trails | as in the backup | as in the cluster |
 //! | webhooks | as in the backup, but paused | as in the cluster |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
@@ -25,6 +27,9 @@
 //! | registration in `default` | as in the backup | as in the backup, unless it and sign-up are closed in the cluster |
 //! | the cluster's mint key | generated again | not changed |
 //! | times later than the present | moved back, see [`move_back`] | as in the backup |
+//!
+//! The account `default` of an unrelated cluster is restored like an account that the cluster does not have, except that the
+//! cluster keeps its audit trails.
 //!
 //! # Why
 //!
@@ -45,9 +50,13 @@
 //!   An account with more than [`MAX_ROWS`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
 
 mod merge;
+mod pending;
 pub(crate) mod present;
+mod report;
+mod revoked;
 mod staged;
 mod steps;
+mod terms;
 #[cfg(test)]
 mod tests;
 
@@ -67,18 +76,22 @@ use crate::level::{self, LEVEL};
 use crate::rows::{Page, RestoreRule, check_available, from_bytes, is_row, next_account, prefix_of, tables};
 use crate::subject::Subject;
 use crate::user::deletion;
-use crate::webhook::{self, Webhook};
+use crate::webhook::{self, Webhook, WebhookState};
 use crate::{
     AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Reply, RestoreId, Rows, Sealed,
-    Timestamp, membership, node, openid, subject_key,
+    Timestamp, membership, node, openid, operator, subject_key,
 };
 #[cfg(test)]
 pub(crate) use merge::Cursor;
-use merge::Merge;
+use merge::{Merge, Mode};
+pub use pending::{Pending, find_pending};
 pub use present::{MovedTrail, move_back};
+pub use report::{Item, Items, MAX_ITEMS, Report, preview, report, takes_everything};
 use staged::{Backup, part_key};
-pub(crate) use steps::Progress;
-pub use steps::RestoreCommand;
+pub(crate) use steps::{Progress, passes_gate};
+pub use steps::{RestoreCommand, Running, find_running};
+pub use terms::RestoreOptions;
+pub(crate) use terms::Terms;
 
 /// The state of an unfinished restore.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -178,10 +191,12 @@ pub fn renew(
         dropped.accounts += u64::from(account != AccountId::CLUSTER);
         dropped.sessions += clear(rows, account, tables::SESSION.tag());
         for table in tables::OF_ACCOUNTS {
-            if matches!(table.restore, RestoreRule::Never | RestoreRule::OnlyCurrent) {
+            let is_dropped = matches!(table.restore, RestoreRule::Never | RestoreRule::OnlyCurrent);
+            if is_dropped && table.tag != tables::USED_ASSERTION.tag() {
                 clear(rows, account, table.tag);
             }
         }
+        openid::assertion::index_all(rows, account)?;
         if !keep_api_keys {
             dropped.api_keys += clear(rows, account, tables::API_KEY.tag());
             dropped.api_keys += clear(rows, account, tables::SUBJECT_KEY.tag());
@@ -268,6 +283,17 @@ pub fn check_all_available(rows: &dyn Read) -> Result<(), Rejection> {
     if rows.count(&tables::RESTORE_PROGRESS.key(&[]), 1) == 0 { Ok(()) } else { Err(Rejection::Restoring) }
 }
 
+/// Whether a restore keeps the audit trails that the account has in the cluster.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row cannot be read.
+pub fn keeps_trails(rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    // The account `default` always does.
+    let running =
+        tables::RESTORE_PROGRESS.get(rows, account.as_bytes())?.filter(|_| account != AccountId::DEFAULT);
+    Ok(running.map_or_else(|| tables::ACCOUNT.has(rows, account, &[]), |row| row.value.is_known))
+}
+
 /// The sealed secret in a row, and its name; `None` if rows of this table have no sealed secret.
 pub fn sealed_in(row: &RestoredRow) -> Option<(String, Sealed)> {
     let (tag, id) = row.key.split_first()?;
@@ -338,7 +364,7 @@ fn stage(
     }
     // The check uses the level of the cluster and not that of this release, because all nodes must give the same reply.
     if !part.rows.iter().all(|row| is_row(&row.key, &row.value, context.level)) {
-        return Err(Rejection::invalid("rows", "a row is of no table that this version knows"));
+        return Err(unknown_table());
     }
     restore.parts += 1;
     restore.rows += part.rows.len() as u64;
@@ -347,6 +373,10 @@ fn stage(
     tables::RESTORE_PART.put(context.rows, &path, &RestorePart { rows: part.rows.clone() })?;
     tables::RESTORE.put(context.rows, context.account.as_bytes(), &restore)?;
     Ok(Reply::Done)
+}
+
+fn unknown_table() -> Rejection {
+    Rejection::invalid("rows", "a row is of no table that this version knows")
 }
 
 fn check_size(rows: u64, limit: u64) -> Result<(), Rejection> {
@@ -369,20 +399,50 @@ pub(super) fn abandon(context: &mut Context<'_>, id: RestoreId) -> Result<Reply,
 
 /// Replaces the rows of the account by the staged rows, merged with the current data of the cluster.
 pub(super) fn finish(context: &mut Context<'_>, whole: &WholeRestore) -> Result<Reply, Rejection> {
+    finish_with(context, whole, &RestoreOptions::default()).map(|_| Reply::Done)
+}
+
+fn finish_with(
+    context: &mut Context<'_>,
+    whole: &WholeRestore,
+    options: &RestoreOptions,
+) -> Result<Mode, Rejection> {
     let restore = complete(context, whole)?;
     check_size(restore.rows, MAX_ROWS)?;
+
+    let backup = Backup::of_parts(context.rows, context.account, restore.parts)?;
+    let mode = merge_at_once(context, &backup, options)?;
+    forget(context.rows, context.account, &restore)?;
+    Ok(mode)
+}
+
+fn merge_at_once(
+    context: &mut Context<'_>,
+    backup: &Backup,
+    options: &RestoreOptions,
+) -> Result<Mode, Rejection> {
     let (account, at) = (context.account, context.at);
-    let backup = Backup::of_parts(context.rows, account, restore.parts)?;
-    let plan = Merge { now: context.rows, at, account, backup: &backup }.plan()?;
-    plan.move_indexes(context.rows, account)?;
-    merge::all_pages(context.rows, at, account, &backup, plan.is_known)?;
-    conclude(context, plan.is_known)?;
-    forget(context.rows, account, &restore)?;
-    Ok(Reply::Done)
+    let plan = Merge { now: context.rows, at, account, backup }.plan(options, None)?;
+    plan.prepare(context.rows, account)?;
+
+    merge::all_pages(context.rows, at, account, backup, &plan.mode)?;
+    conclude(context, &plan.mode)?;
+    Ok(plan.mode)
 }
 
 /// Gives the leader its work in the account, after all rows are merged.
-fn conclude(context: &mut Context<'_>, is_known: bool) -> Result<(), Rejection> {
+fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
+    let is_known = mode.is_known;
+    if let Some(terms) = &mode.terms {
+        remove_stale_operators(context, terms)?;
+        if terms.is_foreign {
+            skip_own_events(context)?;
+        }
+        if tables::PROVIDER_SWEEP.count(context.rows, context.account, &[], 1) > 0 {
+            leader_work::set(context.rows, context.account, Work::Providers, true)?;
+        }
+    }
+
     if context.level >= level::CONSOLE {
         if !is_known {
             webhook::renew(context.rows, context.account, context.at, true)?;
@@ -396,6 +456,32 @@ fn conclude(context: &mut Context<'_>, is_known: bool) -> Result<(), Rejection> 
     expire_saml_requests(context.rows, context.account)?;
     // No session of a browser or an application is kept.
     openid::logout::notify(context, openid::logout::Scope::Account).map(drop)
+}
+
+/// Operators are rows of the cluster. Whoever got the ID of a user that the restore has removed would inherit the rights.
+fn remove_stale_operators(context: &mut Context<'_>, terms: &Terms) -> Result<(), Rejection> {
+    if context.account != AccountId::DEFAULT {
+        return Ok(());
+    }
+
+    for (id, _) in operator::list(context.rows)? {
+        if terms.is_foreign || !tables::USER.has(context.rows, context.account, id.uuid().as_bytes()) {
+            operator::forget(context, id);
+        }
+    }
+    Ok(())
+}
+
+/// The webhooks of another cluster have positions in its audit trail. They continue at the end of this one.
+fn skip_own_events(context: &mut Context<'_>) -> Result<(), Rejection> {
+    let position = audit::head(context.rows, context.account, Trail::Acts)?.sequence;
+
+    for (id, state) in all(tables::WEBHOOK_STATE.scan(context.rows, context.account, &[], None, usize::MAX))?
+    {
+        let state = WebhookState { position, replays: Vec::new(), ..state };
+        tables::WEBHOOK_STATE.put(context.rows, context.account, &id, &state)?;
+    }
+    Ok(())
 }
 
 /// The restore, if all its parts are staged.

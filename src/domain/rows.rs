@@ -244,7 +244,7 @@ pub(super) enum RestoreRule {
     KeepCurrent,
     /// The current rows, and never those of a backup.
     OnlyCurrent,
-    /// The rows that `restore/merge.rs` selects; none without code there. A new cluster keeps the rows of the backup, unless
+    /// The rows that `restore/merge.rs` or `revoked.rs` selects; none without code there. A new cluster keeps the rows of the backup, unless
     /// `restore::renew` deletes them.
     Merge,
     /// None, except those that belong to a session which the merge keeps.

@@ -1,5 +1,6 @@
 //! Backups of real nodes under writes, what becomes of them, and a cluster that lost its majority.
 
+mod access;
 mod old_records;
 mod steps;
 

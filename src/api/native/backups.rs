@@ -9,7 +9,9 @@ use super::{Answer, Api, Call, Operation, route};
 use crate::api::call::REVISION;
 use crate::api::reply::{self, time};
 use crate::api::signed::account_id;
-use crate::app::backups::{NotRestored, Restored};
+use crate::app::backups::{NotRestored, RestoreLimits, Restored};
+use crate::domain::federation::ProviderId;
+use crate::domain::restore::{Item, Items, Report, RestoreOptions};
 use crate::http::problem::Problem;
 use crate::http::stream;
 
@@ -31,11 +33,13 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(
                 "The body is a backup of the account or of the whole cluster. It is verified first; then all data of the \
                  account is replaced at once. Keys and sessions that were revoked after the backup stay revoked. Signing keys \
-                 and the audit log do not change.",
+                 and the audit log do not change. Users and service accounts that were disabled since are enabled again: \
+                 `changes` lists them, and `dry_run` shows that beforehand.",
             )
             .stamped()
+            .query::<RestoreQuery>()
             .takes_bytes()
-            .refuses(&[400, 409, 422, 503])
+            .refuses(&[400, 409, 422, 429, 503])
             .gives::<RestoredView>(),
     ]
 }
@@ -46,6 +50,18 @@ pub(super) fn operations() -> Vec<Operation> {
 struct BackupQuery {
     /// Saves only the account with this ID. Default: the whole cluster.
     account: Option<String>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct RestoreQuery {
+    /// Only reports what the restore would do.
+    dry_run: Option<bool>,
+    /// Users and service accounts that are disabled or deleted now are disabled afterwards.
+    keep_disabled: Option<bool>,
+    /// The IDs of deleted identity providers to restore with their identities, separated by commas.
+    providers: Option<String>,
 }
 
 /// A restored account.
@@ -61,8 +77,75 @@ struct RestoredView {
     backup_created_at: String,
     /// The number of the account's rows in the backup.
     rows: u64,
-    /// The revision at which the account changed.
+    /// The revision at which the account changed; in a dry run, the one that was compared with the backup.
     revision: u64,
+    /// Whether this was a dry run, which has changed nothing.
+    dry_run: bool,
+    /// What the restore does to access. `null` if the node could not compare the account with what it was.
+    changes: Option<ChangesView>,
+}
+
+/// What a restore does to access.
+#[derive(Serialize, ToSchema)]
+#[schema(as = RestoreChanges)]
+struct ChangesView {
+    /// Whether the account is new to the cluster, or is the `default` of an unrelated cluster. Then only `left_out` has items.
+    new_account: bool,
+    /// Users, service accounts and applications that were disabled or deleted, and are enabled again.
+    enabled: ListView,
+    /// Who gets a group or a role back, and which role a permission.
+    regained: ListView,
+    /// Those that are enabled in the backup, but disabled after the restore.
+    disabled: ListView,
+    /// Users whose password is not taken from the backup, because somebody else may know it.
+    protected: ListView,
+    /// What is not taken from the backup.
+    left_out: ListView,
+}
+
+/// A list in the result of a restore.
+#[derive(Serialize, ToSchema)]
+#[schema(as = RestoreList)]
+struct ListView {
+    /// The length of the whole list.
+    total: u64,
+    /// Its first 1,000 items.
+    items: Vec<ItemView>,
+}
+
+/// An object that a restore affects.
+#[derive(Serialize, ToSchema)]
+#[schema(as = RestoreItem)]
+struct ItemView {
+    /// Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook` or
+    /// `saml_key`.
+    kind: String,
+    /// Its ID, or that of the account if it has none.
+    id: String,
+    /// Its name, for people.
+    name: String,
+    /// What it regains, or why it is listed, for people. May be empty.
+    detail: String,
+}
+
+impl From<Report> for ChangesView {
+    fn from(report: Report) -> Self {
+        Self {
+            new_account: report.is_new,
+            enabled: report.enabled.into(),
+            regained: report.regained.into(),
+            disabled: report.disabled.into(),
+            protected: report.protected.into(),
+            left_out: report.left_out.into(),
+        }
+    }
+}
+
+impl From<Items> for ListView {
+    fn from(list: Items) -> Self {
+        let view_of = |Item { kind, id, name, detail }| ItemView { kind: kind.to_owned(), id, name, detail };
+        Self { total: list.total, items: list.items.into_iter().map(view_of).collect() }
+    }
 }
 
 async fn save(api: &Api, call: &Call) -> Answer {
@@ -79,14 +162,31 @@ async fn restore(api: &Api, call: &Call, account: &str) -> Answer {
     let Some(upload) = &call.context.upload else {
         return Err(Problem::bad_request("no_backup", "The body must be a backup."));
     };
-    let Restored { backup_revision, backup_created, rows, revision } =
-        api.app.restore_account(account, upload.into_parts(), call.origin()).await.map_err(not_restored)?;
+    let query: RestoreQuery = call.query()?;
+    let dry_run = query.dry_run.unwrap_or_default();
+    let providers = query.providers.iter().flat_map(|list| list.split(',')).map(ProviderId::parse);
+    let options = RestoreOptions {
+        keeps_disabled: query.keep_disabled.unwrap_or_default(),
+        providers: providers.collect::<Result<_, _>>()?,
+    };
+
+    let upload = upload.into_parts();
+    let result = if dry_run {
+        api.app.preview_restore(account, upload, options).await
+    } else {
+        api.app.restore_account_with(account, upload, call.origin(), options, RestoreLimits::default()).await
+    };
+
+    let Restored { backup_revision, backup_created, rows, revision, report } =
+        result.map_err(not_restored)?;
     let body = RestoredView {
         account: account.to_string(),
         backup_revision,
         backup_created_at: time(backup_created),
         rows,
         revision,
+        dry_run,
+        changes: report.map(ChangesView::from),
     };
     Ok(reply::at(revision, StatusCode::OK, &body))
 }

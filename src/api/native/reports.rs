@@ -8,6 +8,7 @@ use super::{Answer, Api, Call, Operation, route};
 use crate::api::reply;
 use crate::app::nodes::report::Reported;
 use crate::clock::{LogTime, rfc3339};
+use crate::domain::restore::{self, Pending};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -29,6 +30,20 @@ struct ReportsView {
     time_ahead_ms: i64,
     /// One report for each member.
     reports: Vec<ReportView>,
+    /// What waits for an administrator, as after a restore. `null` if the node could not read it.
+    pending: Option<PendingView>,
+}
+
+/// What waits for an administrator, in all accounts.
+#[derive(Serialize, ToSchema)]
+#[schema(as = PendingWork)]
+struct PendingView {
+    /// The number of enabled SCIM directories without a valid key.
+    directories_without_key: u64,
+    /// The first five of them, as `ACCOUNT/NAME`.
+    first_directories: Vec<String>,
+    /// The number of webhooks that are still paused after a restore.
+    paused_webhooks: u64,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -109,6 +124,16 @@ async fn reports(api: &Api, call: &Call) -> Answer {
         node: status.node.0,
         time_ahead_ms: api.app.cluster.clocks().time_ahead_ms,
         reports: reports.into_iter().map(view_of).collect(),
+        pending: find_pending(api).await,
     };
     Ok(reply::at(status.revision, StatusCode::OK, &view))
+}
+
+async fn find_pending(api: &Api) -> Option<PendingView> {
+    let view = api.app.cluster.view();
+    let now = api.app.now(&view);
+
+    let pending = tokio::task::spawn_blocking(move || restore::find_pending(&view, now)).await.ok()?.ok()?;
+    let Pending { directories_without_key, first_directories, paused_webhooks } = pending;
+    Some(PendingView { directories_without_key, first_directories, paused_webhooks })
 }

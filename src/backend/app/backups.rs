@@ -12,6 +12,7 @@
 
 pub mod aside;
 mod incoming;
+mod preview;
 mod schedule;
 mod steps;
 
@@ -26,12 +27,12 @@ use tokio::time::{Duration, Instant, sleep};
 use super::{App, Done, Failure, Request};
 use crate::auth::kek::KeyId;
 use crate::auth::seal::key_of;
-use crate::domain::level::{HISTORY, STEPPED_RESTORE};
-use crate::domain::restore::{self, NewPart, RestoreCommand, WholeRestore};
+use crate::domain::level::{GUARDS, HISTORY, STEPPED_RESTORE};
+use crate::domain::restore::{self, NewPart, Report, RestoreCommand, RestoreOptions, WholeRestore};
 use crate::domain::rows::prefix_of;
-use crate::domain::{AccountId, Action, Actor, Command, Noun, Origin, Rejection, RestoreId, Sealed, account};
+use crate::domain::{AccountId, Action, Actor, Command, Noun, Origin, Rejection, RestoreId, account};
 use crate::replica::Consistency;
-use incoming::{Chunk, In, read_account};
+use incoming::{Chunk, In, Summary, read_account};
 
 pub use schedule::BackupStats;
 
@@ -39,12 +40,18 @@ pub use schedule::BackupStats;
 #[derive(Debug)]
 pub(super) struct Backups {
     places: Arc<Semaphore>,
+    /// One place: a dry run of a restore holds the rows of its backup in memory.
+    previews: Arc<Semaphore>,
     stats: schedule::Stats,
 }
 
 impl Default for Backups {
     fn default() -> Self {
-        Self { places: Arc::new(Semaphore::new(AT_ONCE)), stats: schedule::Stats::default() }
+        Self {
+            places: Arc::new(Semaphore::new(AT_ONCE)),
+            previews: Arc::new(Semaphore::new(1)),
+            stats: schedule::Stats::default(),
+        }
     }
 }
 
@@ -82,6 +89,8 @@ pub struct Restored {
     pub rows: u64,
     /// A revision at which the account is restored.
     pub revision: u64,
+    /// `None` if the account is restored, but could not be compared with what it was.
+    pub report: Option<Report>,
 }
 
 /// Why an account was not restored. The account is unchanged, unless the failure says that the outcome is unknown.
@@ -183,11 +192,26 @@ impl App {
         origin: Origin,
         limits: RestoreLimits,
     ) -> Result<Restored, NotRestored> {
+        self.restore_account_with(account, upload, origin, RestoreOptions::default(), limits).await
+    }
+
+    /// Like [`App::restore_account_within`], with the operator's options.
+    ///
+    /// # Errors
+    /// Why the account was not restored.
+    pub async fn restore_account_with(
+        self: &Arc<Self>,
+        account: AccountId,
+        upload: mpsc::Receiver<io::Result<Bytes>>,
+        origin: Origin,
+        options: RestoreOptions,
+        limits: RestoreLimits,
+    ) -> Result<Restored, NotRestored> {
         let id = RestoreId::new(crate::auth::mint::Mint::random().uuid().map_err(Failure::from)?);
         let app = Arc::clone(self);
         // A separate task, which cleans up even if the caller is cancelled.
         let restoring = tokio::spawn(async move {
-            let restored = app.stage_and_restore(account, id, upload, &origin, limits).await;
+            let restored = app.stage_and_restore(account, id, upload, &origin, (options, limits)).await;
             if restored.is_err() {
                 // If this fails, the next restore removes the staged rows. A committed restore is not affected.
                 drop(app.execute_step(account, Action::AbandonRestore { id }, &origin, 1).await);
@@ -203,27 +227,101 @@ impl App {
         id: RestoreId,
         upload: mpsc::Receiver<io::Result<Bytes>>,
         origin: &Origin,
-        limits: RestoreLimits,
+        (options, limits): (RestoreOptions, RestoreLimits),
     ) -> Result<Restored, NotRestored> {
+        let has_options = options != RestoreOptions::default();
+        if has_options {
+            self.needs_level(GUARDS, Instant::now() + STEP).await?;
+        }
         let view = self.view(Consistency::Linearizable, Instant::now() + STEP).await?;
-        let is_known = account::find(&view, account).map_err(Failure::from)?.is_some();
+        let keeps_trails = restore::keeps_trails(&view, account).map_err(Failure::from)?;
+        let replaces = restore::find_running(&view, account).map_err(Failure::from)?.is_some();
         // An old view would keep all replaced rows in memory.
         drop(view);
+        if replaces {
+            self.check_is_failing(account, origin).await?;
+        }
+
         let has_steps = self.level()? >= STEPPED_RESTORE;
         let max_rows = if has_steps { u64::MAX } else { restore::MAX_ROWS };
-        let (keys, (to, mut chunks)) = (Arc::clone(&self.keyring), mpsc::channel(1));
-        let reading =
-            move || read_account(Archive::open(In::new(upload), &*keys)?, account, is_known, max_rows, &to);
-        let reading = tokio::task::spawn_blocking(reading);
-        self.execute_step(account, Action::BeginRestore { id }, origin, TRIES).await?;
-        let (mut parts, mut staged) = (0, 0);
+        let keys = Arc::clone(&self.keyring);
+        let (to, chunks) = mpsc::channel(1);
+        let wanted = options.clone();
+        let reading = tokio::task::spawn_blocking(move || {
+            let archive = Archive::open(In::new(upload), &*keys)?;
+            read_account(archive, account, (keeps_trails, &wanted), max_rows, &to)
+        });
+
+        let begin = if replaces {
+            Action::Restore(RestoreCommand::Replace { id })
+        } else {
+            Action::BeginRestore { id }
+        };
+        self.execute_step(account, begin, origin, TRIES).await?;
+        let rows_at_once = if replaces { 0 } else { limits.rows_at_once };
+        let parts = self.stage(account, id, chunks, origin, rows_at_once).await?;
+        let read = reading.await.map_err(|_| Failure::Internal("reading a backup panicked"))??;
+
+        let before = self.cluster.view();
+        // After an error, the command below is rejected too, with a better reason.
+        self.check_sealed(
+            &read,
+            restore::takes_everything(&before, account, parts).unwrap_or(!keeps_trails),
+        )?;
+
+        let whole = WholeRestore { id, parts, rows: read.rows, backup: read.header.revision };
+        let most = usize::try_from(rows_at_once).unwrap_or(usize::MAX);
+        let is_large =
+            read.rows > rows_at_once || before.count(&prefix_of(account), most.saturating_add(1)) > most;
+        let rows_per_step = (has_steps && is_large).then_some(limits.rows_per_step);
+        let action = match rows_per_step {
+            _ if has_options => Action::Restore(RestoreCommand::Complete { whole, options, rows_per_step }),
+            Some(rows_per_step) => Action::Restore(RestoreCommand::Commit { whole, rows_per_step }),
+            None => Action::FinishRestore(whole),
+        };
+
+        let done = self.execute_step(account, action, origin, TRIES).await?;
+        let (revision, after) = if rows_per_step.is_some() {
+            drop(done);
+            tracing::info!(%account, rows = read.rows, "the account is unavailable until its restore is finished");
+            let after = self.wait_for_restore(account, id).await?;
+            (after.revision(), after)
+        } else {
+            (done.revision, done.view)
+        };
+
+        let report =
+            tokio::task::spawn_blocking(move || restore::report(&before, &after, account, parts)).await;
+        let report = report.ok().and_then(|report| {
+            report.inspect_err(|error| tracing::warn!(%account, %error, "a restore has no report")).ok()
+        });
+        Ok(Restored {
+            backup_revision: read.header.revision,
+            backup_created: crate::domain::Timestamp(read.header.created.0),
+            rows: read.rows,
+            revision,
+            report,
+        })
+    }
+
+    /// Stages all rows and stores all files. Returns the number of parts.
+    async fn stage(
+        &self,
+        account: AccountId,
+        id: RestoreId,
+        mut chunks: mpsc::Receiver<Chunk>,
+        origin: &Origin,
+        rows_at_once: u64,
+    ) -> Result<u32, NotRestored> {
+        let mut parts = 0;
+        let mut staged = 0;
         while let Some(chunk) = chunks.recv().await {
             match chunk {
                 Chunk::File(file) => self.keep_file(file).await?,
                 Chunk::Rows(rows) => {
                     staged += rows.len() as u64;
                     let part = NewPart { id, number: parts, rows };
-                    let action = if staged > limits.rows_at_once {
+                    let action = if staged > rows_at_once {
                         Action::Restore(RestoreCommand::Stage(part))
                     } else {
                         Action::RestoreRows(part)
@@ -233,29 +331,7 @@ impl App {
                 }
             }
         }
-        let read = reading.await.map_err(|_| Failure::Internal("reading a backup panicked"))??;
-        if !is_known {
-            self.check_sealed(&read.sealed)?;
-        }
-        let backup = read.header.revision;
-        let whole = WholeRestore { id, parts, rows: read.rows, backup };
-        let most = usize::try_from(limits.rows_at_once).unwrap_or(usize::MAX);
-        let is_large = staged > limits.rows_at_once
-            || self.cluster.view().count(&prefix_of(account), most.saturating_add(1)) > most;
-        let revision = if has_steps && is_large {
-            let commit = RestoreCommand::Commit { whole, rows_per_step: limits.rows_per_step };
-            self.execute_step(account, Action::Restore(commit), origin, TRIES).await?;
-            tracing::info!(%account, rows = read.rows, "the account is unavailable until its restore is finished");
-            self.restored_at(account).await?
-        } else {
-            self.execute_step(account, Action::FinishRestore(whole), origin, TRIES).await?.revision
-        };
-        Ok(Restored {
-            backup_revision: backup,
-            backup_created: crate::domain::Timestamp(read.header.created.0),
-            rows: read.rows,
-            revision,
-        })
+        Ok(parts)
     }
 
     /// Stores old audit records of the account on a majority of the nodes. Tries again while a node is unavailable for a
@@ -272,9 +348,10 @@ impl App {
         Err(NotRestored::NotStored)
     }
 
-    /// A known account keeps its signing keys, but a new one needs the keys of the backup, which this node must be able to
-    /// decrypt.
-    fn check_sealed(&self, sealed: &[(String, Sealed)]) -> Result<(), NotRestored> {
+    /// This node must be able to decrypt the secrets that come from the backup: all for a new account, and otherwise those of
+    /// the providers that come back.
+    fn check_sealed(&self, read: &Summary, is_new: bool) -> Result<(), NotRestored> {
+        let sealed = if is_new { &read.sealed } else { &read.sealed_of_providers };
         let sealer = self.keyring.sealer();
         for (kid, sealed) in sealed {
             match key_of(sealed.as_bytes()) {

@@ -14,7 +14,7 @@ use conclave_cluster::state::{Limits, Transaction};
 use conclave_cluster::{Blobs, Clock, LogTime, Member, SystemClock};
 use serde_json::json;
 
-use super::{Report, records_in};
+use super::{LEFT_TO_DO, Report, records_in};
 use crate::Failure;
 use crate::app::KeyRing;
 use crate::auth::key_file::KeySource;
@@ -94,10 +94,11 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
         }
         restore::move_back(rows, Timestamp(header.at.0), Timestamp(at.0))?;
         let why = Renewal::Restored { keep_api_keys };
-        Ok(restore::renew(rows, Timestamp(at.0), revision, why, &detail)?)
+        let dropped = restore::renew(rows, Timestamp(at.0), revision, why, &detail)?;
+        Ok((dropped, restore::find_pending(rows, Timestamp(at.0))?))
     };
     let made = seed(&plan, put_files, rows, change);
-    let (identity, dropped) = made.map_err(|error| failed(&error))?;
+    let (identity, (dropped, pending)) = made.map_err(|error| failed(&error))?;
     let Dropped { accounts, sessions, api_keys, recovery_secrets } = dropped;
     let revision = header.revision + 1;
     if json {
@@ -107,6 +108,7 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
             "cluster": identity.cluster.to_string(), "node": identity.node.0, "data": config.data_dir,
             "revision": revision, "accounts": accounts, "dropped": dropped,
             "moved_back_ms": ahead_ms,
+            "directories_without_key": pending.directories_without_key, "paused_webhooks": pending.paused_webhooks,
         });
         println!("{report}");
         return Ok(());
@@ -122,6 +124,10 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
     println!(
         "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets"
     );
+    println!(
+        "waiting   {} directories without a key, {} paused webhooks",
+        pending.directories_without_key, pending.paused_webhooks
+    );
     if ahead_ms >= 1_000 {
         println!(
             "time      moved back by {} s, to the present: the cluster was ahead of it",
@@ -131,6 +137,7 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
     println!(
         "Start it with the same configuration; other nodes join as new nodes, with empty data directories."
     );
+    print!("\n{LEFT_TO_DO}");
     Ok(())
 }
 

@@ -5,7 +5,8 @@ use std::path::Path;
 
 use tokio::time::{Duration, Instant};
 
-use super::{Report, in_path, off_runtime, transfer, writing};
+use super::{Report, in_path, off_runtime, writing};
+use crate::transfer;
 use crate::Failure;
 use crate::app::KeyRing;
 use crate::app::backups::aside::Aside;

@@ -7,7 +7,7 @@ use conclave_cluster::{Clock, SystemClock};
 use serde::Deserialize;
 use tokio::time::sleep;
 
-use super::{Check, Health, local};
+use super::{Check, Health, local, pending};
 use crate::clock::parse_rfc3339;
 use crate::config::Config;
 use crate::members::{self, Members};
@@ -21,6 +21,8 @@ struct Reports {
     /// Earlier releases do not report it.
     time_ahead_ms: Option<i64>,
     reports: Vec<Report>,
+    /// Earlier releases do not report it.
+    pending: Option<pending::Pending>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -67,6 +69,7 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
         checks.push(local::files(own.open_files, config.max_connections, "of the node"));
     }
     checks.extend(backup(config).await);
+    checks.extend(reports.pending.iter().flat_map(pending::judge));
     (true, checks)
 }
 
@@ -339,7 +342,7 @@ mod tests {
     use super::*;
 
     fn reports(reports: Vec<Report>) -> Reports {
-        Reports { node: 1, time_ahead_ms: None, reports }
+        Reports { node: 1, time_ahead_ms: None, reports, pending: None }
     }
 
     fn clock(ahead_ms: i64, round_trip_ms: u64) -> Health {

@@ -39,7 +39,7 @@ pub(crate) struct Bounds<'b> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LastingRevocation {
     pub cause: Cause,
-    /// That of its command. Unlike a time, it never moves back in a restore.
+    /// That of its command, and greater than the one before. Unlike a time, it never moves back in a restore.
     pub revision: u64,
     /// That of the last [`Cause::Recovered`], or 0. The links that the user has created before may be an intruder's.
     pub recovered_at: u64,
@@ -180,12 +180,16 @@ impl Revocation {
     }
 
     fn record_for_restores(&self, context: &mut Context<'_>) -> Result<(), Rejection> {
+        let before = last_lasting(context.rows, context.account, self.user)?;
         let recovered_at = if self.cause == Cause::Recovered {
             context.revision
         } else {
-            last_lasting(context.rows, context.account, self.user)?.map_or(0, |last| last.recovered_at)
+            before.map_or(0, |last| last.recovered_at)
         };
-        let last = LastingRevocation { cause: self.cause, revision: context.revision, recovered_at };
+        // A restored account may come from a cluster with more revisions.
+        let revision = before.map_or(0, |last| last.revision.saturating_add(1)).max(context.revision);
+
+        let last = LastingRevocation { cause: self.cause, revision, recovered_at };
         tables::LASTING_REVOCATION.put(context.rows, context.account, self.user.uuid().as_bytes(), &last)
     }
 }

@@ -68,7 +68,7 @@ fn expired(
     Ok(first.into_iter().map(|(key, _)| key).take_while(|key| key.as_slice() < at.as_slice()).collect())
 }
 
-fn index_key<V: Expires>(table: &Table<V>, key: &[u8], value: &V) -> Vec<u8> {
+pub(super) fn index_key<V: Expires>(table: &Table<V>, key: &[u8], value: &V) -> Vec<u8> {
     [value.expires_at().0.to_be_bytes().as_slice(), &[table.tag()], key].concat()
 }
 

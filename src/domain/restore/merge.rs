@@ -12,13 +12,16 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{below, is_needed};
+use super::revoked::Revoked;
+use super::terms::{RestoreOptions, Terms, copy_provider};
+use super::{below, is_needed, is_of_trail};
 use crate::account::{self, Account, Owner};
 use crate::directory::restore::Sides;
 use crate::factor::{Factor, FactorKind};
+use crate::federation::Provider;
 use crate::holder::KeyHolder;
 use crate::ldap::app_password::AppPassword;
-use crate::level::{self, HISTORY};
+use crate::level::{self, GUARDS, HISTORY};
 use crate::openid::client::Client;
 use crate::openid::secret::ClientSecret;
 use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables};
@@ -41,12 +44,22 @@ pub(super) struct Merge<'m> {
 
 /// What must be known before the first row changes.
 pub(super) struct Plan {
-    /// Whether the cluster has the account.
-    pub(super) is_known: bool,
+    pub(super) mode: Mode,
+    /// The rows of the providers that come back, by their complete keys.
+    providers: Vec<(Vec<u8>, Vec<u8>)>,
     /// The email address of the root user before and after the restore.
     root_email: (Option<String>, Option<String>),
     /// The key that owns the account, if only the backup has one.
     new_holder: Option<SecretHash>,
+}
+
+/// The rules of a merge, which stay the same for all its pages.
+#[derive(Clone, Debug)]
+pub(super) struct Mode {
+    /// Whether the cluster has the account.
+    pub(super) is_known: bool,
+    /// `None` below [`GUARDS`].
+    pub(super) terms: Option<Terms>,
 }
 
 /// Where the next page begins.
@@ -72,13 +85,13 @@ pub(super) struct Page {
 }
 
 /// The encoded value of a row, if it exists.
-type Value = Option<Vec<u8>>;
+pub(super) type Value = Option<Vec<u8>>;
 
 /// The values of one key.
 #[derive(Default)]
-struct Versions {
-    current: Value,
-    saved: Value,
+pub(super) struct Versions {
+    pub(super) current: Value,
+    pub(super) saved: Value,
 }
 
 macro_rules! tags {
@@ -88,7 +101,8 @@ macro_rules! tags {
 tags! {
     ACCOUNT, HOLDER, SETTINGS, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
     API_KEY_HASH, APP_PASSWORD, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
-    OPENID_CLIENT, CLIENT_SECRET, CLIENT_SAML, MAIL, PROVIDER_STATE, IDENTITY, IDENTITY_OWNER, MANAGED_GROUP, HASH_KEY
+    OPENID_CLIENT, CLIENT_SECRET, CLIENT_SAML, MAIL, PROVIDER_STATE, IDENTITY, IDENTITY_OWNER, MANAGED_GROUP, HASH_KEY,
+    LDAP_PASSWORD_VERSION
 }
 
 /// The position of a table in the merge. Nodes of two releases must agree on it.
@@ -109,8 +123,8 @@ const fn order(table: u8) -> (u8, u8) {
 }
 
 impl Merge<'_> {
-    /// Rejects a backup that does not contain this account.
-    pub(super) fn plan(&self) -> Result<Plan, Rejection> {
+    /// Rejects a backup that does not contain this account. `replaced` is the mode of a restore that has merged some rows.
+    pub(super) fn plan(&self, options: &RestoreOptions, replaced: Option<Mode>) -> Result<Plan, Rejection> {
         let known = account::find(self.now, self.account)?.map(|row| row.value);
         let found = account::find(self.backup, self.account)?;
         let found = found.ok_or_else(|| Rejection::invalid("backup", "it has no such account"))?.value;
@@ -119,12 +133,89 @@ impl Merge<'_> {
         {
             return Err(Rejection::AccountIdTaken);
         }
+
+        let mut mode = Mode { is_known: known.is_some(), terms: None };
+        let mut providers = Vec::new();
+        if level::of(self.now)? >= GUARDS {
+            let is_foreign = match &replaced {
+                // Its `created_at` and keys may be those of either side by now.
+                Some(replaced) if !replaced.is_known => replaced.is_foreign(),
+                Some(_) | None => known.as_ref().map_or(Ok(false), |known| self.is_foreign(known, &found))?,
+            };
+            mode.is_known &= !is_foreign && replaced.as_ref().is_none_or(|replaced| replaced.is_known);
+
+            let mut terms = Terms { is_foreign, ..Terms::default() };
+            if mode.is_known {
+                let deleted = options.find_deleted(self.now, self.backup, self.account)?;
+                for provider in &deleted {
+                    providers.extend(copy_provider(self.backup, self.account, provider)?);
+                }
+
+                terms.keeps_disabled = options.keeps_disabled;
+                terms
+                    .providers
+                    .extend(replaced.iter().flat_map(|old| &old.terms).flat_map(|old| old.providers.clone()));
+                terms.providers.extend(deleted.iter().map(Provider::reference));
+            }
+            mode.terms = Some(terms);
+        }
+
         let holder = tables::HOLDER.get(self.backup, self.account, &[])?.map(|row| row.value.key);
-        Ok(Plan {
-            is_known: known.is_some(),
-            root_email: (root_email(self.now, self.account)?, root_email(self.backup, self.account)?),
-            new_holder: holder.filter(|_| !tables::HOLDER.has(self.now, self.account, &[])),
-        })
+        let mut new_holder = holder.filter(|_| !tables::HOLDER.has(self.now, self.account, &[]));
+        let mut old_email = root_email(self.now, self.account)?;
+        if replaced.is_some() {
+            // That restore has moved the indexes, but perhaps not the rows.
+            new_holder = new_holder.filter(|key| !self.is_held_by(key));
+            old_email = self.indexed_root_email()?;
+        }
+
+        let root_email = (old_email, self.restored_root_email(&mode, &found)?);
+        Ok(Plan { mode, providers, root_email, new_holder })
+    }
+
+    /// Whether both are the account `default`, but of clusters without a common history.
+    fn is_foreign(&self, known: &Account, found: &Account) -> Result<bool, Rejection> {
+        if !matches!(known.owner, Owner::Cluster { .. }) || known.created_at == found.created_at {
+            return Ok(false);
+        }
+
+        // A restore of the whole cluster may have moved that time back.
+        let keys = tables::SIGNING_KEY.scan(self.backup, self.account, &[], None, usize::MAX)?;
+        Ok(!keys.iter().any(|(id, _)| tables::SIGNING_KEY.has(self.now, self.account, id)))
+    }
+
+    fn is_held_by(&self, key: &SecretHash) -> bool {
+        tables::HOLDER_KEY
+            .get(self.now, key.as_bytes())
+            .is_ok_and(|row| row.is_some_and(|row| row.value == self.account))
+    }
+
+    fn indexed_root_email(&self) -> Result<Option<String>, Rejection> {
+        let own =
+            tables::ROOT_EMAIL.scan(self.now, &[])?.into_iter().find(|(_, row)| row.value == self.account);
+        own.map(|(email, _)| String::from_utf8(email).map_err(|_| Rejection::Damaged)).transpose()
+    }
+
+    /// A root user can be neither disabled nor without an address, so the restore is rejected if the current one cannot stay.
+    fn restored_root_email(&self, mode: &Mode, found: &Account) -> Result<Option<String>, Rejection> {
+        let saved = root_email(self.backup, self.account)?;
+        let (Some(revoked), Some(root)) = (self.revoked(mode), found.root()) else { return Ok(saved) };
+        if !revoked.is_marked(root)? {
+            return Ok(saved);
+        }
+
+        let current = user::find(self.now, self.account, root)?.ok_or(Rejection::Damaged)?.value;
+        let email = revoked.keepable_email(current)?.ok_or_else(|| {
+            let why =
+                "the root user must keep the current email address, but another user has it in the backup";
+            Rejection::invalid("backup", why)
+        })?;
+        Ok(saved.map(|_| email.folded()))
+    }
+
+    fn revoked<'r>(&'r self, mode: &'r Mode) -> Option<Revoked<'r>> {
+        let Self { now, at, account, backup } = *self;
+        mode.terms.as_ref().map(|terms| Revoked { now, backup, account, at, is_known: mode.is_known, terms })
     }
 
     /// Whether the cluster and the backup have the same account under this id.
@@ -152,11 +243,11 @@ impl Merge<'_> {
     }
 
     /// Merges at most `limit` keys, which is at least 1. All earlier pages must have been written.
-    pub(super) fn page(&self, is_known: bool, from: &Cursor, limit: usize) -> Result<Page, Rejection> {
+    pub(super) fn page(&self, mode: &Mode, from: &Cursor, limit: usize) -> Result<Page, Rejection> {
         let table =
             tables::OF_ACCOUNTS.iter().find(|table| table.tag == from.table).ok_or(Rejection::Damaged)?;
-        let keeps_current =
-            is_known && matches!(table.restore, RestoreRule::KeepCurrent | RestoreRule::OnlyCurrent);
+        let is_known = mode.is_known;
+        let keeps_current = mode.keeps_current(table);
         let prefix = below(self.account, table.tag);
         let mut versions = BTreeMap::<Vec<u8>, Versions>::new();
         if !keeps_current || table.tag == DELETION {
@@ -173,18 +264,26 @@ impl Merge<'_> {
         let (rows, mut writes, mut last) = (versions.len().min(limit), Vec::new(), None);
         let directories = Some(Sides { now: self.now, backup: self.backup, account: self.account })
             .filter(|sides| is_known && !versions.is_empty() && sides.have_any());
-        for (key, row) in versions.into_iter().take(limit) {
+        let revoked = self.revoked(mode);
+        for (key, mut row) in versions.into_iter().take(limit) {
             if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
                 writes.push((tables::MAIL_DUE.key(&mail::due_key(self.account, &mail)), None));
             }
             let rest = key.get(prefix.len()..).unwrap_or_default();
-            let mut value = self.value(table, keeps_current, rest, &row)?;
+            let ignored = row.current.take_if(|_| mode.ignores_current(table.tag));
+
+            let mut value = self.value(table, (is_known, keeps_current), rest, &row)?;
             if let Some(sides) = &directories {
                 value = sides.value((table.tag, rest), row.current.as_deref(), value)?;
                 writes.extend(sides.deletion(table.tag, value.as_deref(), self.at)?);
             }
+            if let Some(revoked) = &revoked {
+                value = revoked.correct((table.tag, rest), &row, value)?;
+                writes.extend(revoked.index_logins(table.tag, value.as_deref())?);
+            }
+
             // An unchanged row keeps its revision.
-            if value != row.current {
+            if value != row.current.or(ignored) {
                 writes.push((key.clone(), value));
             }
             last = Some(key);
@@ -205,7 +304,7 @@ impl Merge<'_> {
     fn value(
         &self,
         table: &Kind,
-        keeps_current: bool,
+        (is_known, keeps_current): (bool, bool),
         rest: &[u8],
         row: &Versions,
     ) -> Result<Value, Rejection> {
@@ -250,7 +349,8 @@ impl Merge<'_> {
             }
             // Both are the same key, but that of the backup may be sealed with a retired key-encryption key.
             HASH_KEY => current.clone().or_else(|| saved.clone()),
-            FACTOR | FAILED_CODES => self.factor(table.tag, rest, row)?,
+            FACTOR | FAILED_CODES => self.factor((table.tag, rest), row, is_known)?,
+            IDENTITY if !is_known => self.identities().identity(rest, saved.as_deref(), saved.as_deref())?,
             IDENTITY => self.identities().identity(rest, current.as_deref(), saved.as_deref())?,
             IDENTITY_OWNER => self.identities().owner(rest, current.as_deref(), saved.as_deref())?,
             SESSION => current_if(self.keeps_session(rest, row)?),
@@ -304,7 +404,7 @@ impl Merge<'_> {
     }
 
     /// A removed factor must not return, and a used code must not become valid again.
-    fn factor(&self, table: u8, rest: &[u8], row: &Versions) -> Result<Value, Rejection> {
+    fn factor(&self, (table, rest): (u8, &[u8]), row: &Versions, is_known: bool) -> Result<Value, Rejection> {
         // The factors of a deleted user are deleted, except those of a root user, whose account may be reopened.
         let has_factors = |rows: &dyn Read| {
             let user = tables::USER.get(rows, self.account, rest.get(..ID).unwrap_or_default())?;
@@ -315,7 +415,7 @@ impl Merge<'_> {
         if !has_factors(self.backup)? {
             return Ok(None);
         }
-        if has_factors(self.now)? {
+        if is_known && has_factors(self.now)? {
             return Ok(row.current.clone());
         }
         let factor = decode::<Factor>(row.saved.as_deref().filter(|_| table == FACTOR))?;
@@ -370,7 +470,7 @@ const ID: usize = 16;
 
 impl Versions {
     /// The current and the saved value, if both exist.
-    fn both<V: DeserializeOwned>(&self) -> Result<Option<(V, V)>, Rejection> {
+    pub(super) fn both<V: DeserializeOwned>(&self) -> Result<Option<(V, V)>, Rejection> {
         let (Some(current), Some(saved)) = (&self.current, &self.saved) else { return Ok(None) };
         Ok(Some((from_bytes(current)?, from_bytes(saved)?)))
     }
@@ -400,9 +500,40 @@ impl Page {
     }
 }
 
+impl Mode {
+    pub(super) fn is_foreign(&self) -> bool {
+        self.terms.as_ref().is_some_and(|terms| terms.is_foreign)
+    }
+
+    /// Whether the merge takes no row of this table from the backup.
+    fn keeps_current(&self, table: &Kind) -> bool {
+        if self.is_known {
+            let is_merged = self.terms.is_some() && table.tag == LDAP_PASSWORD_VERSION;
+            !is_merged && matches!(table.restore, RestoreRule::KeepCurrent | RestoreRule::OnlyCurrent)
+        } else {
+            // Two chains of hashes cannot be joined, and a restore must not erase what has happened in this cluster.
+            self.is_foreign() && is_of_trail(&[table.tag])
+        }
+    }
+
+    /// Whether the current rows of this table say nothing about the account of the backup. Two tables say whether the cluster is
+    /// open to strangers.
+    fn ignores_current(&self, table: u8) -> bool {
+        !self.is_known && !matches!(table, ACCOUNT | SETTINGS)
+    }
+}
+
 impl Plan {
+    /// Writes what must precede the first page.
+    pub(super) fn prepare(&self, rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
+        for (key, value) in &self.providers {
+            rows.put(key, value);
+        }
+        self.move_indexes(rows, account)
+    }
+
     /// Updates the indexes that are unique in the whole cluster, or rejects the restore if another account has an entry.
-    pub(super) fn move_indexes(&self, rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
+    fn move_indexes(&self, rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
         let (before, after) = &self.root_email;
         if before != after {
             if let Some(before) = before {
@@ -431,17 +562,17 @@ pub(super) fn all_pages(
     at: Timestamp,
     account: AccountId,
     backup: &dyn Read,
-    is_known: bool,
+    mode: &Mode,
 ) -> Result<(), Rejection> {
     const ROWS: usize = 10_000;
     let mut next = Some(Cursor::FIRST);
     while let Some(from) = next {
-        next = Merge { now: rows, at, account, backup }.page(is_known, &from, ROWS)?.write(rows);
+        next = Merge { now: rows, at, account, backup }.page(mode, &from, ROWS)?.write(rows);
     }
     Ok(())
 }
 
-fn decode<V: DeserializeOwned>(value: Option<&[u8]>) -> Result<Option<V>, Rejection> {
+pub(super) fn decode<V: DeserializeOwned>(value: Option<&[u8]>) -> Result<Option<V>, Rejection> {
     value.map(from_bytes).transpose()
 }
 
@@ -496,7 +627,12 @@ mod tests {
             let (now, backup) = (with(level, now.0, now.1, 1), with(level, backup.0, backup.1, 2));
             let merge = Merge { now: &now, at: Timestamp(3), account: id, backup: &backup };
             let expected = if is_same { Ok(()) } else { Err(Rejection::AccountIdTaken) };
-            assert_eq!(merge.plan().map(drop), expected, "{level} {:?}", merge.account);
+            assert_eq!(
+                merge.plan(&RestoreOptions::default(), None).map(drop),
+                expected,
+                "{level} {:?}",
+                merge.account
+            );
         }
     }
 }

@@ -20,6 +20,7 @@ use crate::ldap::app_password::AppPassword;
 use crate::lockout::{Attempts, Count, Known};
 use crate::mail::ConfirmedEmail;
 use crate::membership::Membership;
+use crate::openid::assertion::UsedAssertion;
 use crate::openid::client::Client;
 use crate::openid::consent::Consent;
 use crate::openid::key::Key;
@@ -219,6 +220,7 @@ has_times! {
         exchanges_for, keys, names_endpoint, is_pushed_only, is_key_bound, acts_as, algorithm, access, is_enabled,
         open_scopes, default_resource, default_scopes, refresh, repeats_assertions, has_small_id_tokens, groups_claim
     };
+    UsedAssertion { expires_at } but {};
     Consent { given_at } but { client_name, scopes, resources, together };
     ClientSecret { created_at, expires_at } but { id, hash, label };
     SigningKey { created_at, state } but { id, algorithm, public, private };

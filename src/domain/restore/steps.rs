@@ -6,19 +6,25 @@
 //! 3. The leader sends [`RestoreCommand::Continue`] until all rows are merged. The last step deletes the `Progress` row, and
 //!    writes the same audit records as a restore in one command.
 //! 4. Further steps delete the staged parts.
+//!
+//! If a step fails, [`RestoreCommand::Replace`] halts the restore and begins another one. The account stays unavailable, and the
+//! new restore merges its backup into the half-merged rows, from the first table on.
 
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
-use super::merge::{Cursor, Merge};
+use super::merge::{Cursor, Merge, Mode};
 use super::staged::{Staged, part_key};
-use super::{NewPart, WholeRestore, begun, complete, conclude, stage};
+use super::terms::{RestoreOptions, Terms};
+use super::{NewPart, WholeRestore, begin, begun, complete, conclude, finish_with, stage};
 use crate::authority::{Me, system_only};
 use crate::leader_work::{self, Work};
-use crate::rows::{Ungated, tables};
+use crate::rows::{Ungated, check_available, tables};
 use crate::rule::{Callers, Effect, RESTORE, Rule, Spec};
-use crate::{AccountId, Action, Context, Origin, Rejection, Reply, Rows, audit, level, user};
+use crate::{
+    AccountId, Action, Context, Origin, Read, Rejection, Reply, RestoreId, Rows, audit, level, user,
+};
 
 /// The commands of a restore in steps. New variants go at the end: the log stores variants by their index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +35,18 @@ pub enum RestoreCommand {
     Commit { whole: WholeRestore, rows_per_step: u32 },
     /// The next step, if there is one.
     Continue,
+    /// [`Action::FinishRestore`] with options; with `rows_per_step`, [`RestoreCommand::Commit`].
+    Complete { whole: WholeRestore, options: RestoreOptions, rows_per_step: Option<u32> },
+    /// Like [`Action::BeginRestore`], and halts a committed restore.
+    Replace { id: RestoreId },
+}
+
+/// A committed restore.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Running {
+    pub id: RestoreId,
+    /// Whether it waits for the restore that replaces it.
+    pub is_halted: bool,
 }
 
 /// The state of a committed restore.
@@ -53,6 +71,9 @@ impl Rule for RestoreCommand {
             Self::Stage(_) | Self::Commit { .. } | Self::Continue => {
                 Spec::new(level::STEPPED_RESTORE, Callers::System).standalone(RESTORE).unaudited()
             }
+            Self::Complete { .. } | Self::Replace { .. } => {
+                Spec::new(level::GUARDS, Callers::System).standalone(RESTORE).unaudited()
+            }
         }
     }
 
@@ -66,7 +87,11 @@ impl Rule for RestoreCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Stage(_) | Self::Commit { .. } | Self::Continue => vec![Effect::Restores],
+            Self::Stage(_)
+            | Self::Commit { .. }
+            | Self::Continue
+            | Self::Complete { .. }
+            | Self::Replace { .. } => vec![Effect::Restores],
         }
     }
 
@@ -78,7 +103,18 @@ impl Rule for RestoreCommand {
                 restore.begun_at = context.at;
                 stage(context, restore, part, u64::MAX)
             }
-            Self::Commit { whole, rows_per_step } => commit(context, whole, *rows_per_step),
+            Self::Commit { whole, rows_per_step } => {
+                commit(context, whole, *rows_per_step, &RestoreOptions::default())
+            }
+            Self::Complete { whole, options, rows_per_step: Some(rows) } => {
+                commit(context, whole, *rows, options)
+            }
+            Self::Complete { whole, options, rows_per_step: None } => {
+                check_available(context.rows, context.account)?;
+                let mode = finish_with(context, whole, options)?;
+                record(context, whole.clone(), &mode).map(|()| Reply::Done)
+            }
+            Self::Replace { id } => replace(context, *id),
             Self::Continue => {
                 Ok(Reply::Changed(merge_next(context)? || discard(context.rows, context.account)?))
             }
@@ -90,19 +126,71 @@ impl Rule for RestoreCommand {
     }
 }
 
-fn commit(context: &mut Context<'_>, whole: &WholeRestore, rows_per_step: u32) -> Result<Reply, Rejection> {
+/// The restore that makes the account unavailable, if there is one.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row cannot be read.
+pub fn find_running(rows: &dyn Read, account: AccountId) -> Result<Option<Running>, Rejection> {
+    let Some(progress) = tables::RESTORE_PROGRESS.get(rows, account.as_bytes())? else { return Ok(None) };
+    Ok(Some(Running { id: progress.value.whole.id, is_halted: halted_mode(rows, account)?.is_some() }))
+}
+
+/// Whether the action may run while its account is unavailable.
+pub(crate) fn passes_gate(rows: &dyn Read, account: AccountId, action: &Action) -> Result<bool, Rejection> {
+    let Action::Restore(command) = action else { return Ok(false) };
+    Ok(match command {
+        RestoreCommand::Continue | RestoreCommand::Replace { .. } => true,
+        RestoreCommand::Stage(_) | RestoreCommand::Commit { .. } | RestoreCommand::Complete { .. } => {
+            halted_mode(rows, account)?.is_some()
+        }
+    })
+}
+
+/// The mode of a restore that waits for its replacement.
+pub(super) fn halted_mode(rows: &dyn Read, account: AccountId) -> Result<Option<Mode>, Rejection> {
+    let Some(progress) = tables::RESTORE_PROGRESS.get(rows, account.as_bytes())? else { return Ok(None) };
+    let terms = terms_of(rows, account)?.filter(|terms| terms.is_halted);
+    Ok(terms.map(|terms| Mode { is_known: progress.value.is_known, terms: Some(terms) }))
+}
+
+fn terms_of(rows: &dyn Read, account: AccountId) -> Result<Option<Terms>, Rejection> {
+    Ok(tables::RESTORE_TERMS.get(rows, account.as_bytes())?.map(|row| row.value))
+}
+
+/// The new parts overwrite those of the committed restore, so that one must not continue.
+fn replace(context: &mut Context<'_>, id: RestoreId) -> Result<Reply, Rejection> {
+    let account = context.account;
+    if check_available(context.rows, account).is_err() {
+        let terms = Terms { is_halted: true, ..terms_of(context.rows, account)?.unwrap_or_default() };
+        tables::RESTORE_TERMS.put(context.rows, account.as_bytes(), &terms)?;
+    }
+    begin(context, id)
+}
+
+fn commit(
+    context: &mut Context<'_>,
+    whole: &WholeRestore,
+    rows_per_step: u32,
+    options: &RestoreOptions,
+) -> Result<Reply, Rejection> {
     if !(1..=MAX_ROWS_PER_STEP).contains(&rows_per_step) {
         return Err(Rejection::invalid("rows_per_step", "1 to 100,000"));
     }
     complete(context, whole)?;
     let (account, at) = (context.account, context.at);
+    let replaced = halted_mode(context.rows, account)?;
     let plan = Staged::read(context.rows, account, whole.parts, |backup| {
-        Merge { now: context.rows, at, account, backup }.plan()
+        Merge { now: &Ungated(context.rows), at, account, backup }.plan(options, replaced)
     })?;
     // Now, so that no other account takes the root user's email address meanwhile.
-    plan.move_indexes(context.rows, account)?;
+    plan.prepare(context.rows, account)?;
+
+    if let Some(terms) = &plan.mode.terms {
+        tables::RESTORE_TERMS.put(context.rows, account.as_bytes(), terms)?;
+    }
     let (whole, origin) = (whole.clone(), context.origin.clone());
-    let progress = Progress { whole, origin, rows_per_step, is_known: plan.is_known, next: Cursor::FIRST };
+    let progress =
+        Progress { whole, origin, rows_per_step, is_known: plan.mode.is_known, next: Cursor::FIRST };
     tables::RESTORE.delete(context.rows, account.as_bytes());
     tables::RESTORE_PROGRESS.put(context.rows, account.as_bytes(), &progress)?;
     leader_work::set(context.rows, account, Work::Restore, true)?;
@@ -116,26 +204,49 @@ pub(super) fn merge_next(context: &mut Context<'_>) -> Result<bool, Rejection> {
         return Ok(false);
     };
     let mut progress = progress.value;
+    let mode = Mode { is_known: progress.is_known, terms: terms_of(context.rows, account)? };
+    if mode.terms.as_ref().is_some_and(|terms| terms.is_halted) {
+        return Err(Rejection::Misplaced("the restore has failed, and waits for a new one".to_owned()));
+    }
+
     let mut budget = progress.rows_per_step as usize;
     while budget > 0 {
         let page = Staged::read(context.rows, account, progress.whole.parts, |backup| {
             let merge = Merge { now: &Ungated(context.rows), at, account, backup };
-            merge.page(progress.is_known, &progress.next, budget)
+            merge.page(&mode, &progress.next, budget)
         })?;
         budget -= page.rows;
-        let Some(next) = page.write(context.rows) else { return finish(context, progress).map(|()| true) };
+        let Some(next) = page.write(context.rows) else {
+            return finish(context, progress, &mode).map(|()| true);
+        };
         progress.next = next;
     }
     tables::RESTORE_PROGRESS.put(context.rows, account.as_bytes(), &progress)?;
     Ok(true)
 }
 
-fn finish(context: &mut Context<'_>, progress: Progress) -> Result<(), Rejection> {
+fn finish(context: &mut Context<'_>, progress: Progress, mode: &Mode) -> Result<(), Rejection> {
     tables::RESTORE_PROGRESS.delete(context.rows, context.account.as_bytes());
+    if mode.terms.is_some() {
+        tables::RESTORE_TERMS.delete(context.rows, context.account.as_bytes());
+    }
+
     let context = &mut Context { rows: context.rows, origin: &progress.origin, ..*context };
-    conclude(context, progress.is_known)?;
-    let action = Action::FinishRestore(progress.whole);
-    audit::append(context, &action, &Reply::Done)?;
+    conclude(context, mode)?;
+    record(context, progress.whole, mode)
+}
+
+/// Writes the audit records of [`Action::FinishRestore`], with the options.
+fn record(context: &mut Context<'_>, whole: WholeRestore, mode: &Mode) -> Result<(), Rejection> {
+    let action = Action::FinishRestore(whole);
+    let detail = mode.terms.as_ref().map(Terms::describe).unwrap_or_default();
+
+    if detail.is_empty() {
+        audit::append(context, &action, &Reply::Done)?;
+    } else {
+        let (name, target) = audit::described(&action, &Reply::Done);
+        audit::append_beside(context, name, target, &detail)?;
+    }
     user::events::Touched::default().record(context, &action, &Reply::Done)
 }
 

@@ -38,7 +38,13 @@ impl Merge<'_> {
         for key in keys_below(self.now, &prefix_of(self.account)) {
             rows.put(&key, self.now.get(&key).unwrap().value);
         }
-        merge::all_pages(&mut rows, self.at, self.account, self.backup, self.plan()?.is_known)?;
+        merge::all_pages(
+            &mut rows,
+            self.at,
+            self.account,
+            self.backup,
+            &self.plan(&RestoreOptions::default(), None)?.mode,
+        )?;
         Ok(backup_of(rows))
     }
 }
@@ -451,7 +457,9 @@ fn no_device_is_remembered_after_a_restore() {
 fn what_is_unique_among_accounts_follows_a_restored_one_or_refuses_it() {
     let (id, other) = (account(1), account(2));
     let move_to = |now: &mut MemoryRows, backup: MemoryRows| {
-        Merge { now, at: AT, account: id, backup: &backup }.plan()?.move_indexes(now, id)
+        Merge { now, at: AT, account: id, backup: &backup }
+            .plan(&RestoreOptions::default(), None)?
+            .prepare(now, id)
     };
 
     let by_email = |rows: &MemoryRows, email: &str| {

@@ -69,7 +69,7 @@ use crate::openid::settings::OpenIdSettings;
 use crate::operator::Rights;
 use crate::password_source::{AwaitedPassword, PasswordSource, SourceError};
 use crate::restore::present::{Times, move_trails};
-use crate::restore::{Progress, Restore, RestorePart};
+use crate::restore::{Progress, Restore, RestorePart, Terms};
 use crate::role::Role;
 use crate::saml::application::Saml;
 use crate::saml::key::SamlKey;
@@ -190,15 +190,15 @@ tables! {
     /// By provider uid, then identity id.
     IDENTITY_OWNER: UserId = 0x29, since FEDERATION, restore Merge, times none;
     /// By user id, then identity id: only if the user connected it.
-    OWN_IDENTITY: () = 0x2a, since GUARDS, restore KeepCurrent, times none;
+    OWN_IDENTITY: () = 0x2a, since GUARDS, restore Merge, times none;
     /// By user id, then group id: the identity whose sign-in has added the member.
     MAPPED_MEMBER: IdentityId = 0x2b, since GUARDS, restore FromBackup, times none;
     /// By user id: only if an administrator without `*` has set a credential.
-    CREDENTIAL_AUTHORS: Authors = 0x2c, since GUARDS, restore KeepCurrent, times shift;
+    CREDENTIAL_AUTHORS: Authors = 0x2c, since GUARDS, restore Merge, times shift;
     /// By user id.
     REPAIR_STEP: RepairStep = 0x2d, since GUARDS, restore Never, times dropped;
     /// By user id. It outlives the user, whom a restore may bring back.
-    LASTING_REVOCATION: LastingRevocation = 0x2e, since GUARDS, restore KeepCurrent, times none;
+    LASTING_REVOCATION: LastingRevocation = 0x2e, since GUARDS, restore Merge, times none;
     /// By user id: the last provider whose MFA has replaced a factor.
     PROVIDER_MFA: ProviderUid = 0x2f, since GUARDS, restore KeepCurrent, times none;
     /// By name.
@@ -336,8 +336,8 @@ tables! {
     LOGOUT_DUE: () = 0x9b, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By scope.
     LOGOUT_SWEEP: Sweep = 0x9c, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
-    /// By the digest of the assertion.
-    USED_ASSERTION: UsedAssertion = 0x9d, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By the digest of the assertion. A new cluster keeps them.
+    USED_ASSERTION: UsedAssertion = 0x9d, since CLIENT_SESSIONS, restore OnlyCurrent, times shift;
     /// By client id.
     CLIENT_CUTOFF: Cutoff = 0x9e, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By expiry (big endian), then the tag and key of the row that expires.
@@ -457,6 +457,8 @@ pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
 pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
 /// By account: a restore in steps that has begun to change the account.
 pub(crate) const RESTORE_PROGRESS: GlobalTable<Progress> = GlobalTable::new(0x22);
+/// By account: only beside its [`RESTORE_PROGRESS`].
+pub(crate) const RESTORE_TERMS: GlobalTable<Terms> = GlobalTable::new(0x23);
 pub(crate) const SIGN_UP: GlobalTable<SignUp> = GlobalTable::new(0xb0);
 pub(crate) const MAIN_ACCOUNT: GlobalTable<AccountId> = GlobalTable::new(0xb1);
 /// By slug, current or former.

@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 
 use super::{Failure, NotRestored};
 use crate::domain::audit::block::block_of;
-use crate::domain::restore::{self, RestoredRow};
+use crate::domain::restore::{self, RestoreOptions, RestoredRow};
 use crate::domain::rows::prefix_of;
 use crate::domain::{AccountId, Sealed};
 
@@ -24,6 +24,8 @@ pub(super) struct Summary {
     pub(super) header: Header,
     pub(super) rows: u64,
     pub(super) sealed: Vec<(String, Sealed)>,
+    /// Those of the providers that the options name.
+    pub(super) sealed_of_providers: Vec<(String, Sealed)>,
 }
 
 /// Reads a backup to its end, and passes on the data of the account. If the cluster knows the account, audit records are
@@ -31,7 +33,7 @@ pub(super) struct Summary {
 pub(super) fn read_account<R: Read>(
     mut archive: Archive<R>,
     account: AccountId,
-    is_known: bool,
+    (is_known, options): (bool, &RestoreOptions),
     max_rows: u64,
     to: &mpsc::Sender<Chunk>,
 ) -> Result<Summary, NotRestored> {
@@ -46,7 +48,7 @@ pub(super) fn read_account<R: Read>(
         }
     }
     let prefix = prefix_of(account);
-    let mut found = Summary { header, rows: 0, sealed: Vec::new() };
+    let mut found = Summary { header, rows: 0, sealed: Vec::new(), sealed_of_providers: Vec::new() };
     let (mut part, mut bytes) = (Vec::new(), 0);
     while let Some(row) = archive.next_row()? {
         let Some(below) = row.key().strip_prefix(&prefix[..]) else { continue };
@@ -65,6 +67,9 @@ pub(super) fn read_account<R: Read>(
         bytes += length;
         let row = RestoredRow { key: below.to_vec(), value: row.get().value().to_vec() };
         found.sealed.extend(restore::sealed_in(&row));
+        if options.brings_back(&row) {
+            found.sealed_of_providers.extend(restore::sealed_in(&row));
+        }
         part.push(row);
     }
     if found.rows == 0 {

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use conclave_cluster::Unavailable;
+use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant, sleep};
 
-use super::{App, Failure, PAUSE};
+use super::{App, Failure, PAUSE, TRIES};
 use crate::domain::leader_work::{self, Work};
-use crate::domain::restore::RestoreCommand;
-use crate::domain::rows::check_available;
-use crate::domain::{AccountId, Action};
+use crate::domain::restore::{self, RestoreCommand};
+use crate::domain::{AccountId, Action, Origin, Rejection, RestoreId};
 
 /// The time between two searches for restores.
 const IDLE: Duration = Duration::from_secs(1);
@@ -34,7 +34,7 @@ impl App {
             match self.execute_as_system(account, Action::Restore(RestoreCommand::Continue)).await {
                 Ok(_) => has_advanced = true,
                 Err(Failure::Rejected(rejection)) => {
-                    tracing::error!(%account, %rejection, "a restore cannot continue");
+                    tracing::error!(%account, %rejection, "a restore cannot continue: restore the account again to replace it");
                 }
                 Err(failure) => tracing::debug!(%account, %failure, "a restore continues later"),
             }
@@ -42,14 +42,32 @@ impl App {
         has_advanced
     }
 
-    /// Waits for the end of a restore whose commit this node has applied. Returns a revision at which the account is restored.
-    pub(super) async fn restored_at(&self, account: AccountId) -> Result<u64, Failure> {
+    /// Only a restore whose next step is rejected may be replaced.
+    pub(super) async fn check_is_failing(&self, account: AccountId, origin: &Origin) -> Result<(), Failure> {
+        match self.execute_step(account, Action::Restore(RestoreCommand::Continue), origin, TRIES).await {
+            Err(Failure::Rejected(_)) => Ok(()),
+            Err(failure) => Err(failure),
+            Ok(_) => Err(Failure::Restoring),
+        }
+    }
+
+    /// Waits for the end of a restore whose commit this node has applied. Returns a view in which the account is restored.
+    pub(super) async fn wait_for_restore(&self, account: AccountId, id: RestoreId) -> Result<View, Failure> {
         while !self.is_stopping.load(Ordering::Relaxed) {
             let view = self.cluster.view();
-            if check_available(&view, account).is_ok() {
-                tracing::info!(%account, "the restore is finished");
-                return Ok(view.revision());
+            match restore::find_running(&view, account)? {
+                None => {
+                    tracing::info!(%account, "the restore is finished");
+                    return Ok(view);
+                }
+                Some(running) if running.id == id && !running.is_halted => {}
+                Some(_) => {
+                    return Err(
+                        Rejection::Misplaced("another restore has replaced this one".to_owned()).into()
+                    );
+                }
             }
+
             drop(view);
             sleep(PAUSE).await;
         }

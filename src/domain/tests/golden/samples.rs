@@ -14,7 +14,7 @@ use crate::node::{Admission, JoinTokenId, MemberRole, NodeAuthority, NodeCommand
 use crate::openid::OpenIdCommand;
 use crate::policy::PasswordPolicy;
 use crate::reseal::{Resealed, SealedSecret};
-use crate::restore::{NewPart, RestoreCommand, RestoredRow, WholeRestore};
+use crate::restore::{NewPart, RestoreCommand, RestoreOptions, RestoredRow, WholeRestore};
 use crate::role::{NewRole, RoleChanges};
 use crate::service::{Client, NewApiKey, NewServiceAccount};
 use crate::session::Rotation;
@@ -257,10 +257,13 @@ fn later_actions() -> Vec<Action> {
 
 pub(super) fn restore_commands() -> Vec<RestoreCommand> {
     let whole = WholeRestore { id: restore(), parts: 300, rows: 301, backup: 302 };
+    let options = RestoreOptions { keeps_disabled: true, providers: vec![super::federation::provider().id] };
     vec![
         RestoreCommand::Stage(NewPart { id: restore(), number: 300, rows: vec![restored_row()] }),
-        RestoreCommand::Commit { whole, rows_per_step: 303 },
+        RestoreCommand::Commit { whole: whole.clone(), rows_per_step: 303 },
         RestoreCommand::Continue,
+        RestoreCommand::Complete { whole, options, rows_per_step: Some(303) },
+        RestoreCommand::Replace { id: restore() },
     ]
 }
 

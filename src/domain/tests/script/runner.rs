@@ -21,10 +21,10 @@ use crate::{
 
 /// The rows, the time, and the notes of earlier lines.
 pub(super) struct Runner {
-    rows: MemoryRows,
-    at: Timestamp,
-    account: AccountId,
-    labels: Labels,
+    pub(super) rows: MemoryRows,
+    pub(super) at: Timestamp,
+    pub(super) account: AccountId,
+    pub(super) labels: Labels,
     notes: BTreeMap<String, Expectation>,
     /// Open transactions, the innermost last.
     begun: Vec<Vec<Action>>,

@@ -477,7 +477,7 @@ pub(super) fn moment(seconds: &str) -> Timestamp {
     Timestamp(1_000_000_000).plus(Lifetime::from_secs(seconds.parse().expect("seconds")))
 }
 
-fn hash(label: &str) -> PasswordHash {
+pub(super) fn hash(label: &str) -> PasswordHash {
     PasswordHash::new(label.to_owned())
 }
 

@@ -1,0 +1,196 @@
+//! Restores one account of the running cluster, and prints what that does to access.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use clap::Args;
+use serde::Deserialize;
+
+use super::{Report, in_path, off_runtime};
+use crate::app::KeyRing;
+use crate::auth::key_file::KeySource;
+use crate::config::Config;
+use crate::domain::federation::ProviderId;
+use crate::terminal::printable;
+use crate::{Failure, transfer};
+
+/// The flags that need `--account`.
+#[derive(Debug, Args)]
+pub(crate) struct AccountArgs {
+    /// With --account, only show who would get access back and what would be left out.
+    #[arg(long, requires = "account")]
+    dry_run: bool,
+    /// With --account, enable no user or service account that is disabled or deleted now.
+    #[arg(long, requires = "account")]
+    keep_disabled: bool,
+    /// With --account, also restore this deleted identity provider and its identities. Can be repeated.
+    #[arg(long, value_name = "ID", requires = "account")]
+    provider: Vec<String>,
+}
+
+/// The response of the node.
+#[derive(Debug, Deserialize)]
+struct Restored {
+    account: String,
+    backup_revision: u64,
+    backup_created_at: String,
+    rows: u64,
+    revision: u64,
+    changes: Option<Changes>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Changes {
+    new_account: bool,
+    enabled: List,
+    regained: List,
+    disabled: List,
+    protected: List,
+    left_out: List,
+}
+
+#[derive(Debug, Deserialize)]
+struct List {
+    total: usize,
+    items: Vec<Item>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Item {
+    kind: String,
+    name: String,
+    detail: String,
+}
+
+/// The items of a list in the text output.
+const SHOWN: usize = 20;
+
+pub(super) async fn restore(
+    config: &Config,
+    file: &Path,
+    account: &str,
+    args: &AccountArgs,
+    json: bool,
+) -> Result<(), Failure> {
+    let path = format!("/v1/cluster/accounts/{}/restore{}", in_path(account)?, args.query()?);
+    if args.is_any_set() {
+        check_has_options(config).await?;
+    }
+
+    // The node checks the file too. But it would refuse a long file in the middle of the upload, and its reason
+    // would be lost.
+    let keys = KeySource::of(config);
+    let checked = file.to_owned();
+    off_runtime(move || Report::of(&checked, &KeyRing::given(keys)?)).await?;
+
+    let response = transfer::post_file(config, &path, file).await?;
+    if json {
+        println!("{}", response.trim_end());
+    } else {
+        print!("{}", describe(&serde_json::from_str(&response)?, file, args.dry_run));
+    }
+    Ok(())
+}
+
+impl AccountArgs {
+    fn query(&self) -> Result<String, Failure> {
+        let mut parameters = Vec::new();
+        if self.dry_run {
+            parameters.push("dry_run=true".to_owned());
+        }
+        if self.keep_disabled {
+            parameters.push("keep_disabled=true".to_owned());
+        }
+        if !self.provider.is_empty() {
+            for id in &self.provider {
+                ProviderId::parse(id)?;
+            }
+            parameters.push(format!("providers={}", self.provider.join(",")));
+        }
+
+        Ok(if parameters.is_empty() { String::new() } else { format!("?{}", parameters.join("&")) })
+    }
+
+    fn is_any_set(&self) -> bool {
+        self.dry_run || self.keep_disabled || !self.provider.is_empty()
+    }
+}
+
+/// A node of an earlier release ignores the query, and would restore the account without the options.
+async fn check_has_options(config: &Config) -> Result<(), Failure> {
+    let reports: serde_json::Value =
+        serde_json::from_str(&crate::operator::ask(config, "GET", "/v1/cluster/reports").await?)?;
+
+    // Both came with the same release.
+    if reports.get("pending").is_none() {
+        return Err("the node runs an earlier release, which has no options for a restore: restart it with this binary".into());
+    }
+    Ok(())
+}
+
+fn describe(done: &Restored, file: &Path, is_dry_run: bool) -> String {
+    let verb = if is_dry_run { "would be" } else { "is" };
+    let mut text = format!("account {} {verb} restored to {}\n", done.account, file.display());
+    let _ = writeln!(text, "backup    revision {} of {}", done.backup_revision, done.backup_created_at);
+    let _ = writeln!(text, "rows      {}", done.rows);
+    let _ = writeln!(text, "revision  {}", done.revision);
+
+    if let Some(changes) = &done.changes {
+        changes.enabled.describe("Enabled again", &mut text);
+        changes.regained.describe("Groups, roles and permissions regained", &mut text);
+        changes.disabled.describe("Disabled, although enabled in the backup", &mut text);
+        changes.protected.describe("Password not taken from the backup", &mut text);
+        changes.left_out.describe("Not taken from the backup", &mut text);
+
+        if changes.left_out.items.iter().any(|item| item.kind == "identity_provider") {
+            text.push_str("\nTo restore an identity provider too, run the command with --provider ID.\n");
+        }
+        if changes.new_account {
+            let _ = write!(text, "\nThe account is new to this cluster. {}", super::LEFT_TO_DO);
+        }
+    }
+
+    if is_dry_run {
+        text.push_str("\nThis was a dry run: nothing has changed.\n");
+    }
+    text
+}
+
+impl List {
+    fn describe(&self, title: &str, text: &mut String) {
+        if self.total == 0 {
+            return;
+        }
+
+        let _ = writeln!(text, "\n{title}: {}", self.total);
+        for Item { kind, name, detail } in self.items.iter().take(SHOWN) {
+            let subject = format!("{} {name}", kind.replace('_', " "));
+            let separator = if detail.is_empty() { "" } else { ": " };
+            let _ = writeln!(text, "  {}", printable(&format!("{}{separator}{detail}", subject.trim_end())));
+        }
+        if self.total > SHOWN {
+            let _ = writeln!(text, "  and {} more; --json lists up to 1,000", self.total - SHOWN);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_list_is_cut_and_names_cannot_control_the_terminal() {
+        let item = |number| Item {
+            kind: "service_account".to_owned(),
+            name: format!("\u{1b}{number}"),
+            detail: "role x".to_owned(),
+        };
+        let list = List { total: 5_000, items: (0..1_000).map(item).collect() };
+
+        let mut text = String::new();
+        list.describe("Regained", &mut text);
+
+        assert!(text.starts_with("\nRegained: 5000\n  service account \u{fffd}0: role x\n"), "{text}");
+        assert!(text.ends_with("  and 4980 more; --json lists up to 1,000\n"), "{text}");
+    }
+}

@@ -1,0 +1,29 @@
+//! Checks what waits for an administrator, as after a restore.
+
+use serde::Deserialize;
+
+use super::{Check, Health};
+
+/// A part of the response of `GET /v1/cluster/reports`.
+#[derive(Debug, Deserialize)]
+pub(super) struct Pending {
+    directories_without_key: u64,
+    first_directories: Vec<String>,
+    paused_webhooks: u64,
+}
+
+pub(super) fn judge(pending: &Pending) -> Vec<Check> {
+    let mut checks = Vec::new();
+    if let count @ 1.. = pending.directories_without_key {
+        let names = crate::terminal::printable(&pending.first_directories.join(", "));
+        let figure = format!("{count} without a valid key, so people who leave keep their access: {names}");
+        let remedy = "create a key in the console, enter it in the directory, and restart provisioning there";
+        checks.push(Check::is("directories", Health::Warn, figure, remedy));
+    }
+
+    if let count @ 1.. = pending.paused_webhooks {
+        let remedy = "resume or delete them in the console, unless this cluster is a test copy";
+        checks.push(Check::is("webhooks", Health::Warn, format!("{count} paused since a restore"), remedy));
+    }
+    checks
+}

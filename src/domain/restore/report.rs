@@ -1,0 +1,398 @@
+//! Tells an operator what the restore of an account does to access. No command runs this: a node compares its own views.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use uuid::Uuid;
+
+use super::merge::Merge;
+use super::revoked::{Revoked, group_in};
+use super::staged::{Backup, Staged};
+use super::terms::{RestoreOptions, Terms};
+use super::{RestoredRow, merge_at_once};
+use crate::authority::Caller;
+use crate::binding::{BindingKey, Grantee};
+use crate::rows::overlay::{Changes, Overlay};
+use crate::rows::{Table, Ungated, is_row, prefix_of, tables};
+use crate::user::{self, User, UserStatus};
+use crate::{
+    AccountId, Context, GroupId, Origin, Principal, Read, Rejection, Timestamp, group, level, membership,
+    service,
+};
+
+/// What a restore changes, apart from bringing back the data.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Report {
+    /// Whether the cluster had nothing to compare the backup with. Then only `left_out` has items.
+    pub is_new: bool,
+    /// Users, service accounts and applications that were disabled or deleted, and are enabled afterwards.
+    pub enabled: Items,
+    /// Who gets a group or a role back, and which role a permission.
+    pub regained: Items,
+    /// Those that are enabled in the backup, and disabled afterwards.
+    pub disabled: Items,
+    /// Users whose password is not taken from the backup.
+    pub protected: Items,
+    /// What the backup has, and the account does not get.
+    pub left_out: Items,
+}
+
+/// The first [`MAX_ITEMS`] items of a list.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Items {
+    pub total: u64,
+    pub items: Vec<Item>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Item {
+    /// Such as `user` or `identity_provider`.
+    pub kind: &'static str,
+    pub id: String,
+    pub name: String,
+    /// What it regains, or why it is listed. May be empty.
+    pub detail: String,
+}
+
+/// The most items of one list.
+pub const MAX_ITEMS: usize = 1_000;
+const PAGE: usize = 1_000;
+
+/// What a restore of these rows would do. It runs the restore on a copy of the changed rows.
+///
+/// # Errors
+/// The rejection that the restore would get.
+pub fn preview(
+    now: &dyn Read,
+    account: AccountId,
+    at: Timestamp,
+    saved: Vec<RestoredRow>,
+    options: &RestoreOptions,
+) -> Result<Report, Rejection> {
+    let level = level::of(now)?;
+    if !saved.iter().all(|row| is_row(&row.key, &row.value, level)) {
+        return Err(super::unknown_table());
+    }
+    let prefix = prefix_of(account);
+    let backup = Backup(saved.into_iter().map(|row| ([&prefix[..], &row.key].concat(), row.value)).collect());
+
+    let mut changes = Changes::default();
+    let mut after = Overlay { base: now, changes: &mut changes, revision: u64::MAX };
+    let origin = Origin::default();
+    let caller = Caller::System;
+    let mut context = Context {
+        rows: &mut after,
+        level,
+        account,
+        at,
+        revision: u64::MAX,
+        caller: &caller,
+        origin: &origin,
+    };
+    merge_at_once(&mut context, &backup, options)?;
+
+    compare(now, &after, &backup, account)
+}
+
+/// What a restore has done. `before` must still have its staged `parts`.
+///
+/// # Errors
+/// [`Rejection::Damaged`] if a row cannot be read.
+pub fn report(
+    before: &dyn Read,
+    after: &dyn Read,
+    account: AccountId,
+    parts: u32,
+) -> Result<Report, Rejection> {
+    Staged::read(before, account, parts, |backup| compare(before, &Ungated(after), backup, account))
+}
+
+/// Whether the account will get its keys and secrets from the staged `parts`.
+///
+/// # Errors
+/// If the restore would be rejected.
+pub fn takes_everything(rows: &dyn Read, account: AccountId, parts: u32) -> Result<bool, Rejection> {
+    Staged::read(rows, account, parts, |backup| Ok(!plan_of(rows, backup, account)?.0))
+}
+
+/// Whether the cluster has the account, and the terms.
+fn plan_of(
+    now: &dyn Read,
+    backup: &dyn Read,
+    account: AccountId,
+) -> Result<(bool, Option<Terms>), Rejection> {
+    let merge = Merge { now: &Ungated(now), at: Timestamp(0), account, backup };
+    let mode = merge.plan(&RestoreOptions::default(), super::steps::halted_mode(now, account)?)?.mode;
+    Ok((mode.is_known, mode.terms))
+}
+
+fn compare(
+    before: &dyn Read,
+    after: &dyn Read,
+    backup: &dyn Read,
+    account: AccountId,
+) -> Result<Report, Rejection> {
+    let (is_known, terms) = plan_of(before, backup, account)?;
+    let sides = Sides { before: &Ungated(before), after, backup, account };
+    let mut report = Report { is_new: !is_known, ..Report::default() };
+
+    if is_known {
+        sides.compare_users(terms.as_ref(), &mut report)?;
+        sides.compare_programs(&mut report)?;
+        sides.list_regained(&mut report.regained)?;
+        sides.list_left_out(&mut report.left_out)?;
+    } else {
+        list_cluster_data(account, terms.is_some_and(|terms| terms.is_foreign), &mut report.left_out);
+    }
+    Ok(report)
+}
+
+/// What an account that is new to the cluster does not get, whether the backup has it or not.
+fn list_cluster_data(account: AccountId, is_foreign: bool, left_out: &mut Items) {
+    let mut add = |kind, name: &str, detail| left_out.add(Item::new(kind, &account, name).with(detail));
+    add(
+        "credentials",
+        "sessions, API keys, client secrets, app passwords and recovery codes",
+        "create new ones",
+    );
+    add(
+        "cluster_settings",
+        "slugs, the main account, sign-up, the cluster URL and the SMTP server",
+        "this cluster keeps its own",
+    );
+
+    if is_foreign {
+        add("audit_log", "the records of the backup", "this cluster's log continues");
+        add("operators", "none remain", "add them with `conclave operator add`");
+    }
+}
+
+struct Sides<'s> {
+    before: &'s dyn Read,
+    after: &'s dyn Read,
+    backup: &'s dyn Read,
+    account: AccountId,
+}
+
+impl Sides<'_> {
+    fn compare_users(&self, terms: Option<&Terms>, report: &mut Report) -> Result<(), Rejection> {
+        let (now, backup, account) = (self.before, self.backup, self.account);
+        let revoked =
+            terms.map(|terms| Revoked { now, backup, account, at: Timestamp(0), is_known: true, terms });
+
+        self.each(&tables::USER, self.backup, |_, saved| {
+            let after = user::find(self.after, account, saved.id)?.map(|row| row.value);
+            let Some(after) = after.filter(|after| after.status != UserStatus::Deleted) else {
+                return Ok(());
+            };
+            let before = user::find(self.before, account, saved.id)?.map(|row| row.value);
+            let item = Item::new("user", &saved.id, &after.login());
+
+            let before = before.filter(|before| before.status != UserStatus::Deleted);
+            let has_lost_login = saved.name.is_none() && after.email.is_none();
+            let why = if has_lost_login { "has no email address any more, and needs one" } else { "" };
+            let states = (before.as_ref().map(User::is_active), saved.is_active(), after.is_active());
+            report.add_by_state(item.clone(), states, why);
+
+            if let Some(revoked) = &revoked
+                && revoked.keeps_password(saved.id)?
+            {
+                let detail = match (&saved.email, &after.email) {
+                    (Some(_), None) => "without an email address",
+                    (saved, after) if saved != after => "with the current email address",
+                    _ => "",
+                };
+                report.protected.add(item.with(detail));
+            }
+            Ok(())
+        })
+    }
+
+    fn compare_programs(&self, report: &mut Report) -> Result<(), Rejection> {
+        self.each(&tables::SERVICE, self.backup, |key, saved| {
+            let Some(after) = tables::SERVICE.get(self.after, self.account, key)? else { return Ok(()) };
+            let before = tables::SERVICE.get(self.before, self.account, key)?.map(|row| row.value.is_active);
+
+            let item = Item::new("service_account", &saved.id, &after.value.name.to_string());
+            report.add_by_state(item, (before, saved.is_active, after.value.is_active), "");
+            Ok(())
+        })?;
+
+        self.each(&tables::OPENID_CLIENT, self.backup, |key, saved| {
+            let Some(after) = tables::OPENID_CLIENT.get(self.after, self.account, key)? else {
+                return Ok(());
+            };
+            let before =
+                tables::OPENID_CLIENT.get(self.before, self.account, key)?.map(|row| row.value.is_enabled);
+
+            let why = if before.is_none() { "was deleted; check its keys before you enable it" } else { "" };
+            let item = Item::new("application", &saved.id, saved.name.as_str());
+            report.add_by_state(item, (before, saved.is_enabled, after.value.is_enabled), why);
+            Ok(())
+        })
+    }
+
+    fn list_regained(&self, regained: &mut Items) -> Result<(), Rejection> {
+        self.each_added(&tables::MEMBERSHIP, regained, |key| {
+            let (member, role) = membership::parse_key(key)?;
+            Ok(self.name_principal(member)?.with(&format!("role {role}")))
+        })?;
+        self.each_added(&tables::GROUP_MEMBER, regained, |key| {
+            let (group, member) = group::parse_member_key(key)?;
+            Ok(self.name_principal(member)?.with(&format!("group {}", self.name_group(group)?.name)))
+        })?;
+        self.each_added(&tables::GROUP_CHILD, regained, |key| {
+            let parent = GroupId::new(Uuid::from_bytes(*key.first_chunk().ok_or(Rejection::Damaged)?));
+            Ok(self.name_group(group_in(key)?)?.with(&format!("group {}", self.name_group(parent)?.name)))
+        })?;
+        self.each_added(&tables::BINDING, regained, |key| {
+            let BindingKey { grantee, on, role } = BindingKey::from_bytes(key).ok_or(Rejection::Damaged)?;
+            let item = match grantee {
+                Grantee::Principal(principal) => self.name_principal(principal)?,
+                Grantee::Group(group) => self.name_group(group)?,
+            };
+            let place = if on.is_all() { String::new() } else { format!(" on {}", on.as_str()) };
+            Ok(item.with(&format!("role {role}{place}")))
+        })?;
+        self.each_added(&tables::PERMISSION_ROLE, regained, |key| {
+            let key = String::from_utf8_lossy(key);
+            let (permission, role) = key.split_once('\0').ok_or(Rejection::Damaged)?;
+            Ok(Item::new("role", &role, role).with(&format!("permission {permission}")))
+        })
+    }
+
+    fn list_left_out(&self, left_out: &mut Items) -> Result<(), Rejection> {
+        let (after, account) = (self.after, self.account);
+        self.each(&tables::PROVIDER, self.backup, |key, saved| {
+            let detail = match tables::PROVIDER.get(after, account, key)? {
+                Some(current) if current.value.uid == saved.uid => return Ok(()),
+                Some(_) => "with its identities; a newer provider has its ID",
+                None => "with its identities",
+            };
+            left_out.add(Item::new("identity_provider", &saved.id, saved.id.as_str()).with(detail));
+            Ok(())
+        })?;
+        self.each(&tables::DIRECTORY, self.backup, |key, saved| {
+            if saved.ldap_provider().is_none() && !tables::DIRECTORY.has(after, account, key) {
+                left_out.add(Item::new("directory", &saved.id, &saved.name.to_string()));
+            }
+            Ok(())
+        })?;
+        self.each(&tables::WEBHOOK, self.backup, |key, saved| {
+            if !tables::WEBHOOK.has(after, account, key) {
+                left_out.add(Item::new("webhook", &saved.id, saved.url.as_str()));
+            }
+            Ok(())
+        })?;
+        self.each(&tables::SAML_KEY, self.backup, |key, saved| {
+            if !tables::SAML_KEY.has(after, account, key) {
+                left_out.add(Item::new("saml_key", &saved.id, &saved.owner.to_string()));
+            }
+            Ok(())
+        })?;
+
+        let is_left_out = |key: &[u8]| self.backup.get(key).is_some() && after.get(key).is_none();
+        for (kind, key) in [
+            ("sms_gateway", tables::SMS_GATEWAY.key(account, &[])),
+            ("password_source", tables::PASSWORD_SOURCE.key(account, &[])),
+        ] {
+            if is_left_out(&key) {
+                left_out.add(Item::new(kind, &account, ""));
+            }
+        }
+        Ok(())
+    }
+
+    fn name_principal(&self, principal: Principal) -> Result<Item, Rejection> {
+        let (rows, account) = (self.after, self.account);
+        let (kind, id, name) = match principal {
+            Principal::User(id) => {
+                ("user", *id.uuid(), user::find(rows, account, id)?.map(|row| row.value.login()))
+            }
+            Principal::Service(id) => (
+                "service_account",
+                *id.uuid(),
+                service::find(rows, account, id)?.map(|row| row.value.name.to_string()),
+            ),
+            Principal::Subject(id) => {
+                let subject = tables::SUBJECT.get(rows, account, id.uuid().as_bytes())?;
+                ("subject", *id.uuid(), subject.map(|row| row.value.name.as_str().to_owned()))
+            }
+        };
+        Ok(Item::new(kind, &id, &name.unwrap_or_default()))
+    }
+
+    fn name_group(&self, id: GroupId) -> Result<Item, Rejection> {
+        let name = group::find(self.after, self.account, id)?.map(|row| row.value.name.to_string());
+        Ok(Item::new("group", &id, &name.unwrap_or_default()))
+    }
+
+    /// Lists the rows that the restore has added.
+    fn each_added<V: Serialize + DeserializeOwned>(
+        &self,
+        table: &Table<V>,
+        list: &mut Items,
+        describe: impl Fn(&[u8]) -> Result<Item, Rejection>,
+    ) -> Result<(), Rejection> {
+        self.each(table, self.after, |key, _| {
+            if table.has(self.before, self.account, key) {
+                return Ok(());
+            }
+            if list.items.len() < MAX_ITEMS {
+                list.items.push(describe(key)?);
+            }
+            list.total += 1;
+            Ok(())
+        })
+    }
+
+    /// Visits all rows of a table, with only one page of them in memory.
+    fn each<V: Serialize + DeserializeOwned>(
+        &self,
+        table: &Table<V>,
+        rows: &dyn Read,
+        mut visit: impl FnMut(&[u8], V) -> Result<(), Rejection>,
+    ) -> Result<(), Rejection> {
+        let mut last = None::<Vec<u8>>;
+        loop {
+            let page = table.scan(rows, self.account, &[], last.as_deref(), PAGE)?;
+            if page.is_empty() {
+                return Ok(());
+            }
+            for (key, row) in page {
+                visit(&key, row.value)?;
+                last = Some(key);
+            }
+        }
+    }
+}
+
+impl Report {
+    /// The states say whether it is enabled before (`None` if deleted), in the backup, and afterwards.
+    fn add_by_state(&mut self, item: Item, states: (Option<bool>, bool, bool), why_disabled: &str) {
+        match states {
+            (None, _, true) => self.enabled.add(item.with("was deleted")),
+            (Some(false), _, true) => self.enabled.add(item.with("was disabled")),
+            (_, true, false) => self.disabled.add(item.with(why_disabled)),
+            (Some(true), _, true) | (_, false, false) => {}
+        }
+    }
+}
+
+impl Items {
+    fn add(&mut self, item: Item) {
+        self.total += 1;
+        if self.items.len() < MAX_ITEMS {
+            self.items.push(item);
+        }
+    }
+}
+
+impl Item {
+    fn new(kind: &'static str, id: &dyn std::fmt::Display, name: &str) -> Self {
+        Self { kind, id: id.to_string(), name: name.to_owned(), detail: String::new() }
+    }
+
+    fn with(self, detail: &str) -> Self {
+        Self { detail: detail.to_owned(), ..self }
+    }
+}

@@ -1,0 +1,114 @@
+//! What an operator can choose for the restore of an account, and what the restore decides before it changes a row.
+
+use serde::{Deserialize, Serialize};
+
+use super::{RestoredRow, below};
+use crate::federation::provider::MAX_PROVIDERS;
+use crate::federation::{Provider, ProviderId, ProviderRef};
+use crate::rows::{from_bytes, tables};
+use crate::saml::key::{self, Owner, SamlKey};
+use crate::{AccountId, Read, Rejection};
+
+/// The choices of an operator. They have no effect on an account that is new to the cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreOptions {
+    /// Users and service accounts that are disabled or deleted in the cluster are disabled afterwards.
+    pub keeps_disabled: bool,
+    /// Identity providers that were deleted since the backup, and come back with their identities.
+    pub providers: Vec<ProviderId>,
+}
+
+/// The decisions of a restore that has begun at [`GUARDS`](crate::level::GUARDS) or later. An earlier one has none, and keeps the
+/// rules of its release to its end.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Terms {
+    pub(crate) keeps_disabled: bool,
+    /// The deleted providers that come back.
+    pub(crate) providers: Vec<ProviderRef>,
+    /// Whether the backup has the account `default` of an unrelated cluster.
+    pub(crate) is_foreign: bool,
+    /// Whether a restore in steps has stopped, and waits for the one that replaces it.
+    pub(crate) is_halted: bool,
+}
+
+impl RestoreOptions {
+    /// Whether the row belongs to a provider that comes back.
+    pub fn brings_back(&self, row: &RestoredRow) -> bool {
+        match row.key.split_first() {
+            Some((tag, id)) if *tag == tables::PROVIDER.tag() => {
+                self.providers.iter().any(|one| one.as_str().as_bytes() == id)
+            }
+            Some((tag, _)) if *tag == tables::SAML_KEY.tag() => from_bytes::<SamlKey>(&row.value).is_ok_and(
+                |key| matches!(key.owner, Owner::Provider(owner) if self.providers.contains(&owner.id)),
+            ),
+            Some(_) | None => false,
+        }
+    }
+
+    /// The named providers that the cluster lacks. One that it still has is skipped, so that the command can be repeated.
+    pub(super) fn find_deleted(
+        &self,
+        now: &dyn Read,
+        backup: &dyn Read,
+        account: AccountId,
+    ) -> Result<Vec<Provider>, Rejection> {
+        let mut deleted = Vec::<Provider>::new();
+        for id in &self.providers {
+            let key = id.as_str().as_bytes();
+            let reject = |why: &str| Rejection::invalid("providers", &format!("{id}: {why}"));
+            let saved = tables::PROVIDER.get(backup, account, key)?;
+            let saved = saved.ok_or_else(|| reject("the backup has no such identity provider"))?.value;
+
+            match tables::PROVIDER.get(now, account, key)? {
+                Some(current) if current.value.uid == saved.uid => {}
+                Some(_) => return Err(reject("a newer identity provider has this ID; delete it first")),
+                // Its remaining sessions and app passwords would be valid again.
+                None if tables::PROVIDER_SWEEP.has(now, account, saved.uid.uuid().as_bytes()) => {
+                    return Err(reject("it is still being deleted; try again in a minute"));
+                }
+                None if deleted.contains(&saved) => {}
+                None => deleted.push(saved),
+            }
+        }
+
+        let current = tables::PROVIDER.count(now, account, &[], MAX_PROVIDERS);
+        if current + deleted.len() > MAX_PROVIDERS {
+            let what = "identity providers".to_owned();
+            return Err(Rejection::LimitReached { what, limit: MAX_PROVIDERS as u64 });
+        }
+        Ok(deleted)
+    }
+}
+
+impl Terms {
+    /// The options, for the audit record.
+    pub(super) fn describe(&self) -> String {
+        let mut parts = Vec::new();
+        parts.extend(self.keeps_disabled.then(|| "keep disabled".to_owned()));
+        parts.extend(self.providers.iter().map(|provider| format!("identity-provider/{}", provider.id)));
+        parts.join(", ")
+    }
+}
+
+/// The rows of a provider in the backup that the merge would not take, by their complete keys.
+pub(super) fn copy_provider(
+    backup: &dyn Read,
+    account: AccountId,
+    provider: &Provider,
+) -> Result<Vec<(Vec<u8>, Vec<u8>)>, Rejection> {
+    let uid = provider.uid.uuid().as_bytes();
+    let mut keys = vec![
+        tables::PROVIDER.key(account, provider.id.as_str().as_bytes()),
+        tables::PROVIDER_STATE.key(account, uid),
+        // Only an LDAP provider has one.
+        tables::DIRECTORY.key(account, uid),
+    ];
+
+    let owner = Owner::Provider(provider.reference());
+    for key in key::list(backup, account, &owner)? {
+        keys.push([below(account, tables::SAML_KEY.tag()), owner.row_key(key.id)].concat());
+    }
+
+    let with_value = |key: Vec<u8>| backup.get(&key).map(|row| (key, row.value.to_vec()));
+    Ok(keys.into_iter().filter_map(with_value).collect())
+}
