@@ -6,12 +6,12 @@ use std::path::Path;
 use tokio::time::{Duration, Instant};
 
 use super::{Report, in_path, off_runtime, writing};
-use crate::transfer;
 use crate::Failure;
 use crate::app::KeyRing;
 use crate::app::backups::aside::Aside;
 use crate::auth::key_file::KeySource;
 use crate::config::Config;
+use crate::transfer;
 
 pub(super) async fn run(config: &Config, file: &Path, account: Option<&str>) -> Result<Report, Failure> {
     let query = account.map(in_path).transpose()?.map(|id| format!("?account={id}")).unwrap_or_default();

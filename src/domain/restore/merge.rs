@@ -124,7 +124,7 @@ const fn order(table: u8) -> (u8, u8) {
 
 impl Merge<'_> {
     /// Rejects a backup that does not contain this account. `replaced` is the mode of a restore that has merged some rows.
-    pub(super) fn plan(&self, options: &RestoreOptions, replaced: Option<Mode>) -> Result<Plan, Rejection> {
+    pub(super) fn plan(&self, options: &RestoreOptions, replaced: Option<&Mode>) -> Result<Plan, Rejection> {
         let known = account::find(self.now, self.account)?.map(|row| row.value);
         let found = account::find(self.backup, self.account)?;
         let found = found.ok_or_else(|| Rejection::invalid("backup", "it has no such account"))?.value;
@@ -137,12 +137,12 @@ impl Merge<'_> {
         let mut mode = Mode { is_known: known.is_some(), terms: None };
         let mut providers = Vec::new();
         if level::of(self.now)? >= GUARDS {
-            let is_foreign = match &replaced {
+            let is_foreign = match replaced {
                 // Its `created_at` and keys may be those of either side by now.
                 Some(replaced) if !replaced.is_known => replaced.is_foreign(),
                 Some(_) | None => known.as_ref().map_or(Ok(false), |known| self.is_foreign(known, &found))?,
             };
-            mode.is_known &= !is_foreign && replaced.as_ref().is_none_or(|replaced| replaced.is_known);
+            mode.is_known &= !is_foreign && replaced.is_none_or(|replaced| replaced.is_known);
 
             let mut terms = Terms { is_foreign, ..Terms::default() };
             if mode.is_known {

@@ -121,7 +121,8 @@ fn plan_of(
     account: AccountId,
 ) -> Result<(bool, Option<Terms>), Rejection> {
     let merge = Merge { now: &Ungated(now), at: Timestamp(0), account, backup };
-    let mode = merge.plan(&RestoreOptions::default(), super::steps::halted_mode(now, account)?)?.mode;
+    let mode =
+        merge.plan(&RestoreOptions::default(), super::steps::halted_mode(now, account)?.as_ref())?.mode;
     Ok((mode.is_known, mode.terms))
 }
 

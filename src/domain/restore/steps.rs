@@ -180,7 +180,7 @@ fn commit(
     let (account, at) = (context.account, context.at);
     let replaced = halted_mode(context.rows, account)?;
     let plan = Staged::read(context.rows, account, whole.parts, |backup| {
-        Merge { now: &Ungated(context.rows), at, account, backup }.plan(options, replaced)
+        Merge { now: &Ungated(context.rows), at, account, backup }.plan(options, replaced.as_ref())
     })?;
     // Now, so that no other account takes the root user's email address meanwhile.
     plan.prepare(context.rows, account)?;

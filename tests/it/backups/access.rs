@@ -16,7 +16,8 @@ fn printed(arguments: &[&str]) -> String {
 }
 
 fn names(list: &Value) -> Vec<&str> {
-    let mut names: Vec<_> = list["items"].as_array().unwrap().iter().map(|item| item["name"].as_str().unwrap()).collect();
+    let mut names: Vec<_> =
+        list["items"].as_array().unwrap().iter().map(|item| item["name"].as_str().unwrap()).collect();
     names.sort_unstable();
     names
 }
@@ -35,7 +36,10 @@ async fn a_restore_says_who_gets_access_back_and_a_dry_run_changes_nothing() {
     let settings = text(cluster.settings(0));
     told(&["backup", "save", &file, "--config", &settings]);
     assert!(account.ask(&client, 0, "DELETE", &format!("/users/{}", ann.id)).await.status < 300);
-    assert!(account.ask(&client, 0, "POST", &format!("/service-accounts/{}/disable", robot.id)).await.status < 300);
+    assert!(
+        account.ask(&client, 0, "POST", &format!("/service-accounts/{}/disable", robot.id)).await.status
+            < 300
+    );
     let restore = ["backup", "restore", &file, "--account", &account.id, "--config", &settings];
     let with = |flags: &[&'static str]| [&restore[..], flags].concat();
 
@@ -73,7 +77,10 @@ async fn a_new_cluster_says_what_is_left_to_do_and_takes_another_default_whole()
 
     let copy = settings_beside(cluster.settings(0), folder.path(), "copy");
     let output = printed(&["backup", "restore", &file, "--config", &text(&copy)]);
-    assert!(output.contains("1 directories without a key") && output.contains("restart provisioning"), "{output}");
+    assert!(
+        output.contains("1 directories without a key") && output.contains("restart provisioning"),
+        "{output}"
+    );
     let node = Single::start(&copy).await;
     let doctor = program().args(["doctor", "--json", "--config", &text(&copy)]).output().unwrap();
     assert!(String::from_utf8_lossy(&doctor.stdout).contains(&format!("{}/entra", account.id)), "{doctor:?}");
@@ -81,7 +88,8 @@ async fn a_new_cluster_says_what_is_left_to_do_and_takes_another_default_whole()
 
     let other = settings_beside(cluster.settings(0), folder.path(), "other");
     let node = Single::start(&other).await;
-    let restored = told(&["backup", "restore", &file, "--account", "default", "--config", &text(&other), "--json"]);
+    let restored =
+        told(&["backup", "restore", &file, "--account", "default", "--config", &text(&other), "--json"]);
     assert_eq!(restored["changes"]["new_account"], true);
     assert_eq!(node.client.get(0, JWKS).await.is(200).json, keys);
     let operator = Kek::read_file(Path::new(&setting(&other, "key_file"))).unwrap();

@@ -55,8 +55,9 @@ impl App {
         let at = self.now(&view);
         let comparing = tokio::task::spawn_blocking(move || {
             // The thread goes on if the client disconnects.
-            let _place = place;
-            restore::preview(&view, account, at, saved, &options)
+            let report = restore::preview(&view, account, at, saved, &options);
+            drop(place);
+            report
         });
         let report =
             comparing.await.map_err(|_| Failure::Internal("a dry run panicked"))?.map_err(Failure::from)?;

@@ -16,8 +16,8 @@ use crate::testing::MemoryRows;
 use crate::tests::properties::restores::backup;
 use crate::user::{self, UserCommand};
 use crate::{
-    Action, Actor, Command, Email, Label, Lifetime, Origin, PasswordHash, Principal, Rejection, Reply, RestoreId,
-    Rows, audit, leader_work, level,
+    Action, Actor, Command, Email, Label, Lifetime, Origin, PasswordHash, Principal, Rejection, Reply,
+    RestoreId, Rows, audit, leader_work, level,
 };
 
 const START: &str = "
@@ -36,7 +36,8 @@ impl Runner {
     #[track_caller]
     fn play(&mut self, script: &str) {
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty()) {
-            let (command, expected) = line.split_once(" -> ").map_or((line, None), |(left, right)| (left, Some(right)));
+            let (command, expected) =
+                line.split_once(" -> ").map_or((line, None), |(left, right)| (left, Some(right)));
             assert_eq!(self.run(command)[0].as_deref(), expected, "{line}");
         }
     }
@@ -47,12 +48,16 @@ impl Runner {
 
     fn send(&self, rows: &mut MemoryRows, action: Action) -> Result<Reply, Rejection> {
         let origin = Origin::default();
-        rows.apply(self.at, &Command { account: self.account, by: Actor::System, origin, expect: Vec::new(), action })
+        rows.apply(
+            self.at,
+            &Command { account: self.account, by: Actor::System, origin, expect: Vec::new(), action },
+        )
     }
 
     fn recover(&mut self, label: &str, email: &str) {
         let user = self.labels.user(label);
-        let command = UserCommand::Recover { user, email: Email::parse(email).ok(), password: Some(hash("owners")) };
+        let command =
+            UserCommand::Recover { user, email: Email::parse(email).ok(), password: Some(hash("owners")) };
 
         let mut rows = self.rows.clone();
         self.send(&mut rows, Action::User(command)).unwrap();
@@ -88,7 +93,11 @@ impl Runner {
         let mut before = self.rows.clone();
         let whole = self.stage(&mut before, saved);
         let complete = |rows_per_step| {
-            Action::Restore(RestoreCommand::Complete { whole: whole.clone(), options: options.clone(), rows_per_step })
+            Action::Restore(RestoreCommand::Complete {
+                whole: whole.clone(),
+                options: options.clone(),
+                rows_per_step,
+            })
         };
 
         let mut at_once = before.clone();
@@ -114,12 +123,19 @@ impl Runner {
 /// Without audit records, which contain the revision of their command.
 fn values(rows: &MemoryRows) -> BTreeMap<&[u8], &[u8]> {
     let is_of_trail = |key: &[u8]| key.starts_with(b"a") && restore::is_of_trail(&key[13..]);
-    rows.rows.iter().filter(|(key, _)| !is_of_trail(key)).map(|(key, row)| (&key[..], &row.value[..])).collect()
+    rows.rows
+        .iter()
+        .filter(|(key, _)| !is_of_trail(key))
+        .map(|(key, row)| (&key[..], &row.value[..]))
+        .collect()
 }
 
 fn lines(list: &Items) -> Vec<String> {
-    let mut lines: Vec<_> =
-        list.items.iter().map(|item| format!("{} {} {}", item.kind, item.name, item.detail).trim().to_owned()).collect();
+    let mut lines: Vec<_> = list
+        .items
+        .iter()
+        .map(|item| format!("{} {} {}", item.kind, item.name, item.detail).trim().to_owned())
+        .collect();
     lines.sort();
     lines
 }
@@ -148,7 +164,8 @@ fn a_restore_names_who_gets_access_back_and_can_keep_them_disabled() {
             [root r1] remove-from-group staff cyd -> Changed",
         );
 
-        let report = runner.restore_with(&saved, &RestoreOptions { keeps_disabled, providers: Vec::new() }).unwrap();
+        let report =
+            runner.restore_with(&saved, &RestoreOptions { keeps_disabled, providers: Vec::new() }).unwrap();
 
         assert_eq!(lines(&report.regained), ["user ben role ops", "user cyd group staff"]);
         if keeps_disabled {
@@ -156,7 +173,8 @@ fn a_restore_names_who_gets_access_back_and_can_keep_them_disabled() {
             assert_eq!(report.enabled.total, 0);
             runner.play("user ann -> Disabled ann\nuser ben -> Disabled ben\nuser cyd -> Active cyd");
         } else {
-            let expected = ["service_account robot was disabled", "user ann was disabled", "user ben was deleted"];
+            let expected =
+                ["service_account robot was disabled", "user ann was disabled", "user ben was deleted"];
             assert_eq!(lines(&report.enabled), expected);
         }
     }
@@ -207,7 +225,9 @@ fn a_recovered_user_never_gets_the_address_of_the_backup() {
     for _ in 0..2 {
         let report = runner.restore(&saved);
 
-        assert!(matches!(&report.disabled.items[..], [ann] if ann.name.starts_with("user-") && !ann.detail.is_empty()));
+        assert!(
+            matches!(&report.disabled.items[..], [ann] if ann.name.starts_with("user-") && !ann.detail.is_empty())
+        );
         assert_eq!(runner.password("cyd"), None);
         runner.play(
             "login taken@x -> ben
@@ -217,8 +237,31 @@ fn a_recovered_user_never_gets_the_address_of_the_backup() {
             identities cyd -> none",
         );
         let name = &report.disabled.items[0].name;
-        assert_eq!(user::find_by_login(&runner.rows, runner.account, name), Ok(Some(runner.labels.user("ann"))));
+        assert_eq!(
+            user::find_by_login(&runner.rows, runner.account, name),
+            Ok(Some(runner.labels.user("ann")))
+        );
     }
+}
+
+#[test]
+fn a_mark_from_a_cluster_with_more_revisions_hides_no_later_one() {
+    let mut runner = Runner::start("[root r1] create-user ann -> Done");
+    runner.rows.revision += 5_000;
+    runner.recover("ann", "intruder@x");
+    let saved = runner.save();
+    runner.rows = MemoryRows::default();
+    runner.restore(&saved);
+    let ann = runner.labels.user("ann");
+    assert_eq!(
+        crate::credential::last_lasting(&runner.rows, runner.account, ann).unwrap().unwrap().recovered_at,
+        0
+    );
+
+    runner.recover("ann", "ann@x");
+    runner.restore(&saved);
+
+    runner.play("login ann@x -> ann\nlogin intruder@x -> none");
 }
 
 #[test]
@@ -229,14 +272,16 @@ fn the_index_of_root_users_follows_the_address_that_stays() {
 
     runner.restore(&saved);
 
-    let account_of = |email| crate::account::find_by_root_email(&runner.rows, &Email::parse(email).unwrap()).unwrap();
+    let account_of =
+        |email| crate::account::find_by_root_email(&runner.rows, &Email::parse(email).unwrap()).unwrap();
     assert_eq!([account_of("owner@x"), account_of("root@x")], [Some(runner.account), None]);
 }
 
 #[test]
 fn a_migrated_password_stays_deleted_without_a_mark() {
     for (cluster_level, is_revived) in [(level::GUARDS, false), (level::GUARDS - 1, true)] {
-        let mut runner = Runner::start("[root r1] create-user ann -> Done\n[root r1] create-user ben -> Done");
+        let mut runner =
+            Runner::start("[root r1] create-user ann -> Done\n[root r1] create-user ben -> Done");
         let account = runner.account;
         let ann = *runner.labels.user("ann").uuid().as_bytes();
         let ben = *runner.labels.user("ben").uuid().as_bytes();
@@ -262,7 +307,10 @@ fn a_deleted_client_with_keys_comes_back_disabled() {
     let account = runner.account;
     for (id, keys) in [("keyed", ClientKeys::Inline("{}".to_owned())), ("plain", ClientKeys::None)] {
         let name = Label::parse(id).unwrap();
-        let client = Client { keys, ..Client::new(ClientId::parse(id).unwrap(), name, ClientType::Confidential, runner.at) };
+        let client = Client {
+            keys,
+            ..Client::new(ClientId::parse(id).unwrap(), name, ClientType::Confidential, runner.at)
+        };
         tables::OPENID_CLIENT.put(&mut runner.rows, account, id.as_bytes(), &client).unwrap();
     }
     let saved = runner.save();
@@ -273,7 +321,10 @@ fn a_deleted_client_with_keys_comes_back_disabled() {
     let report = runner.restore(&saved);
 
     assert_eq!(lines(&report.enabled), ["application plain was deleted"]);
-    assert_eq!(lines(&report.disabled), ["application keyed was deleted; check its keys before you enable it"]);
+    assert_eq!(
+        lines(&report.disabled),
+        ["application keyed was deleted; check its keys before you enable it"]
+    );
 }
 
 #[test]
@@ -290,7 +341,10 @@ fn a_deleted_provider_is_named_and_comes_back_on_request() {
     runner.play("[root r1] delete-provider corp -> Done\n[root r1] create-provider corp uid=second -> Done");
 
     let report = runner.restore(&saved);
-    assert_eq!(lines(&report.left_out), ["identity_provider corp with its identities; a newer provider has its ID"]);
+    assert_eq!(
+        lines(&report.left_out),
+        ["identity_provider corp with its identities; a newer provider has its ID"]
+    );
     for id in ["corp", "unknown"] {
         let result = runner.restore_with(&saved, &with_provider(id));
         assert!(matches!(result, Err(Rejection::Invalid { .. })), "{result:?}");
@@ -392,7 +446,8 @@ fn the_default_account_of_another_cluster_comes_whole() {
 
 #[test]
 fn a_new_restore_replaces_a_failing_one_wherever_it_has_stopped() {
-    let mut runner = Runner::start("[root r1] create-user ann -> Done\n[root r1] create-provider corp -> Done");
+    let mut runner =
+        Runner::start("[root r1] create-user ann -> Done\n[root r1] create-provider corp -> Done");
     let saved = runner.save();
     runner.play("[root r1] delete-user ann -> Done\n[root r1] update-user root email=new@x -> Changed");
     let account = runner.account;
@@ -435,8 +490,12 @@ fn a_new_cluster_knows_used_assertions_and_directories_without_a_key() {
 
     restore::renew(&mut runner.rows, at, 99, Renewal::Restored { keep_api_keys: false }, "").unwrap();
 
-    assert_eq!(restore::find_pending(&runner.rows, at).unwrap().first_directories, [format!("{account}/entra")]);
+    assert_eq!(
+        restore::find_pending(&runner.rows, at).unwrap().first_directories,
+        [format!("{account}/entra")]
+    );
     assert_eq!(assertion::is_used(&runner.rows, account, &[1; 16], at), Ok(true));
-    crate::openid::expiry::prune(&mut runner.rows, account, expires_at.plus(Lifetime::from_secs(1)), 9).unwrap();
+    crate::openid::expiry::prune(&mut runner.rows, account, expires_at.plus(Lifetime::from_secs(1)), 9)
+        .unwrap();
     assert!(!tables::USED_ASSERTION.has(&runner.rows, account, &[1; 16]));
 }
