@@ -23,6 +23,8 @@ export abstract class Operations {
 """
 # The first header that an operation has selects the type of its options.
 OPTIONS = {"If-Match": "ConditionalOptions", "Idempotency-Key": "WriteOptions", "Conclave-Consistency": "ReadOptions"}
+# These were released without a query, so their options keep their position.
+QUERY_LAST = {"restoreAccount"}
 RESERVED = {"import", "export", "default", "package", "path", "body", "query", "options"}
 
 
@@ -85,7 +87,9 @@ def _methods(operation: model.Operation) -> Iterable[str]:
         case model.Body(format_, type_):
             body = {"text": "string", "bytes": "Blob"}.get(format_, _type(type_, "t."))
             runner, result = "call", f"c.Call<{body}>"
-    parameters = ", ".join([*_parameters(operation), f"options?: {options}"])
+    declared = list(_parameters(operation))
+    declared.insert(len(declared) - (operation.id in QUERY_LAST), f"options?: {options}")
+    parameters = ", ".join(declared)
     arguments = f"{{ {', '.join(_properties(operation))} }}, options"
 
     def method(name: str, runner: str, result: str) -> str:
