@@ -69,7 +69,7 @@ pub(super) struct ClientPatch {
     resources: Option<Vec<String>>,
     /// The resources for which the client may exchange the tokens that it receives (RFC 8693).
     exchange_to: Option<Vec<String>>,
-    /// The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes.
+    /// The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped.
     #[serde(default)]
     #[schema(value_type = Option<Object>)]
     jwks: Patch<Value>,

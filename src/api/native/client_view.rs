@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 
 use super::client_options::OptionsView;
 use crate::api::reply::time;
+use crate::auth::jwks::keep_public;
 use crate::domain::openid::client::{Client, ClientKeys, ClientType, GroupsClaim};
 use crate::domain::openid::options::{self, Options};
 use crate::domain::openid::redirect::RedirectUri;
@@ -112,7 +113,7 @@ impl ClientView {
     pub(super) fn with_options(client: &Client, options: &Options) -> Self {
         let (jwks, jwks_uri) = match &client.keys {
             ClientKeys::None => (None, None),
-            ClientKeys::Inline(keys) => (serde_json::from_str(keys).ok(), None),
+            ClientKeys::Inline(keys) => (serde_json::from_str(keys).ok().as_ref().and_then(keep_public), None),
             ClientKeys::At(uri) => (None, Some(uri.to_string())),
         };
         let texts = |uris: &[RedirectUri]| uris.iter().map(ToString::to_string).collect();

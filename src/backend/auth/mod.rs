@@ -23,6 +23,7 @@ pub mod guesses;
 pub mod hasher;
 mod imported;
 pub mod join_token;
+pub mod jwks;
 pub mod jws;
 pub mod kek;
 pub mod key_file;

@@ -115,14 +115,25 @@ impl GroupsClaim {
 }
 
 /// The public keys of a client that authenticates with signed assertions (`private_key_jwt`). New variants go at the end.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClientKeys {
     #[default]
     None,
-    /// A key set (RFC 7517), as JSON.
+    /// A key set (RFC 7517), as JSON. One that an earlier release has stored may have private members.
     Inline(String),
     /// The address of its key set.
     At(RedirectUri),
+}
+
+/// Omits the key set, which may have private members.
+impl core::fmt::Debug for ClientKeys {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        match self {
+            Self::None => f.write_str("None"),
+            Self::Inline(_) => f.write_str("Inline(..)"),
+            Self::At(uri) => f.debug_tuple("At").field(uri).finish(),
+        }
+    }
 }
 
 /// The data of a new client.

@@ -16,7 +16,7 @@ async fn all_mistakes_are_reported_once_and_none_that_only_follows_from_another(
             "app": {
                 "client_secret": "hunter2", "redirect_uris": ["https://a.example/", "http://a.example/"], "access_token_seconds": 1,
                 "grant_types": ["client_credentials"], "service_account": "nobody", "enabled": "no",
-                "secret:hunter2": null, "jwks": {"keys": [{"kty": "oct", "k": "hunter2"}]},
+                "secret:hunter2": null, "jwks": {"kty": "oct", "k": "hunter2"},
             },
             "wiki": {"access": {"groups": ["Team", "Nope"], "users": ["ada"], "rols": []}, "client_secret": {"$env": "HOME"}},
         },
@@ -39,7 +39,7 @@ async fn all_mistakes_are_reported_once_and_none_that_only_follows_from_another(
         ("roles.ops.permissions.2", "iam:users:read"),
         ("roles.ops.permissions.3", "permission"),
         ("clients.app.secret", "a space after its colon"),
-        ("clients.app.jwks", "private key"),
+        ("clients.app.jwks", "must have the form"),
         ("clients.app.enabled", "`true` or `false`"),
         ("roles.a b", "1 to 64"),
         ("groups.Team.roles.0", "no role `nope`"),

@@ -92,10 +92,28 @@ async fn no_secret_is_dropped_unannounced_or_exported() {
 
     let client = json!({"id": "app", "name": "App", "jwks": {"keys": [{"kty": "oct", "k": "hunter2"}]}});
     root.ask("POST", "/clients").json(&client).await.is(201);
-    assert_eq!(root.export().await["clients"]["app"]["jwks"], json!({"keys": [{"kty": "oct"}]}));
+    assert_eq!(root.export().await["clients"]["app"]["jwks"], json!({"keys": []}));
     root.apply(&json!({"clients": {"app": {"client_secret": secret(1)}}})).await.is(200);
     warns(
         root.plan(&json!({"clients": {"app": {"client_secret": secret(2)}}})).await,
         "1 secret will be revoked",
     );
+}
+
+#[tokio::test]
+async fn private_members_of_a_jwks_are_dropped_and_cause_no_drift() {
+    let root = Pipeline::new().await;
+    let public = json!({"keys": [{"kty": "EC", "crv": "P-256", "x": "eA", "y": "eQ"}]});
+    let mut pair = public.clone();
+    pair["keys"][0]["d"] = "hunter2".into();
+
+    let created = root.ask("POST", "/clients").json(&json!({"id": "api", "name": "API", "jwks": pair})).await;
+    assert_eq!(created.is(201).json["jwks"], public);
+    let config = json!({"clients": {"app": {"jwks": pair}}});
+    let applied = warns(root.apply(&config).await, "clients.app: only the public keys in `jwks` are stored");
+    assert!(!applied.json.to_string().contains("hunter2"));
+
+    root.must_match(&config).await;
+    assert_eq!(root.ask("GET", "/clients/app").await.is(200).json["jwks"], public);
+    assert_eq!(root.export().await["clients"]["api"]["jwks"], public);
 }

@@ -61,7 +61,7 @@ pub(in crate::api::native) struct ClientRequest {
     /// The resources for which the client may exchange the tokens that it receives (RFC 8693).
     #[serde(default, deserialize_with = "or_default")]
     exchange_to: Vec<String>,
-    /// The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes.
+    /// The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped.
     #[schema(value_type = Option<Object>)]
     jwks: Option<Value>,
     /// The `https` URL of the client's JWKS, instead of `jwks`.

@@ -13,6 +13,7 @@ use super::values::{
 use crate::api::native::client_options::{CompatibilityPatch, OptionsPatch};
 use crate::api::native::references::Names;
 use crate::app::openid::keys::MAX_ACCESS_SECS;
+use crate::auth::jwks;
 use crate::domain::openid::client::{ClientKeys, ClientSetting, GroupsClaim, parse_name};
 use crate::domain::{Label, Rejection};
 use crate::http::Patch;
@@ -75,9 +76,8 @@ pub(in crate::api::native) fn parse_settings(
     match (patch.jwks, patch.jwks_uri) {
         (Patch::Keep, Patch::Keep) => {}
         (Patch::Set(keys), _) => {
-            if keys.get("keys").is_none_or(|keys| !keys.is_array()) {
-                return Err(Rejection::invalid("jwks", "a JWKS must have the form {\"keys\": [...]}").into());
-            }
+            let keys = jwks::keep_public(&keys)
+                .ok_or_else(|| Rejection::invalid("jwks", "a JWKS must have the form {\"keys\": [...]}"))?;
             settings.push(ClientSetting::Keys(ClientKeys::Inline(keys.to_string())));
         }
         (_, Patch::Set(uri)) => settings.push(ClientSetting::Keys(ClientKeys::At(https(&uri, "jwks_uri")?))),

@@ -25,6 +25,7 @@ use super::registration::self_made;
 use super::request::OAuthError;
 use crate::app::outbound::NamedBy;
 use crate::app::{App, Failure};
+use crate::auth::jwks::keep_public;
 use crate::domain::openid::client::{self, Client, ClientId, ClientKeys, ClientType};
 use crate::domain::openid::prefix::Prefixes;
 use crate::domain::openid::redirect::RedirectUri;
@@ -67,7 +68,7 @@ impl Document {
         match self.token_endpoint_auth_method.as_deref() {
             None | Some("none") => None,
             Some("private_key_jwt") => {
-                let keys = self.jwks.as_ref().and_then(|keys| JwkSet::deserialize(keys).ok());
+                let keys = self.public_keys().and_then(|keys| JwkSet::deserialize(keys).ok());
                 let has_keys = keys.is_some_and(|keys| !keys.keys.is_empty());
                 (!has_keys).then_some("with `private_key_jwt` it must have public keys in `jwks`")
             }
@@ -75,10 +76,14 @@ impl Document {
         }
     }
 
+    fn public_keys(&self) -> Option<Value> {
+        self.jwks.as_ref().and_then(keep_public)
+    }
+
     /// The keys that authenticate the client.
     fn keys(&self) -> ClientKeys {
         let signs = self.token_endpoint_auth_method.as_deref() == Some("private_key_jwt");
-        match &self.jwks {
+        match self.public_keys() {
             Some(keys) if signs => ClientKeys::Inline(keys.to_string()),
             Some(_) | None => ClientKeys::None,
         }

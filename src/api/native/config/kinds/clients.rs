@@ -73,7 +73,6 @@ impl Kind for Clients {
             let mut fields = Value::from(view(&client, &options::of(scope.rows, scope.account, &client.id)?));
             use_names(scope, &client, &mut fields)?;
             shorten(&mut fields, &nested_defaults);
-            secrets::remove_private_keys(fields.get_mut("jwks"));
             let mut entry =
                 Entry::new(client.id.as_str(), Some(Object::Client(client.id.clone())), fields, &defaults);
             saml::hide_published_certificates(&mut entry.exported);
@@ -90,9 +89,7 @@ impl Kind for Clients {
         fields.entry("name").or_insert_with(|| item.name.into());
         drop_unknown_users(scope, &mut fields, &mut steps)?;
         use_ids(scope, &mut fields);
-        if secrets::remove_private_keys(fields.get_mut("jwks")) {
-            return Err(Rejection::invalid("jwks", "has a private key: list only the public part").into());
-        }
+        steps.warnings.extend(fields.get("jwks").and_then(secrets::private_key_warning));
         if let Some(name) = fields.get("service_account").and_then(Value::as_str)
             && service::find_by_name(scope.rows, scope.account, name)?.is_none()
         {

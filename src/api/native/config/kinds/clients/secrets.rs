@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use crate::api::native::config::kind::{Scope, new_id};
 use crate::app::Failure;
 use crate::app::openid::clients::check_chosen;
-use crate::auth::token;
+use crate::auth::{jwks, token};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret};
@@ -73,16 +73,10 @@ pub(super) fn warning(replacement: &[OpenIdCommand]) -> Option<String> {
     }
 }
 
-/// Removes the private members of RFC 7518, which the API stores like any others. Returns whether there were any.
-pub(super) fn remove_private_keys(jwks: Option<&mut Value>) -> bool {
-    let keys = jwks.and_then(|jwks| jwks.get_mut("keys")?.as_array_mut()).into_iter().flatten();
-    let mut is_found = false;
-    for key in keys.filter_map(Value::as_object_mut) {
-        for member in ["d", "p", "q", "dp", "dq", "qi", "oth", "k"] {
-            is_found |= key.remove(member).is_some();
-        }
-    }
-    is_found
+/// The API drops private members silently. In a file they stay, for all who can read it.
+pub(super) fn private_key_warning(listed: &Value) -> Option<String> {
+    let warning = "only the public keys in `jwks` are stored: remove the rest, and replace a private key that was listed";
+    jwks::keep_public(listed).filter(|public| public != listed).map(|_| warning.to_owned())
 }
 
 pub(super) fn new_secret(hash: SecretHash) -> Result<NewClientSecret, Failure> {
