@@ -113,7 +113,9 @@ impl ClientView {
     pub(super) fn with_options(client: &Client, options: &Options) -> Self {
         let (jwks, jwks_uri) = match &client.keys {
             ClientKeys::None => (None, None),
-            ClientKeys::Inline(keys) => (serde_json::from_str(keys).ok().as_ref().and_then(keep_public), None),
+            ClientKeys::Inline(keys) => {
+                (serde_json::from_str(keys).ok().as_ref().and_then(keep_public), None)
+            }
             ClientKeys::At(uri) => (None, Some(uri.to_string())),
         };
         let texts = |uris: &[RedirectUri]| uris.iter().map(ToString::to_string).collect();
@@ -167,4 +169,26 @@ pub(in crate::api) fn client_json(
     client: &Client,
 ) -> Result<Value, Rejection> {
     Ok(serde_json::json!(ClientView::new(rows, account, client)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::domain::openid::client::ClientId;
+    use crate::domain::{Label, Timestamp};
+
+    #[test]
+    fn a_private_key_that_an_earlier_release_has_stored_is_not_shown() {
+        let id = ClientId::parse("app").unwrap();
+        let mut client =
+            Client::new(id, Label::parse("App").unwrap(), ClientType::Confidential, Timestamp(0));
+        client.keys =
+            ClientKeys::Inline(json!({"keys": [{"kty": "OKP", "x": "eA", "d": "hunter2"}]}).to_string());
+
+        let view = ClientView::with_options(&client, &Options::default());
+        assert_eq!(view.jwks, Some(json!({"keys": [{"kty": "OKP", "x": "eA"}]})));
+        assert!(!format!("{client:?}").contains("hunter2"));
+    }
 }

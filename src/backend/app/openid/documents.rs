@@ -400,6 +400,7 @@ mod tests {
             (&json!("private_key_jwt"), &none, None),
             (&json!("private_key_jwt"), &json!({"keys": []}), None),
             (&json!("private_key_jwt"), &json!({"keys": ["a"]}), None),
+            (&json!("private_key_jwt"), &json!({"keys": [{"kty": "oct", "k": "c2VjcmV0"}]}), None),
             (&json!("client_secret_basic"), &keys, None),
         ] {
             let text = json!({"client_id": ADDRESS, "token_endpoint_auth_method": method, "jwks": jwks});
