@@ -14,7 +14,7 @@ use crate::api::signed::{Reader, WriteSettings, Writer, atomically, signed_comma
 use crate::app::permit::ReadSettings;
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
-use crate::domain::self_service::{self, SelfService};
+use crate::domain::self_service::{self};
 use crate::domain::settings::{self, Registration, Retention, Settings, SettingsChanges};
 use crate::domain::sign_in::{self, Demand, Kind, SignInPolicy, SignInSetting};
 use crate::domain::status_list::{self, StatusListCommand};
@@ -72,6 +72,9 @@ pub(super) struct SettingsView {
     /// The factors that users may enroll: authenticator apps (`totp`), passkeys and security keys (`passkey`),
     /// phones (`sms`, never alone), or none. Existing factors stay.
     second_factor_kinds: Vec<KindName>,
+    /// Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs that
+    /// user in, unless the account requires MFA.
+    passkeys_enable_mfa: bool,
     /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     remember_days: u8,
     /// Whether users can delete themselves at `/me`. They can cancel the deletion for 7 days.
@@ -132,6 +135,11 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<Vec<KindName>>)]
     second_factor_kinds: Patch<Vec<WrittenKind>>,
+    /// Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs that
+    /// user in, unless the account requires MFA.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    passkeys_enable_mfa: Patch<bool>,
     /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     #[serde(default)]
     #[schema(value_type = Option<u8>)]
@@ -235,20 +243,18 @@ struct RetentionRule {
 }
 
 impl SettingsView {
-    fn new(
-        settings: &Settings,
-        policy: SignInPolicy,
-        own: SelfService,
-        strict_delegation: bool,
-        status_lists: bool,
-    ) -> Self {
+    fn of(rows: &dyn Read, account: AccountId) -> Result<Self, Rejection> {
+        let settings = settings::of(rows, account)?;
+        let policy = sign_in::of(rows, account)?;
+        let own = self_service::of(rows, account)?;
+
         let registration = match &settings.registration {
             Registration::Closed => RegistrationRule { open: false, roles: Vec::new() },
             Registration::Open { roles } => {
                 RegistrationRule { open: true, roles: roles.iter().map(ToString::to_string).collect() }
             }
         };
-        Self {
+        Ok(Self {
             passwords: settings.passwords.into(),
             lockout: LockoutRule {
                 failures: settings.lockout.failures,
@@ -261,17 +267,18 @@ impl SettingsView {
             sign_in_by_mail: policy.by_mail,
             second_factor: policy.demand.into(),
             second_factor_kinds: policy.kinds.into_iter().map(KindName::from).collect(),
+            passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
             remember_days: policy.remember_days,
             users_delete_themselves: policy.users_leave,
             users_change_names: own.changes_names,
             users_change_email: own.changes_email,
-            strict_delegation,
-            status_lists,
+            strict_delegation: delegation::is_strict(rows, account)?,
+            status_lists: status_list::is_enabled(rows, account)?,
             retention: RetentionRule {
                 acts_for_s: settings.retention.acts.seconds(),
                 checks: settings.retention.checks,
             },
-        }
+        })
     }
 }
 
@@ -290,6 +297,9 @@ impl SettingsPatch {
         }
         if level::of(rows)? < level::STATUS_LISTS {
             has_lists = has_lists.filter(|is_on| *is_on);
+        }
+        if level::of(rows)? < level::GUARDS {
+            sign_in.retain(|setting| *setting != SignInSetting::PasskeysEnableMfa(false));
         }
         for setting in &sign_in {
             if let SignInSetting::Demand { roles, .. } = setting {
@@ -329,6 +339,7 @@ impl SettingsPatch {
             self.users_delete_themselves.or(false).map(SignInSetting::UsersLeave),
             self.users_change_names.or(true).map(SignInSetting::UsersChangeNames),
             self.users_change_email.or(true).map(SignInSetting::UsersChangeEmail),
+            self.passkeys_enable_mfa.or(false).map(SignInSetting::PasskeysEnableMfa),
         ];
         let new = Settings::default();
         let lockout = |rule: LockoutRule| {
@@ -456,14 +467,7 @@ fn check_demand(rows: &dyn Read, account: AccountId, roles: &[RoleName]) -> Resu
 }
 
 pub(super) fn view(rows: &dyn Read, account: AccountId) -> Result<SettingsView, Rejection> {
-    let (own, is_strict) = (self_service::of(rows, account)?, delegation::is_strict(rows, account)?);
-    Ok(SettingsView::new(
-        &settings::of(rows, account)?,
-        sign_in::of(rows, account)?,
-        own,
-        is_strict,
-        status_list::is_enabled(rows, account)?,
-    ))
+    SettingsView::of(rows, account)
 }
 
 fn shown(rows: &View, account: AccountId, revision: u64) -> Answer {
@@ -478,7 +482,7 @@ mod tests {
     use crate::domain::{Actor, Command, Origin, Timestamp};
 
     #[test]
-    fn during_an_upgrade_only_enabling_sms_or_status_lists_waits() {
+    fn during_an_upgrade_only_enabling_a_newer_setting_waits() {
         let mut rows = MemoryRows::of_the_first_release();
         let (by, origin, action) =
             (Actor::System, Origin::default(), Action::RaiseLevel { to: level::FACTORS });
@@ -490,6 +494,9 @@ mod tests {
             (json!({"second_factor_kinds": ["totp", "unknown"]}), false),
             (json!({"second_factor_kinds": ["totp", "sms"]}), true),
             (json!({"status_lists": true}), true),
+            (json!({"passkeys_enable_mfa": false}), false),
+            (json!({"passkeys_enable_mfa": null}), false),
+            (json!({"passkeys_enable_mfa": true}), true),
         ] {
             let parsed: SettingsPatch = crate::http::json::parse(patch.to_string().as_bytes()).unwrap();
             let action = atomically(parsed.actions(&rows, AccountId::DEFAULT).unwrap());

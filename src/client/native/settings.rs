@@ -107,6 +107,15 @@ impl Default for SelfService {
     }
 }
 
+/// The settings of an account for passkeys.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct PasskeySettings {
+    /// Whether a passkey turns MFA on for its user, so that the password alone no longer signs in.
+    pub passkeys_enable_mfa: bool,
+}
+
 /// The rules for passwords.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordsRule {
@@ -230,6 +239,16 @@ impl Account {
     /// Sets what users may change about themselves.
     pub fn set_self_service(&self, settings: &SelfService) -> Call<Answer<SelfService>, Write> {
         self.write(Method::PATCH, self.below("settings")).json(settings)
+    }
+
+    /// Shows whether a passkey turns MFA on for its user.
+    pub fn passkey_settings(&self) -> Call<Answer<PasskeySettings>, Read> {
+        self.get(self.below("settings"))
+    }
+
+    /// Sets whether a passkey turns MFA on for its user.
+    pub fn set_passkeys_enable_mfa(&self, passkeys_enable_mfa: bool) -> Call<Answer<PasskeySettings>, Write> {
+        self.write(Method::PATCH, self.below("settings")).json(&PasskeySettings { passkeys_enable_mfa })
     }
 }
 

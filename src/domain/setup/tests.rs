@@ -118,6 +118,7 @@ fn one_command_sets_everything_up_and_a_second_changes_nothing() {
     assert_eq!((base.address.as_str(), base.root), (URL, Some(DEFAULT)));
     assert_eq!(openid::settings::brand(&rows, DEFAULT).unwrap().unwrap().0.name.as_str(), "Fernway");
     assert!(!self_service::of(&rows, DEFAULT).unwrap().changes_names);
+    assert!(crate::sign_in::passkeys_enable_mfa(&rows, DEFAULT));
     assert_eq!(["main", "fernway"].map(|name| slug::resolve(&rows, name).unwrap()), [Some(DEFAULT); 2]);
     assert_eq!(events(&rows, CLUSTER), ["openid-base.set", "sign-up.update", "cluster.set-up"]);
     let of_users = events(&rows, DEFAULT).into_iter().filter(|event| event.starts_with("user."));

@@ -53,6 +53,9 @@ pub(super) async fn links(client: &Client, root: &Session) {
     assert!(own.users_change_names && own.users_change_email);
     own.users_change_email = false;
     assert_eq!(account.set_self_service(&own).await.unwrap().value, own);
+    assert!(account.set_passkeys_enable_mfa(true).await.unwrap().value.passkeys_enable_mfa);
+    account.set_passkeys_enable_mfa(false).await.unwrap();
+    assert!(!account.passkey_settings().await.unwrap().value.passkeys_enable_mfa);
     assert_eq!(invitations.withdraw("1-0").await.unwrap_err().status(), Some(404));
     let none = || "none".to_owned();
     for refused in [

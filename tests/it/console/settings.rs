@@ -16,12 +16,13 @@ async fn a_second_factor_is_demanded_of_everybody_and_taken_back() {
     let revision = page.field("revision");
     let demanded = async |node| account.ask(&world, node, "GET", "/settings").await.is(200).json;
 
-    let kinds = [("revision", revision.as_str()), ("passkey", "true")];
+    let kinds = [("revision", revision.as_str()), ("passkey", "true"), ("passkeys_enable_mfa", "true")];
     let form = [&kinds[..], &[("who", "everybody"), ("grace_days", "14")]].concat();
     let saved = ada.post("/settings/second-factor", &form).await.says("were saved").says("Undo");
     let now = demanded(1).await;
     assert_eq!(now["second_factor"], json!({"required": true, "roles": [], "grace_days": 14}));
     assert_eq!(now["second_factor_kinds"], json!(["passkey"]));
+    assert_eq!(now["passkeys_enable_mfa"], true);
     let undo = saved.field("revision");
     let restored = ada.post("/settings/second-factor/restore", &[("revision", &undo)]).await;
     restored.says("was undone");

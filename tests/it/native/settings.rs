@@ -15,6 +15,7 @@ fn defaults() -> Value {
         "sign_in_by_mail": false,
         "second_factor": {"required": false, "roles": [], "grace_days": 0},
         "second_factor_kinds": ["totp", "passkey"],
+        "passkeys_enable_mfa": false,
         "remember_days": 30,
         "users_delete_themselves": false,
         "users_change_names": true,
@@ -74,6 +75,7 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
         (1, "registration_domains", json!(["stories.test", "acme.example"])),
         (2, "registration_needs_approval", json!(true)),
         (1, "sign_in_by_mail", json!(true)),
+        (2, "passkeys_enable_mfa", json!(true)),
         (0, "remember_days", json!(7)),
         (2, "second_factor_kinds", json!(["passkey"])),
         (0, "users_delete_themselves", json!(true)),
@@ -98,7 +100,7 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
         assert_eq!(account.send(&world, 1, "PATCH", "/settings", body).await.is(200).tag(), tag);
     }
     let records = account.ask(&world, 2, "GET", "/audit?action=settings.update").await.is(200);
-    assert_eq!(records.items().len(), 15);
+    assert_eq!(records.items().len(), 16);
 }
 
 #[tokio::test]

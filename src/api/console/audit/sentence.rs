@@ -266,9 +266,10 @@ fn fields(detail: &str) -> String {
 
 /// The subject of changed settings, if all have the same.
 fn topic(action: &str, detail: &str) -> Option<&'static str> {
-    const TOPICS: [(&str, &str); 8] = [
+    const TOPICS: [(&str, &str); 9] = [
         ("second_factor", "MFA settings"),
         ("remember_days", "MFA settings"),
+        ("passkeys_enable_mfa", "MFA settings"),
         ("lockout.", "lockout settings"),
         ("passwords", "password policy"),
         ("retention.", "retention of the audit log"),

@@ -21,7 +21,7 @@ use crate::domain::policy::{CharacterClasses, PasswordPolicy};
 use crate::domain::settings::{PasswordRule, Registration, Retention, SettingsChanges};
 use crate::domain::sign_in::{Kind, SignInSetting};
 use crate::domain::status_list::StatusListCommand;
-use crate::domain::{Action, Label, Lifetime, RoleName};
+use crate::domain::{Action, Label, Lifetime, RoleName, level};
 use crate::http::problem::Problem;
 
 /// The values of a form, and the settings that they replace.
@@ -78,7 +78,7 @@ impl Form<'_> {
         self.check_numbers()?;
         let (old, unchanged) = (&self.before.settings, SettingsChanges::default());
         Ok(match self.part {
-            Part::Mfa => Action::ChangeSignIn(vec![SignInSetting::Kinds(self.kinds()), self.demand(page)?]),
+            Part::Mfa => Action::ChangeSignIn(self.mfa_settings(page)?),
             Part::SignIn => Action::ChangeSignIn(vec![
                 SignInSetting::ByMail(self.is_on("by_mail")),
                 SignInSetting::RememberDays(self.small("remember_days")),
@@ -189,6 +189,17 @@ impl Form<'_> {
             }
         }
         Ok(())
+    }
+
+    fn mfa_settings(&self, page: &Page<'_>) -> Result<Vec<SignInSetting>, InputError> {
+        let mut settings = vec![SignInSetting::Kinds(self.kinds()), self.demand(page)?];
+
+        // During a rolling upgrade, the form must not fail on the default of a newer setting.
+        let enables_mfa = self.is_on("passkeys_enable_mfa");
+        if enables_mfa || level::of(page.view).map_err(Problem::from)? >= level::GUARDS {
+            settings.push(SignInSetting::PasskeysEnableMfa(enables_mfa));
+        }
+        Ok(settings)
     }
 
     fn kinds(&self) -> BTreeSet<Kind> {

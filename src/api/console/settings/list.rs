@@ -17,7 +17,7 @@ pub(super) struct Setting {
 pub(super) const DAY_S: u64 = 86_400;
 pub(super) const MINUTE_S: u64 = 60;
 
-pub(super) static MFA: [Setting; 6] = [
+pub(super) static MFA: [Setting; 7] = [
     setting(
         "who",
         "Require MFA for",
@@ -59,6 +59,13 @@ pub(super) static MFA: [Setting; 6] = [
         FLAG,
         "Weaker than the others, and requires an SMS gateway. Existing phone numbers keep working.",
         |known| switch(known.policy.kinds.contains(&Kind::Sms)),
+    ),
+    setting(
+        "passkeys_enable_mfa",
+        "A passkey turns MFA on",
+        FLAG,
+        "Users with a passkey can no longer sign in with their password alone, as with any other factor.",
+        |known| switch(known.passkeys_enable_mfa),
     ),
 ];
 

@@ -21,6 +21,7 @@ pub(in crate::api::console) struct Known {
     pub(super) own: SelfService,
     pub(super) is_strict: bool,
     pub(super) has_status_lists: bool,
+    pub(super) passkeys_enable_mfa: bool,
     pub(in crate::api::console) openid: OpenIdSettings,
 }
 
@@ -70,6 +71,7 @@ impl Known {
             own: self_service::of(rows, account)?,
             is_strict: delegation::is_strict(rows, account)?,
             has_status_lists: status_list::is_enabled(rows, account)?,
+            passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
             openid: openid::settings::of(rows, account)?,
         })
     }

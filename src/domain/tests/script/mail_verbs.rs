@@ -141,6 +141,7 @@ fn sign_in_action(
         "by-mail" => Action::ChangeSignIn(vec![SignInSetting::ByMail(first == "yes")]),
         "users-change-names" => Action::ChangeSignIn(vec![SignInSetting::UsersChangeNames(first == "yes")]),
         "users-change-email" => Action::ChangeSignIn(vec![SignInSetting::UsersChangeEmail(first == "yes")]),
+        "passkeys-enable-mfa" => Action::ChangeSignIn(vec![SignInSetting::PasskeysEnableMfa(first == "yes")]),
         "ask-code" => {
             let (login, others, language) = (first.to_owned(), Vec::new(), None);
             Action::Link(LinkCommand::AskSignIn { login, others, language })
