@@ -51,6 +51,7 @@ pub(super) use first::enrol;
 pub use first::{check_address, is_new_sign_in, takes_mail_code};
 pub use passkeys::{MAX_PASSKEYS, MAX_TRANSPORT_BYTES, MAX_TRANSPORTS, Passkey, check_room};
 pub use phones::{Phone, may_add_phone};
+pub use provider_mfa::required_provider;
 pub(super) use recent::check_proof;
 pub use recent::{has_recent_factor, has_verified_factor};
 pub use recovery_codes::RecoveryCodes;

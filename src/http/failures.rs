@@ -135,7 +135,7 @@ fn second_factor_required(challenge: &Challenge) -> Problem {
     let Challenge { account, flow, factors, .. } = challenge;
     let page = page_of(challenge, "sign-in");
     if challenge.must_enrol {
-        let detail = no_factor(page.as_deref());
+        let detail = no_factor(challenge, page.as_deref());
         return Problem::unauthenticated("second_factor_missing", detail).with("account", account.as_str());
     }
     let has_app = factors.iter().any(|offer| offer.kind == "totp");
@@ -175,7 +175,14 @@ fn page_of(challenge: &Challenge, name: &str) -> Option<String> {
 
 /// Users cannot add their first second factor through the API: a caller with only the password may be a thief, and the
 /// page shows the user what happens.
-fn no_factor(page: Option<&str>) -> String {
+fn no_factor(challenge: &Challenge, page: Option<&str>) -> String {
+    if let Some(provider) = &challenge.required_provider {
+        let place = page.map_or_else(|| ".".to_owned(), |page| format!(", from this page: {page}"));
+        return format!(
+            "This account requires MFA, and this user has it only at the identity provider {provider}. Sign in there{place}"
+        );
+    }
+
     let way = match page {
         Some(page) => format!("Sign in on this page to enroll: {page}"),
         None => "Users enroll on the hosted sign-in page, which is not available until an operator sets the \
@@ -191,7 +198,7 @@ pub fn without_factors(failure: Failure, code: &'static str, page: &str) -> Prob
     let Failure::FactorNeeded(challenge) = &failure else { return failure.into() };
     let page = page_of(challenge, page);
     if challenge.must_enrol {
-        return Problem::unauthenticated(code, no_factor(page.as_deref()));
+        return Problem::unauthenticated(code, no_factor(challenge, page.as_deref()));
     }
     let place = page.unwrap_or_else(|| format!("POST /v1/accounts/{}/sign-in", challenge.account));
     let detail =
@@ -273,7 +280,8 @@ impl From<Rejection> for Problem {
             Rejection::ProofTooOld => sign_in_again(
                 "Bearer error=\"insufficient_user_authentication\", acr_values=\"aal2\", max_age=\"600\"",
                 "This requires MFA within the last 10 minutes. Sign in again with MFA, and use the new token. If \
-                 the password alone signs the user in, use a passkey, or send \"acr\":\"aal2\" with the password.",
+                 the password alone signs the user in, use a passkey, or send \"acr\":\"aal2\" with the password. \
+                 A user who has MFA only at an identity provider must sign in there.",
             ),
             Rejection::NotFound(_) => Self::not_found(said),
             Rejection::LinkExpired => {
@@ -372,6 +380,7 @@ mod tests {
                 flow: "flow".to_owned(),
                 factors: kinds.iter().map(offer).collect(),
                 must_enrol: kinds.is_empty(),
+                required_provider: None,
                 base: has_pages.then(|| Base::new(address.clone())),
             };
             let problem = Problem::from(Failure::FactorNeeded(Box::new(challenge)));

@@ -16,6 +16,7 @@ use super::sign_in::{
     Refusal, SignInInput, browser_terms, code_refusal, form_fields, in_time, passkey_refusal, sign_in_page,
     start_session,
 };
+use super::texts::fill;
 use super::visit::{MessagePage, Visit};
 use super::{enrolment, passkeys, phones, way_back};
 use crate::api::call::Call;
@@ -81,6 +82,10 @@ pub(super) async fn ask_factor(
     sign_in: PendingSignIn<'_>,
     challenge: &Challenge,
 ) -> Answer {
+    if let Some(provider) = &challenge.required_provider {
+        let text = fill(visit.texts.provider_mfa_needed, &[("app", provider.as_str())]);
+        return begin_anew(visit, pending, sign_in, &Refusal::invalid(&text));
+    }
     if challenge.must_enrol {
         return way_back::remember(visit, pending, enrolment::begin(visit, pending, sign_in).await);
     }

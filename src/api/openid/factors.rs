@@ -8,6 +8,7 @@ use super::authorize::signed_in_as;
 use super::pages::{
     Factors, ListedFactor, NewAuthenticator, NewPasskey, Question, RecoveryCodes, TotpEnrolment, with_script,
 };
+use super::pending::PendingRequest;
 use super::sign_in::{code_refusal, passkey_refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
@@ -215,10 +216,7 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
     let done = match (step, id) {
         // The code has just been accepted, which the rows of this visit do not show yet.
         (Step::Connect, _) if then.is_some() => visit.go_to("identities", &[("ui_locales", visit.texts.tag)]),
-        (Step::Connect, _) => match providers::identities::after_step_up(&visit, &caller) {
-            Ok(url) => super::redirect(&url),
-            Err(failure) => refuse(&visit, &caller, failure),
-        },
+        (Step::Connect, _) => continue_connecting(&visit, &caller),
         (Step::Add, _) => add(&visit, &caller).await,
         (Step::AddPhone, _) => Box::pin(phones::add(&visit, &caller, id)).await,
         (Step::Confirm, Some(id)) => confirm(&visit, &caller, id, code).await,
@@ -247,6 +245,17 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
         }
         done => done,
     }
+}
+
+/// Leads back to the page of connected accounts, or asks for the proof that is still missing.
+fn continue_connecting(visit: &Visit<'_>, caller: &Caller) -> Answer {
+    let failure = match providers::identities::after_step_up(visit, caller) {
+        Ok(url) => return super::redirect(&url),
+        Err(failure) => failure,
+    };
+
+    let at_provider = providers::ask_for_provider_mfa(visit, &PendingRequest::identities_step_up())?;
+    at_provider.map_or_else(|| refuse(visit, caller, failure), Ok)
 }
 
 /// The request of a form that acts once, however often this session sends it.

@@ -151,7 +151,8 @@ pub(super) fn resume_with_new_password(visit: &Visit<'_>, pending: PendingReques
     let t = visit.texts;
     let page = if let PendingRequest::Own { page, .. } = &pending { Some(*page) } else { None };
     let is_return = matches!(pending, PendingRequest::Return(_));
-    match &visit.browser {
+    // A link that was not made is the more important news.
+    match visit.browser.as_ref().filter(|_| visit.failed_link.is_none()) {
         Some(browser) if is_return || matches!(page, Some(OwnPage::Apps | OwnPage::Me)) => {
             let (text, on) = (signed_in_as(visit, browser)?, pending.address(visit)?);
             let message = MessagePage { title: t.password_changed, text: &text, on: Some((&on, t.proceed)) };

@@ -166,6 +166,9 @@ impl PendingRequest {
                 if let Self::Return(_) = self { self.through(visit, "apps") } else { self.address(visit)? };
             return redirect(&with_query(&page, &[("then", &then)]));
         }
+        if let Some(failed) = &visit.failed_link {
+            return failed.explain(visit, self);
+        }
         match self {
             Self::Application(waiting) => {
                 let Waiting { mut authorization, client, .. } = *waiting;

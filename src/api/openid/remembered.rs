@@ -4,6 +4,7 @@ use super::factors::day;
 use super::pages::ListedFactor;
 use super::passkeys::suggested_name;
 use super::pending::PendingRequest;
+use super::providers::pending_link;
 use super::sign_in::in_time;
 use super::texts::fill;
 use super::visit::Visit;
@@ -51,14 +52,16 @@ pub(super) async fn remember(
 }
 
 /// Finishes a sign-in that needs a second factor if the browser is remembered, unless the pending request does not
-/// accept a device instead.
+/// accept a device instead, or the sign-in confirms a link.
 pub(super) async fn or_on_device(
     visit: &Visit<'_>,
     pending: &PendingRequest,
     opened: Result<Tokens, Failure>,
 ) -> Result<Tokens, Failure> {
     match (opened, visit.device_cookie()) {
-        (Err(Failure::FactorNeeded(challenge)), Some(cookie)) if pending.takes_device() => {
+        (Err(Failure::FactorNeeded(challenge)), Some(cookie))
+            if pending.takes_device() && !pending_link::is_confirming(visit) =>
+        {
             let request = visit.call.request_once();
             in_time(visit, visit.api.app.sign_in_on_device(challenge, cookie, &request)).await
         }

@@ -26,6 +26,7 @@ use crate::app::sign_in::Who;
 use crate::app::terms::Terms;
 use crate::app::tokens::Tokens;
 use crate::auth::password::Password;
+use crate::domain::federation::Denial;
 use crate::domain::lockout::Lockout;
 use crate::domain::{Rejection, Timestamp, mail, settings};
 use crate::http::problem::Problem;
@@ -259,7 +260,7 @@ pub(super) async fn start_session(visit: &mut Visit<'_>, tokens: Tokens) -> Resu
     visit.view = visit.api.app.view(newest, visit.call.context.deadline).await?;
     visit.set_browser(Some(visit.api.app.browser_of(&visit.view, visit.account, tokens.session)?))?;
     Box::pin(super::language::store_first(visit)).await?;
-    Box::pin(pending_link::confirm(visit)).await?;
+    visit.failed_link = Box::pin(pending_link::confirm(visit)).await?;
     Ok(secret)
 }
 
@@ -339,6 +340,10 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         }
         Failure::Rejected(Rejection::Unauthenticated) => {
             refuse(StatusCode::UNPROCESSABLE_ENTITY, t.sign_in_over, None)
+        }
+        // It has become necessary during this sign-in. The next one names the provider.
+        Failure::Rejected(Rejection::ProviderDenied(Denial::ProviderMfaNeeded)) => {
+            Some(Refusal::invalid(t.sign_in_anew))
         }
         Failure::Rejected(Rejection::LimitReached { .. }) => {
             refuse(StatusCode::TOO_MANY_REQUESTS, t.limit_reached, None)

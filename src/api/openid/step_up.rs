@@ -7,6 +7,7 @@ use warp::reply::Response;
 use super::factors::{Step, back};
 use super::pages::StepUpCode;
 use super::pending::PendingRequest;
+use super::providers::ask_for_provider_mfa;
 use super::providers::notice::Notice;
 use super::sign_in::{Refusal, SignInInput, code_refusal, sign_in_page, sign_in_page_with};
 use super::texts::fill;
@@ -31,6 +32,10 @@ struct Form {
 /// user, unless an email code can replace it: the user may have lost the passkey.
 pub(super) fn sign_in_again(visit: &Visit<'_>, caller: &Caller) -> Answer {
     let Principal::User(user) = caller.principal() else { return back(visit) };
+    if let Some(page) = ask_for_provider_mfa(visit, &PendingRequest::step_up(true))? {
+        return Ok(page);
+    }
+
     let now = visit.api.app.now(&visit.view);
     let needs_factor = !factor::accepts_email_code(&visit.view, visit.account, user, now)?;
     if via(&visit.view, visit.account, caller.session())?.is_some() {

@@ -47,6 +47,8 @@ pub(super) struct Visit<'c> {
     pub(super) is_foreign: bool,
     /// The ID of the pending link that the first form of this sign-in has announced.
     pub(super) announced_link: Option<String>,
+    /// Set if the sign-in of this request has not made that link.
+    pub(super) failed_link: Option<providers::pending_link::FailedLink>,
 }
 
 /// A message, with a link to the next page.
@@ -119,6 +121,7 @@ impl<'c> Visit<'c> {
             application,
             is_foreign,
             announced_link: None,
+            failed_link: None,
         };
         visit.set_browser(browser)?;
         visit.speak(None);

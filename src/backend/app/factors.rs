@@ -51,6 +51,8 @@ pub struct Challenge {
     pub factors: Vec<Offer>,
     /// The user has no factor yet, and the account requires one.
     pub must_enrol: bool,
+    /// The name of the identity provider at which such a user must sign in with MFA, because enrolling is not allowed.
+    pub required_provider: Option<Label>,
     /// The address of the hosted pages, if the cluster has one.
     pub base: Option<Base>,
 }
@@ -150,7 +152,7 @@ impl App {
     ) -> Result<Option<Challenge>, Failure> {
         let view = self.view(Consistency::Linearizable, deadline).await?;
         let Some(Flow { user, .. }) = self.open_flow(&view, account, flow)? else { return Ok(None) };
-        Challenge::new(&view, account, user, flow.to_owned()).map(Some)
+        Challenge::new(&view, account, user, flow.to_owned(), self.now(&view)).map(Some)
     }
 
     /// Until when codes of apps are locked for the user of this sign-in, even if the sign-in cannot continue.
@@ -168,7 +170,7 @@ impl App {
     /// The failure that asks the client for a second factor.
     pub(super) fn factor_needed(&self, view: &View, account: AccountId, flow: &Flow) -> Failure {
         let sealed = self.seal_flow(account, flow);
-        match sealed.and_then(|sealed| Challenge::new(view, account, flow.user, sealed)) {
+        match sealed.and_then(|sealed| Challenge::new(view, account, flow.user, sealed, self.now(view))) {
             Ok(challenge) => Failure::FactorNeeded(Box::new(challenge)),
             Err(failure) => failure,
         }
@@ -291,7 +293,13 @@ impl App {
 }
 
 impl Challenge {
-    fn new(view: &View, account: AccountId, user: UserId, flow: String) -> Result<Self, Failure> {
+    fn new(
+        view: &View,
+        account: AccountId,
+        user: UserId,
+        flow: String,
+        now: Timestamp,
+    ) -> Result<Self, Failure> {
         let offer = |factor: Factor| Offer {
             id: factor.id,
             kind: match factor.kind {
@@ -305,7 +313,16 @@ impl Challenge {
             phone: factor.active_phone().map(PhoneNumber::masked),
         };
         let factors: Vec<Offer> = factor::usable(view, account, user)?.into_iter().map(offer).collect();
-        Ok(Self { account, flow, must_enrol: factors.is_empty(), factors, base: openid::base(view)? })
+        let required_provider =
+            factor::required_provider(view, account, user, now)?.map(|provider| provider.name);
+        Ok(Self {
+            account,
+            flow,
+            must_enrol: factors.is_empty(),
+            required_provider,
+            factors,
+            base: openid::base(view)?,
+        })
     }
 }
 

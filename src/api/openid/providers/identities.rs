@@ -5,9 +5,9 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::callback::{Return, setback_of};
-use super::enabled;
 use super::notice::{Notice, Setback};
 use super::start::{Errand, go_to_provider};
+use super::{ask_for_provider_mfa, enabled, required_for_step_up};
 use crate::api::call::Call;
 use crate::api::openid::authorize::signed_in_as;
 use crate::api::openid::factors::day;
@@ -112,9 +112,11 @@ pub(in crate::api::openid) async fn connect(api: &Api, call: &Call, account: &st
     let (session, pending) = (browser.session.id, PendingRequest::identities_step_up());
     match check_connect(&visit.view, visit.account, user, session, api.app.now(&visit.view)) {
         Ok(()) => {}
-        Err(Rejection::ProofTooOld) => return Setback::SignInAgain.on_form(&visit, &pending, id),
+        Err(Rejection::ProofTooOld) if required_for_step_up(&visit)?.is_none() => {
+            return Setback::SignInAgain.on_form(&visit, &pending, id);
+        }
         Err(_) => {
-            // The page of factors gets the same form. It asks for a code from an email, or says how long to wait.
+            // The page of factors gets the same form. It asks for an email code or a provider's MFA, or says how long to wait.
             let mut response = redirect(&visit.at("factors", &[]))?;
             *response.status_mut() = StatusCode::TEMPORARY_REDIRECT;
             return Ok(response);
@@ -196,7 +198,9 @@ fn after_change(visit: &Visit<'_>, provider: &str, outcome: Result<(), Failure>)
             return redirect(&here(visit));
         }
         Err(Failure::Rejected(Rejection::ProofTooOld)) => {
-            return Setback::SignInAgain.on_form(visit, &PendingRequest::identities_step_up(), provider);
+            let pending = PendingRequest::identities_step_up();
+            let at_provider = ask_for_provider_mfa(visit, &pending)?;
+            return at_provider.map_or_else(|| Setback::SignInAgain.on_form(visit, &pending, provider), Ok);
         }
         Err(Failure::Rejected(Rejection::IdentityTaken)) => Setback::Taken,
         Err(Failure::Rejected(Rejection::LastCredential)) => Setback::Needed,

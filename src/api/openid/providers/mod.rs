@@ -15,15 +15,18 @@ pub(super) mod start;
 
 pub(super) use cookies::{note_sign_in, note_sign_out};
 
+use warp::http::StatusCode;
+use warp::reply::Response;
+
 use super::pending::PendingRequest;
 use super::texts::fill;
-use super::visit::Visit;
+use super::visit::{MessagePage, Visit};
 use super::with_query;
 use crate::api::ui::icons;
 use crate::app::openid::request::AuthorizationRequest;
-use crate::domain::Principal;
-use crate::domain::Rejection;
-use crate::domain::federation::{Provider, ProviderId, exclusive, provider};
+use crate::domain::federation::{Provider, ProviderId, exclusive, provider, sessions};
+use crate::domain::{Principal, Rejection, factor};
+use crate::http::problem::Problem;
 
 /// A link on the sign-in form.
 pub(super) struct ProviderButton {
@@ -71,6 +74,32 @@ fn required_by_browser(visit: &Visit<'_>) -> Result<Option<Provider>, Rejection>
 
     let only = exclusive::providers_of(&visit.view, visit.account, user)?;
     Ok(only.into_iter().find(|provider| provider.is_enabled && provider.has_sign_in_page()))
+}
+
+/// The page for a user who has signed in without the provider whose MFA a change requires. `None` for other users: the sign-in
+/// form helps them.
+pub(super) fn ask_for_provider_mfa(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+) -> Result<Option<Response>, Problem> {
+    let Some(provider) = required_for_step_up(visit)? else { return Ok(None) };
+
+    let named = [("app", provider.name.as_str())];
+    let text = fill(visit.texts.provider_mfa_needed, &named);
+    let url = pending.through(visit, &start_page(&provider));
+    let button = fill(visit.texts.continue_with, &named);
+    let page = MessagePage { title: visit.texts.factors, text: &text, on: Some((&url, &button)) };
+    visit.message_page(StatusCode::OK, page).map(Some)
+}
+
+fn required_for_step_up(visit: &Visit<'_>) -> Result<Option<Provider>, Rejection> {
+    let Some(session) = visit.browser.as_ref().map(|browser| &browser.session) else { return Ok(None) };
+    let Principal::User(user) = session.principal else { return Ok(None) };
+    if sessions::via(&visit.view, visit.account, session.id)?.is_some() {
+        return Ok(None);
+    }
+
+    factor::required_provider(&visit.view, visit.account, user, visit.api.app.now(&visit.view))
 }
 
 fn start_page(provider: &Provider) -> String {

@@ -8,6 +8,7 @@
 //! announces the link passes its ID on through all steps, and only such a sign-in confirms it.
 
 use serde::Deserialize;
+use warp::http::StatusCode;
 use warp::reply::Response;
 
 use super::cookies::{self, LINK};
@@ -15,13 +16,20 @@ use super::notice::Notice;
 use crate::api::Answer;
 use crate::api::openid::pending::PendingRequest;
 use crate::api::openid::texts::fill;
-use crate::api::openid::visit::Visit;
+use crate::api::openid::visit::{MessagePage, Visit};
 use crate::api::openid::{redirect, with_query};
+use crate::app::Failure;
 use crate::app::federation::{Attempt, PendingLink};
-use crate::domain::federation::{Assertion, provider};
-use crate::domain::readable;
+use crate::domain::federation::{Assertion, Denial, provider};
+use crate::domain::{Label, Rejection, readable};
 use crate::http::problem::Problem;
 use crate::http::query;
+
+/// An announced link that the sign-in has not made.
+pub(in crate::api::openid) struct FailedLink {
+    provider: Label,
+    hint: &'static str,
+}
 
 #[derive(Default, Deserialize)]
 struct Parameters {
@@ -83,16 +91,48 @@ pub(in crate::api::openid) fn cancel_if_asked(
     if is_cancelled(visit) { cookies::delete(visit, response, LINK) } else { Ok(()) }
 }
 
-/// Links the identity after a sign-in. If it was not announced or is not this user's, the user is signed in without it.
-pub(in crate::api::openid) async fn confirm(visit: &Visit<'_>) -> Result<(), Problem> {
-    let link = waiting(visit).filter(|link| visit.announced_link == Some(link.attempt.to_string()));
-    let (Some(link), Some(browser)) = (link, &visit.browser) else { return Ok(()) };
+/// Whether this sign-in confirms a link. Like connecting a provider, that requires the user's factor.
+pub(in crate::api::openid) fn is_confirming(visit: &Visit<'_>) -> bool {
+    waiting_and_announced(visit).is_some()
+}
+
+/// Links the identity after a sign-in. If it was not announced or is not this user's, the user is signed in without it. Returns
+/// what the user must be told, who expects a link.
+pub(in crate::api::openid) async fn confirm(visit: &Visit<'_>) -> Result<Option<FailedLink>, Problem> {
+    let (Some(link), Some(browser)) = (waiting_and_announced(visit), &visit.browser) else { return Ok(None) };
     let app = &visit.api.app;
     let caller = app.browser_caller(&visit.view, visit.account, browser.session.id)?;
-    if let Err(failure) = app.confirm_link(&caller, link, &visit.call.request_once()).await {
-        tracing::debug!(account = %visit.account, %failure, "a sign-in did not link the waiting identity");
+    let provider = provider::find_by_uid(&visit.view, visit.account, link.assertion.provider.uid)?;
+
+    let Err(failure) = app.confirm_link(&caller, link, &visit.call.request_once()).await else {
+        return Ok(None);
+    };
+    tracing::debug!(account = %visit.account, %failure, "a sign-in did not link the waiting identity");
+
+    let lacks_proof = matches!(
+        failure,
+        Failure::Rejected(
+            Rejection::ProofTooOld | Rejection::AddressUnproven | Rejection::AddressChanged { .. }
+        )
+    );
+    let is_not_allowed = failure == Failure::Rejected(Denial::DomainNotAllowed.into());
+    let hint = if lacks_proof { visit.texts.not_connected_hint } else { visit.texts.provider_refused };
+    let provider = provider.filter(|_| lacks_proof || is_not_allowed);
+    Ok(provider.map(|provider| FailedLink { provider: provider.name, hint }))
+}
+
+impl FailedLink {
+    /// The page that precedes the pending request.
+    pub(in crate::api::openid) fn explain(&self, visit: &Visit<'_>, pending: PendingRequest) -> Answer {
+        let title = fill(visit.texts.not_connected, &[("app", self.provider.as_str())]);
+        let next = pending.address(visit)?;
+        let page = MessagePage { title: &title, text: self.hint, on: Some((&next, visit.texts.proceed)) };
+        visit.message_page(StatusCode::OK, page)
     }
-    Ok(())
+}
+
+fn waiting_and_announced(visit: &Visit<'_>) -> Option<PendingLink> {
+    waiting(visit).filter(|link| visit.announced_link == Some(link.attempt.to_string()))
 }
 
 fn waiting(visit: &Visit<'_>) -> Option<PendingLink> {

@@ -12,6 +12,7 @@ use crate::auth::passkey::PasskeyUserHandle;
 use crate::auth::recovery_code::CodeSet;
 use crate::auth::{qr_code, totp};
 use crate::domain::factor::{self, FactorCommand, FactorKind, RecoveryCodes, TotpSecret};
+use crate::domain::federation::Denial;
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::mail::ItemId;
 use crate::domain::mail::link::{self, LinkCommand, Purpose};
@@ -291,10 +292,12 @@ impl App {
         let tokens = self.finish(view, account, flow, proof, request).await;
         self.counts.tried(&tokens);
         match tokens {
-            // The user has a factor by now, the code from the mail has expired, or a code has become necessary.
-            Err(Failure::Rejected(Rejection::BadCredentials | Rejection::AddressUnproven)) => {
-                Err(Rejection::Unauthenticated.into())
-            }
+            // The user has a factor by now, the code from the mail has expired, or another proof has become necessary.
+            Err(Failure::Rejected(
+                Rejection::BadCredentials
+                | Rejection::AddressUnproven
+                | Rejection::ProviderDenied(Denial::ProviderMfaNeeded),
+            )) => Err(Rejection::Unauthenticated.into()),
             tokens => tokens,
         }
     }

@@ -8,8 +8,10 @@ use super::{
     CONFIRM, FAILED, Outcome, Stage, all_between, click, come_back, follow, follow_link, open, person, says,
     with,
 };
+use crate::factors::Phone;
 use crate::harness::PASSWORD;
 use crate::openid::Browser;
+use crate::openid::visitors::demand;
 
 async fn password(stage: &Stage, browser: &mut Browser, page: &str, login: &str) -> Outcome {
     stage.submit(browser, page, &[("login", login), ("password", PASSWORD)]).await
@@ -184,4 +186,89 @@ async fn a_callback_on_two_nodes_at_once_makes_one_user_and_one_session() {
     says(come_back(&mut stage.browser(), &back).await, FAILED);
     one.send("POST", &stage.at("logout"), &[("confirmed", "yes")]).await.is(200);
     says(come_back(&mut late, &back).await, FAILED);
+}
+
+#[tokio::test]
+async fn a_remembered_device_does_not_confirm_a_link() {
+    const ASKS_FOR_CODE: &str = "Code from your authenticator app";
+    let stage = Stage::new(1).await;
+    stage.provider("oidc", json!({})).await;
+    let ann = stage.user("ann").await;
+    let token = stage.account.member(&stage.client, "ann").await.token;
+    let phone = Phone::enrol(&stage.client, &stage.account, &token).await;
+
+    let mut browser = stage.browser();
+    let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
+    let page = says(password(&stage, &mut browser, &page, "ann").await, ASKS_FOR_CODE);
+    stage.submit(&mut browser, &page, &[("code", &phone.code(1)), ("remember", "yes")]).await.ok();
+    browser.send("POST", &stage.at("logout"), &[("confirmed", "yes")]).await.is(200);
+
+    let page = says(stage.visit(&mut browser, "oidc", person("ann")).await, CONFIRM);
+    says(password(&stage, &mut browser, &page, "ann").await, ASKS_FOR_CODE);
+    assert!(stage.subjects(&ann).await.is_empty());
+}
+
+/// Ann has a password, no factor, and has signed in with MFA at the provider `oidc`. The cluster sends no emails.
+async fn with_mfa_at_the_provider() -> (Stage, String) {
+    let stage = Stage::new(1).await;
+    let trusted = json!({"trust_mfa": true, "link": "verified-email", "domains": ["acme.test"]});
+    stage.provider("oidc", trusted).await;
+    stage.provider("google", json!({})).await;
+    let ann = stage.user("ann").await;
+    stage.sign_in("oidc", with_mfa(&stage)).await;
+    (stage, ann)
+}
+
+fn with_mfa(stage: &Stage) -> serde_json::Value {
+    with(person("ann"), json!({"amr": ["mfa"], "auth_time": stage.mock.now_s()}))
+}
+
+const USE_PROVIDER: &str = "sign in with Mock oidc and complete two-step verification there";
+
+#[tokio::test]
+async fn a_link_without_enough_proof_is_explained_before_the_application() {
+    let (stage, ann) = with_mfa_at_the_provider().await;
+    let mut other = stage.mock.settings("oidc");
+    other["id"] = "other".into();
+    stage.api("POST", "/identity-providers", other).await.is(201);
+
+    // A verified address would be proof enough.
+    let mut browser = stage.browser();
+    let unverified = with(person("ann"), json!({"sub": "other", "email_verified": false}));
+    let page = says(stage.visit(&mut browser, "other", unverified).await, CONFIRM);
+    let page = says(password(&stage, &mut browser, &page, "ann").await, "Mock oidc was not connected");
+
+    assert_eq!(stage.id_token(follow_link(&mut browser, &page, "/authorize?").await).await["sub"], ann);
+    assert_eq!(stage.subjects(&ann).await, ["sub-ann"]);
+}
+
+#[tokio::test]
+async fn the_password_leads_to_the_provider_that_has_the_mfa_of_the_user() {
+    let (stage, _) = with_mfa_at_the_provider().await;
+    let mut browser = stage.browser();
+    let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
+    password(&stage, &mut browser, &page, "ann").await.unwrap_err();
+
+    let connect = [("step", "connect")];
+    let redirected = browser.send("POST", &stage.at("providers/google/connect"), &connect).await.is(307);
+    assert!(redirected.header("location").unwrap().ends_with("/factors"));
+    let mut page = String::new();
+    for step in ["connect", "add"] {
+        let reply = browser.send("POST", &stage.at("factors"), &[("step", step)]).await;
+        page = says(follow(&mut browser, reply).await, USE_PROVIDER);
+        assert!(!page.contains("name=\"password\""));
+    }
+    let url = click(&mut browser, &page, "oidc").await.unwrap_err();
+    come_back(&mut browser, &stage.mock.authorize(&url, with_mfa(&stage))).await.unwrap();
+    let reply = browser.send("POST", &stage.at("factors"), &[("step", "add")]).await;
+    says(follow(&mut browser, reply).await, "Scan this code");
+
+    // An app that is not confirmed is no factor, and the password cannot enroll one.
+    demand(stage.nodes[0].app(), &stage.account).await;
+    let mut browser = stage.browser();
+    let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
+    says(password(&stage, &mut browser, &page, "ann").await, USE_PROVIDER);
+    let missing =
+        stage.account.sign_in(&stage.client, 0, "ann", PASSWORD).await.says(401, "second_factor_missing");
+    assert!(missing.text("detail").contains("only at the identity provider Mock oidc"));
 }
