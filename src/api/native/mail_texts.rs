@@ -68,6 +68,7 @@ const KINDS: &str = "\
 | `factor_added`, `factor_removed` | a user has added or removed an MFA factor |
 | `app_password_created` | the user created an app password |
 | `identity_added` | an identity at a provider was linked to an existing user |
+| `credentials_removed` | a user got administrative rights, and lost the credentials that somebody else had set up |
 | `factors_reset` | an administrator has removed all MFA factors of a user |
 | `new_recovery_codes`, `recovery_code_used` | recovery codes were created, or one was used |
 | `codes_locked` | somebody entered the right password, or a code from an email, and then several wrong codes |

@@ -22,6 +22,7 @@ use super::{Bounds, Cause, revoke_within};
 use crate::authority::{Caller, Me, permission};
 use crate::federation::identity;
 use crate::guard::Diff;
+use crate::mail::outbox::{Notice, notify};
 use crate::mail::{self, ItemId, author};
 use crate::openid::api_access::{self, Limit};
 use crate::rows::tables;
@@ -276,6 +277,8 @@ pub(crate) fn review_promotions(
 
         forget_authors(context, id)?;
         audit::append_beside(context, "user.revoke-credentials", Principal::User(id).to_string(), &detail)?;
+        // Last, so that an address which an author has chosen gets nothing.
+        notify(context, id, Notice::CredentialsRemoved)?;
     }
     Ok(())
 }

@@ -136,6 +136,8 @@ pub enum Notice {
     IdentityAdded(Label),
     /// The label of the app password.
     AppPasswordCreated(Label),
+    /// The user has got administrative rights, and lost the credentials that a lesser administrator had set up.
+    CredentialsRemoved,
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -242,6 +244,7 @@ impl Content {
             Self::Notice(Notice::UnconfirmedAddressChanged) => TextKind::UnconfirmedAddressChanged,
             Self::Notice(Notice::IdentityAdded(_)) => TextKind::IdentityAdded,
             Self::Notice(Notice::AppPasswordCreated(_)) => TextKind::AppPasswordCreated,
+            Self::Notice(Notice::CredentialsRemoved) => TextKind::CredentialsRemoved,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }

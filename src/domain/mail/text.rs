@@ -55,6 +55,8 @@ pub enum TextKind {
     /// An identity at a provider was linked to the user.
     IdentityAdded,
     AppPasswordCreated,
+    /// A promotion has revoked the credentials that somebody else had set up.
+    CredentialsRemoved,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -83,7 +85,7 @@ const EXTENSIONS: [&str; 26] = [
 
 impl TextKind {
     /// All kinds that can have a template, in the order of the enum.
-    pub const ALL: [Self; 29] = [
+    pub const ALL: [Self; 30] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -113,6 +115,7 @@ impl TextKind {
         Self::FirstPassword,
         Self::IdentityAdded,
         Self::AppPasswordCreated,
+        Self::CredentialsRemoved,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -147,6 +150,7 @@ impl TextKind {
             Self::FirstPassword => ("first_password", None, &[LINK]),
             Self::IdentityAdded => ("identity_added", Some("factor"), &[]),
             Self::AppPasswordCreated => ("app_password_created", Some("factor"), &[]),
+            Self::CredentialsRemoved => ("credentials_removed", None, &[]),
             Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
         }
     }
@@ -165,6 +169,8 @@ impl TextKind {
             level::FEDERATION
         } else if matches!(self, Self::AppPasswordCreated) {
             level::LDAP
+        } else if matches!(self, Self::CredentialsRemoved) {
+            level::GUARDS
         } else {
             level::INVITATIONS
         }

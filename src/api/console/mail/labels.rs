@@ -11,7 +11,7 @@ pub(super) const TOPICS: [(&str, &[K]); 5] = [
     ]),
     ("Passwords and sign-in", &[
         K::NewPassword, K::PasswordDemanded, K::PasswordChanged, K::SignIn, K::NewSignIn, K::SignInLocked, K::IdentityAdded,
-        K::AppPasswordCreated,
+        K::AppPasswordCreated, K::CredentialsRemoved,
     ]),
     ("MFA", &[
         K::FactorAdded, K::StepUpCode, K::FactorRemoved, K::FactorsReset, K::NewRecoveryCodes, K::RecoveryCodeUsed, K::CodesLocked,
@@ -39,6 +39,7 @@ pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
         K::PasswordChanged => ("Password changed", "a password is changed"),
         K::FactorAdded => ("Factor added", "a user adds an authenticator app, a passkey or a security key"),
         K::AppPasswordCreated => ("App password created", "a user creates an app password"),
+        K::CredentialsRemoved => ("Credentials removed", "a user gets administrative rights, and loses credentials that somebody else set up"),
         K::IdentityAdded => ("Identity linked", "an identity provider is linked to an existing user"),
         K::FactorRemoved => ("Factor removed", "a user removes a factor"),
         K::FactorsReset => ("MFA reset", "an administrator removes all factors of a user"),

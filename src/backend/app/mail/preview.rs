@@ -95,6 +95,7 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
             Content::Notice(Notice::AppPasswordCreated(Label::parse("Thunderbird")?))
         }
         TextKind::IdentityAdded => Content::Notice(Notice::IdentityAdded(Label::parse("Google")?)),
+        TextKind::CredentialsRemoved => Content::Notice(Notice::CredentialsRemoved),
         TextKind::FactorAdded => Content::Notice(Notice::FactorAdded(name)),
         TextKind::FactorRemoved => Content::Notice(Notice::FactorRemoved(name)),
         TextKind::FactorsReset => Content::Notice(Notice::FactorsReset),

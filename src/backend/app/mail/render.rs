@@ -348,6 +348,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::ApprovalPending
             | Notice::ApprovalGranted
             | Notice::ApprovalDenied
+            | Notice::CredentialsRemoved
             | Notice::UnconfirmedAddressChanged,
         )
         | Content::NewPassword

@@ -158,6 +158,9 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::FactorAdded => ["factor_added.subject", "factor_added / if_you taken_over factor_added.advice", "change_password", ""],
         K::IdentityAdded | K::AppPasswordCreated => ["factor_added.subject", "factor_added / if_you ask_administrator", "", ""],
         K::FactorRemoved => ["factor_removed.subject", "factor_removed / if_you taken_over", "change_password", ""],
+        K::CredentialsRemoved => [
+            "factor_removed.subject", "credentials_removed / credentials_removed.advice / ask_administrator", "", "",
+        ],
         K::FactorsReset => ["factors_reset.subject", "factors_reset / factors_reset.advice", "factors_reset.button", ""],
         K::NewRecoveryCodes => ["new_codes.subject", "new_codes / if_you taken_over then_new_codes", "change_password", ""],
         K::RecoveryCodeUsed => ["code_used.subject", "code_used / code_used.advice then_new_codes", "change_password", ""],

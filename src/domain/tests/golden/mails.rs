@@ -117,6 +117,7 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::UnconfirmedAddressChanged,
         Notice::IdentityAdded(label()),
         Notice::AppPasswordCreated(label()),
+        Notice::CredentialsRemoved,
     ]
 }
 
