@@ -186,7 +186,9 @@ pub(super) fn append_change(
         Reply::SessionOpened { .. } => {
             (name, proxy_detail(context, action)?.unwrap_or_else(|| detail_of(action)))
         }
-        Reply::Done | Reply::Changed(_) | Reply::ReuseEndedSession { .. } => (name, String::new()),
+        Reply::Done | Reply::Changed(_) | Reply::ReuseEndedSession { .. } | Reply::TooManyGuesses { .. } => {
+            (name, String::new())
+        }
     };
     let by_ldap =
         matches!(reply, Reply::SessionOpened { .. }).then(|| ldap::sign_in::detail(context, action));
@@ -201,7 +203,10 @@ pub(super) fn append_change(
     };
     let success = match reply {
         Reply::Done | Reply::Changed(_) | Reply::SessionOpened { .. } | Reply::FactorNeeded { .. } => true,
-        Reply::ReuseEndedSession { .. } | Reply::SignInRefused { .. } | Reply::SignInLocked { .. } => false,
+        Reply::ReuseEndedSession { .. }
+        | Reply::SignInRefused { .. }
+        | Reply::SignInLocked { .. }
+        | Reply::TooManyGuesses { .. } => false,
     };
     let entry = Observation {
         trail: Trail::Acts,
@@ -373,6 +378,7 @@ pub(super) fn described(action: &Action, reply: &Reply) -> (&'static str, String
             | Reply::SessionOpened { .. }
             | Reply::SignInRefused { .. }
             | Reply::SignInLocked { .. }
+            | Reply::TooManyGuesses { .. }
             | Reply::FactorNeeded { .. } => ("session.refresh", session_of(reply)),
         },
         Action::EndSession { session } => ("session.end", format!("session/{session}")),
@@ -439,9 +445,11 @@ pub(super) fn session_of(reply: &Reply) -> String {
         Reply::SessionOpened { session, principal, .. } => format!("session/{session} of {principal}"),
         Reply::ReuseEndedSession { session } => format!("session/{session}"),
         Reply::FactorNeeded { user, .. } => Principal::User(*user).to_string(),
-        Reply::Done | Reply::Changed(_) | Reply::SignInRefused { .. } | Reply::SignInLocked { .. } => {
-            String::new()
-        }
+        Reply::Done
+        | Reply::Changed(_)
+        | Reply::SignInRefused { .. }
+        | Reply::SignInLocked { .. }
+        | Reply::TooManyGuesses { .. } => String::new(),
     }
 }
 

@@ -9,6 +9,7 @@
 
 mod draft;
 mod fingerprint;
+mod guesses;
 mod lockout;
 mod object;
 
@@ -17,10 +18,12 @@ use serde::{Deserialize, Serialize};
 use crate::apply::perform;
 use crate::authority::Me;
 use crate::mail::outbox::MailCommand;
-use crate::rule::{Callers, Effect, Rule, Spec};
-use crate::{Action, Context, Label, Rejection, Reply, level, nesting};
+use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::{Action, Context, Label, Principal, Rejection, Reply, level, nesting};
 pub use draft::{Draft, rehearse};
 pub use fingerprint::fingerprint;
+pub(crate) use guesses::forget_guesses;
+pub use guesses::{GuessId, MAX_GUESSES, WrongGuess};
 use lockout::Rights;
 pub(crate) use object::forget;
 pub use object::{Object, Ownership, list_owned, owner_of, ownership_of};
@@ -29,6 +32,11 @@ pub use object::{Object, Ownership, list_owned, owner_of, ownership_of};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ConfigurationCommand {
     Apply(Plan),
+    /// Precedes a plan that lists secrets which its caller may not write. `wrong` has the values that are not the stored ones.
+    CountGuesses {
+        principal: Principal,
+        wrong: Vec<GuessId>,
+    },
 }
 
 /// What it takes to make an account match a configuration.
@@ -53,9 +61,16 @@ pub const MAX_OBJECTS: usize = 5_000;
 
 impl Rule for ConfigurationCommand {
     fn spec(&self) -> Spec {
-        let Self::Apply(plan) = self;
-        let level = plan.actions.iter().map(Action::level).fold(level::CONFIGURATION, u32::max);
-        Spec::new(level, Callers::SignedIn).standalone("a configuration is applied by a command of its own")
+        match self {
+            Self::Apply(plan) => {
+                let level = plan.actions.iter().map(Action::level).fold(level::CONFIGURATION, u32::max);
+                Spec::new(level, Callers::SignedIn)
+                    .standalone("a configuration is applied by a command of its own")
+            }
+            Self::CountGuesses { .. } => {
+                Spec::new(level::GUARDS, Callers::System).standalone(UNAUDITED).unaudited()
+            }
+        }
     }
 
     /// Each action is authorized when it runs: an earlier one may create its target.
@@ -69,30 +84,38 @@ impl Rule for ConfigurationCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Apply(_) => vec![],
+            Self::Apply(_) | Self::CountGuesses { .. } => vec![],
         }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
-        let Self::Apply(plan) = self;
-        plan.check(context)?;
+        match self {
+            Self::Apply(plan) => plan.apply(context),
+            Self::CountGuesses { principal, wrong } => guesses::count(context, principal, wrong),
+        }
+    }
+
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
+        match self {
+            Self::Apply(plan) => ("config.apply", plan.name.to_string()),
+            Self::CountGuesses { .. } => ("", String::new()),
+        }
+    }
+}
+
+impl Plan {
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+        self.check(context)?;
         let rights = Rights::of_caller(context)?;
-        let performed = plan.actions.iter().try_for_each(|action| perform(context, action).map(drop));
+        let performed = self.actions.iter().try_for_each(|action| perform(context, action).map(drop));
         // An earlier action may have removed the permission that a later one requires.
         if let (Some(rights), Ok(()) | Err(Rejection::Forbidden(_))) = (rights, &performed) {
             rights.must_remain(context)?;
         }
         performed?;
-        Ok(Reply::Changed(object::record_owners(context, plan)? || !plan.actions.is_empty()))
+        Ok(Reply::Changed(object::record_owners(context, self)? || !self.actions.is_empty()))
     }
 
-    fn audit(&self, _: &Reply) -> (&'static str, String) {
-        let Self::Apply(plan) = self;
-        ("config.apply", plan.name.to_string())
-    }
-}
-
-impl Plan {
     fn check(&self, context: &Context<'_>) -> Result<(), Rejection> {
         let objects = self.listed.len().max(self.pruned.len());
         for (what, count, limit) in

@@ -432,4 +432,8 @@ pub enum Reply {
         /// Must still be the user's epoch when the factor is verified. A new password raises the epoch.
         epoch: u64,
     },
+    /// The caller must not learn what a plan has found. It is a reply and not a rejection because the guesses are counted.
+    TooManyGuesses {
+        until: Timestamp,
+    },
 }

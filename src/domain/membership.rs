@@ -223,6 +223,7 @@ pub(super) fn add(
 pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
     group::remove_from_all(context, principal)?;
     binding::forget(context, &Filter::of_grantee(Grantee::Principal(*principal)))?;
+    crate::configuration::forget_guesses(context, principal)?;
     if let Principal::User(user) = principal {
         operator::forget(context, *user);
         attributes::forget(context, *user)?;

@@ -13,6 +13,7 @@ mod change;
 mod comparison;
 mod document;
 mod entry;
+mod guesses;
 mod kind;
 mod kinds;
 mod planner;
@@ -62,7 +63,9 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("planConfig", "Shows what applying a configuration would change")
             .about(
                 "It requires only the permissions to read the listed sections. The body may have 2 MiB. An invalid \
-                 configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`.",
+                 configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`. \
+                 A caller who lists secrets that it may not write gets 429 `too_many_guesses` after 10 different \
+                 wrong values in an hour.",
             )
             .takes::<ConfigRequest>(example.clone())
             .refuses(&[403, 409, 422, 429])
@@ -179,6 +182,8 @@ async fn prepare(
     finish: fn(Planned, &App, &View) -> Planned,
 ) -> Result<Planned, Problem> {
     api.app.needs_level(level::CONFIGURATION, request.deadline).await?;
+    count_guesses(api, signed, rows, body).await?;
+
     let (now, rows, request, body) = (signed.now.clone(), rows.clone(), request.clone(), Arc::clone(body));
     in_background(api, &signed.caller, move |app, caller| {
         let planned = planner::plan(app, caller, (&now, &rows), &request, &body)?;
@@ -190,6 +195,24 @@ async fn prepare(
         Ok(finish(planned, app, &rows))
     })
     .await
+}
+
+async fn count_guesses(
+    api: &Api,
+    signed: &Signed,
+    rows: &View,
+    body: &Arc<ConfigRequest>,
+) -> Result<(), Problem> {
+    let now = signed.now.clone();
+    let rows = rows.clone();
+    let body = Arc::clone(body);
+    let find =
+        move |app: &App, caller: &Caller| guesses::find_wrong(app, caller, (&now, &rows), &body.config);
+
+    match in_background(api, &signed.caller, find).await? {
+        Some(wrong) => guesses::admit(&api.app, &signed.caller, wrong).await,
+        None => Ok(()),
+    }
 }
 
 /// Thousands of objects take too long for a thread of the runtime.

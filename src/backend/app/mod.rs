@@ -54,6 +54,7 @@ pub mod registration;
 pub mod rotation;
 pub mod saml;
 pub mod scim;
+mod secret_guesses;
 pub mod setup;
 pub mod sign_in;
 pub mod sign_in_link;

@@ -465,6 +465,7 @@ impl App {
                 | Reply::SessionOpened { .. }
                 | Reply::ReuseEndedSession { .. }
                 | Reply::FactorNeeded { .. }
+                | Reply::TooManyGuesses { .. }
                 | Reply::SignInRefused { .. } => match why {
                     Why::BadRefreshToken => Rejection::BadRefreshToken.into(),
                     Why::WrongPassword

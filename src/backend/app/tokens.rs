@@ -335,7 +335,7 @@ pub(super) fn opened(done: &Done, account: AccountId) -> Result<session::Session
         Reply::ReuseEndedSession { .. } => Err(Rejection::BadRefreshToken.into()),
         Reply::SignInRefused { .. } => Err(Rejection::BadCredentials.into()),
         Reply::SignInLocked { until } => Err(Failure::Locked { until }),
-        Reply::Done | Reply::Changed(_) | Reply::FactorNeeded { .. } => {
+        Reply::Done | Reply::Changed(_) | Reply::FactorNeeded { .. } | Reply::TooManyGuesses { .. } => {
             Err(Failure::Internal("unexpected result of a command"))
         }
     }

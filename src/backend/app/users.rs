@@ -261,7 +261,8 @@ fn proven(reply: &Reply) -> Result<(), Failure> {
         | Reply::Changed(_)
         | Reply::SessionOpened { .. }
         | Reply::ReuseEndedSession { .. }
-        | Reply::FactorNeeded { .. } => Ok(()),
+        | Reply::FactorNeeded { .. }
+        | Reply::TooManyGuesses { .. } => Ok(()),
     }
 }
 

@@ -7,7 +7,8 @@ use serde_json::{Map, Value, json};
 
 /// A list of the private members instead would miss those of the next key type.
 const PUBLIC_MEMBERS: [&str; 16] = [
-    "kty", "use", "key_ops", "alg", "kid", "x5u", "x5c", "x5t", "x5t#S256", "ext", "n", "e", "crv", "x", "y", "pub",
+    "kty", "use", "key_ops", "alg", "kid", "x5u", "x5c", "x5t", "x5t#S256", "ext", "n", "e", "crv", "x", "y",
+    "pub",
 ];
 
 /// The JWKS without symmetric keys, and with only the public members of the others. `None` if the value is not a JWKS.

@@ -5,7 +5,7 @@ use crate::account::Account;
 use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
-use crate::configuration::Ownership;
+use crate::configuration::{Ownership, WrongGuess};
 use crate::credential::LastingRevocation;
 use crate::credential::origin::Authors;
 use crate::credential::recovery::RepairStep;
@@ -278,6 +278,8 @@ tables! {
     TRUSTED_EMAIL: TrustedEmail = 0x57, since STEP_UP, restore FromBackup, times none;
     /// By the encoded object.
     OWNERSHIP: Ownership = 0x58, since CONFIGURATION, restore FromBackup, times none;
+    /// By principal: the oldest first.
+    WRONG_GUESSES: Vec<WrongGuess> = 0x59, since GUARDS, restore OnlyCurrent, times dropped;
     /// By key id.
     SIGNING_KEY: SigningKey = 0x60, since FIRST, restore KeepCurrent, times shift;
     STATUS_ENABLED: bool = 0x61, since STATUS_LISTS, restore FromBackup, times none;

@@ -125,7 +125,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("SourceKind", variants::of::<crate::password_source::SourceKind>().len(), 4),
         ("Why", variants::of::<crate::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 30),
+        ("TextKind", variants::of::<TextKind>().len(), 31),
     ];
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
@@ -147,6 +147,7 @@ fn all_actions() -> Vec<Action> {
         setup::commands().into_iter().map(Action::Setup).collect(),
         access::actions(),
         status_lists::commands().into_iter().map(Action::StatusList).collect(),
+        vec![Action::Configuration(configuration::count_guesses())],
         directories::commands().into_iter().map(Action::Directory).collect(),
         ldap_sources::commands().into_iter().map(Action::LdapSource).collect(),
         federation::commands().into_iter().map(Action::Federation).collect(),
@@ -317,7 +318,7 @@ fn access_lines(text: &mut String) {
     variants_of("Wanted", &federation::WANTED, text);
     variants_of("ProviderDenial", &federation::DENIALS, text);
     variants_of("ClientOption", &[access::options(), migration::options()].concat(), text);
-    variants_of("ConfigurationCommand", &[configuration::command()], text);
+    variants_of("ConfigurationCommand", &[configuration::command(), configuration::count_guesses()], text);
     variants_of("Object", &configuration::objects(), text);
     variants_of("KeycloakSetting", &migration::keycloak_settings(), text);
     one("ImportedClient", &migration::imported_client(), text);
@@ -499,6 +500,7 @@ fn rows(text: &mut String) {
         CLIENT_API_ACCESS(b"id") = access::api_access();
         CLIENT_INTEGRATION(b"id") = access::integration();
         OWNERSHIP(b"object") = configuration::ownership();
+        WRONG_GUESSES(b"principal") = configuration::wrong_guesses();
         CLIENT_PREFIXES(b"id") = migration::prefixes();
         CLIENT_LEGACY_SUBJECT(b"id") = ();
         CLIENT_KEYCLOAK(b"id") = migration::keycloak();

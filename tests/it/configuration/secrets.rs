@@ -117,3 +117,72 @@ async fn private_members_of_a_jwks_are_dropped_and_cause_no_drift() {
     assert_eq!(root.ask("GET", "/clients/app").await.is(200).json["jwks"], public);
     assert_eq!(root.export().await["clients"]["api"]["jwks"], public);
 }
+
+/// Every kind of secret that a reader can compare, and the JSON pointer of each.
+fn with_all_secrets() -> (Value, [&'static str; 5]) {
+    let webhook = json!({
+        "secret": format!("whsec_{}", "A".repeat(32)),
+        "header": {"name": "X-Api-Key", "value": "hunter2"},
+    });
+    let config = json!({
+        "clients": {"app": {"client_secret": secret(1)}},
+        "identity_providers": {"google": {"kind": "google", "name": "Google", "client_id": "id", "client_secret": "hunter2"}},
+        "sms": {"kind": "twilio", "account_sid": "AC1", "from": "Fernway", "prefixes": ["+44"], "auth_token": "hunter2"},
+        "webhooks": {"https://hooks.stories.test/a": webhook},
+    });
+    let pointers = [
+        "/clients/app/client_secret",
+        "/identity_providers/google/client_secret",
+        "/sms/auth_token",
+        "/webhooks/https:~1~1hooks.stories.test~1a/secret",
+        "/webhooks/https:~1~1hooks.stories.test~1a/header/value",
+    ];
+    (config, pointers)
+}
+
+const READS: [&str; 3] = ["iam:settings:read", "iam:clients:read", "iam:webhooks:read"];
+
+#[tokio::test]
+async fn a_reader_gets_ten_wrong_guesses_at_all_secrets_on_all_nodes() {
+    let root = Pipeline::new().await;
+    let (config, pointers) = with_all_secrets();
+    root.apply(&config).await.is(200);
+    let guess = |number: usize| {
+        let mut guessed = config.clone();
+        *guessed.pointer_mut(pointers[number % pointers.len()]).unwrap() =
+            format!("whsec_{number:032}").into();
+        guessed
+    };
+
+    // Neither correct values nor repeated ones count. Plans and applies go to different nodes.
+    let auditor = root.with("auditor", &READS).await;
+    for number in 0..10 {
+        assert_eq!(auditor.plan(&config).await.is(200).json["changes"], json!([]));
+        auditor.apply(&guess(number)).await.says(403, "forbidden");
+        auditor.plan(&guess(number)).await.is(if number < 9 { 200 } else { 429 });
+    }
+    for config in [&guess(10), &config] {
+        assert!(auditor.plan(config).await.says(429, "too_many_guesses").header("retry-after").is_some());
+        auditor.apply(config).await.says(429, "too_many_guesses");
+    }
+
+    auditor.plan(&json!({"clients": {"app": {}}})).await.is(200);
+    root.with("colleague", &READS).await.plan(&config).await.is(200);
+    for number in 0..12 {
+        root.plan(&guess(number)).await.is(200);
+    }
+}
+
+#[tokio::test]
+async fn all_guesses_of_one_plan_count() {
+    let root = Pipeline::new().await;
+    let clients = |secrets: Value| {
+        let all = (0..6).map(|number| (format!("app-{number}"), json!({"client_secret": secrets})));
+        json!({"clients": all.collect::<serde_json::Map<_, _>>()})
+    };
+    root.apply(&clients(json!(secret(1)))).await.is(200);
+
+    let auditor = root.with("auditor", &READS).await;
+    auditor.plan(&clients(json!([secret(2), secret(3)]))).await.says(429, "too_many_guesses");
+    auditor.plan(&clients(json!(secret(1)))).await.says(429, "too_many_guesses");
+}

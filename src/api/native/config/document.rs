@@ -19,7 +19,7 @@ use crate::http::problem::Problem;
 
 pub(super) const VERSION: u64 = 1;
 pub(super) const NAME_PATTERN: &str = "^[A-Za-z0-9_.-]{1,64}$";
-const DEFAULT_NAME: &str = "default";
+pub(super) const DEFAULT_NAME: &str = "default";
 
 /// An object as it is listed.
 pub(super) struct Listed<'c> {

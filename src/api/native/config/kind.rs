@@ -7,6 +7,7 @@ use uuid::Uuid;
 
 use super::change::Change;
 use super::entry::{Entries, Entry, Item};
+use super::guesses::ListedSecret;
 use super::schema::Schema;
 use crate::api::native::references::Names;
 use crate::app::{App, Failure};
@@ -32,6 +33,17 @@ pub(super) trait Kind: Sync {
     /// The actions that run before any [`Kind::write`], for kinds whose objects refer to each other.
     fn declare(&self, _: Scope<'_>, _: Item<'_>) -> Result<Steps, Problem> {
         Ok(Steps::default())
+    }
+
+    /// The stored secrets that [`Kind::write`] would compare with values of this object, which is not validated yet. A kind must
+    /// report them, unless everybody who may read it may also write it.
+    fn compare_secrets<'c>(
+        &self,
+        _: Scope<'_>,
+        _name: &str,
+        _: &'c Value,
+    ) -> Result<Vec<ListedSecret<'c>>, Problem> {
+        Ok(Vec::new())
     }
 
     /// The actions for an object that is no longer listed.

@@ -1,7 +1,7 @@
 //! Samples of configuration as code.
 
-use super::samples::{group, label, role, service};
-use crate::configuration::{ConfigurationCommand, Object, Ownership, Plan};
+use super::samples::{at, group, label, role, service};
+use crate::configuration::{ConfigurationCommand, Object, Ownership, Plan, WrongGuess};
 use crate::mail::text::TextKind;
 use crate::openid::client::ClientId;
 use crate::{Principal, WebhookId};
@@ -27,4 +27,12 @@ pub(super) fn command() -> ConfigurationCommand {
 
 pub(super) fn ownership() -> Ownership {
     Ownership { object: Object::Role(role()), owner: label(), only_for: Some(Principal::Service(service())) }
+}
+
+pub(super) fn count_guesses() -> ConfigurationCommand {
+    ConfigurationCommand::CountGuesses { principal: Principal::Service(service()), wrong: vec![[7; 16]] }
+}
+
+pub(super) fn wrong_guesses() -> Vec<WrongGuess> {
+    vec![WrongGuess { id: [7; 16], at: at() }]
 }

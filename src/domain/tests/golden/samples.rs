@@ -411,6 +411,7 @@ pub(super) fn replies() -> Vec<Reply> {
         Reply::SignInRefused { locked_until: Some(at()) },
         Reply::SignInLocked { until: at() },
         Reply::FactorNeeded { user: user(), epoch: 300 },
+        Reply::TooManyGuesses { until: at() },
     ]
 }
 

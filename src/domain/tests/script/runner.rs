@@ -422,6 +422,7 @@ fn outcome(result: &Result<Reply, Rejection>) -> String {
         Ok(Reply::SignInRefused { locked_until: None }) => "Refused".to_owned(),
         Ok(Reply::SignInRefused { locked_until: Some(_) }) => "RefusedAndLocked".to_owned(),
         Ok(Reply::SignInLocked { .. }) => "Locked".to_owned(),
+        Ok(Reply::TooManyGuesses { .. }) => "TooManyGuesses".to_owned(),
         Ok(Reply::FactorNeeded { .. }) => "FactorNeeded".to_owned(),
         Err(rejection) => refusal(rejection),
     }

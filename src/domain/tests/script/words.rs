@@ -9,6 +9,7 @@ use super::group_verbs;
 use crate::account::{DefaultAccount, NewAccount, Reopening};
 use crate::audit::{Observation, Trail};
 use crate::cluster::ClusterSecrets;
+use crate::configuration::ConfigurationCommand;
 use crate::holder::Recovery;
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::lockout::{Lockout, RefusedSignIn, Why};
@@ -218,6 +219,10 @@ impl<'l> Words<'l> {
             }),
             "first-admin" => Action::CreateFirstAdmin(self.new_user(labels, Some(self.at(1)))),
             "register" => Action::Register(self.new_user(labels, Some(self.at(1)))),
+            "guess" => Action::Configuration(ConfigurationCommand::CountGuesses {
+                principal: labels.principal(self.at(1)),
+                wrong: self.plain[2..].iter().map(|number| [number.parse().unwrap(); 16]).collect(),
+            }),
             "open-key-account" => Action::OpenKeyAccount { key: secret(self.at(1)) },
             "reopen" => Action::ReopenAccount(Reopening {
                 email: self.option("email").map(|email| Email::parse(email).unwrap()),

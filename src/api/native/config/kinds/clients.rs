@@ -13,6 +13,7 @@ use crate::api::native::config::change::{Change, Verb};
 use crate::api::native::config::entry::{
     Entry, Fields, Item, into_fields, member, parse, patch, remove_defaults, without,
 };
+use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed};
 use crate::api::native::config::schema::Schema;
 use crate::api::native::references::unknown;
@@ -79,6 +80,18 @@ impl Kind for Clients {
             entries.push(entry.with_secret("client_secret", secrets::read(scope, &client.id)?.as_deref()));
         }
         Ok(entries)
+    }
+
+    fn compare_secrets<'c>(
+        &self,
+        scope: Scope<'_>,
+        name: &str,
+        object: &'c Value,
+    ) -> Result<Vec<ListedSecret<'c>>, Problem> {
+        let (Ok(id), Some(listed)) = (ClientId::parse(name), object.get("client_secret")) else {
+            return Ok(Vec::new());
+        };
+        Ok(Vec::from_iter(secrets::compare(scope, id, listed)?))
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {

@@ -4,11 +4,13 @@ use serde_json::{Value, json};
 
 use crate::api::native::config::change::{Change, Verb};
 use crate::api::native::config::entry::{Entry, Item, into_fields, is_same, parse, remove_defaults, without};
+use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Kind, Scope, Section, Steps, new_id};
 use crate::api::native::config::schema::Schema;
 use crate::api::native::providers::ProviderView;
 use crate::api::native::providers::request::{DEFAULT_CLAIM, ProviderRequest};
 use crate::app::federation::saml::ProviderMetadata;
+use crate::auth::token;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
 use crate::domain::directory::ldap::{Ldap, Preset};
@@ -63,6 +65,27 @@ impl Kind for Providers {
             });
         }
         Ok(entries)
+    }
+
+    fn compare_secrets<'c>(
+        &self,
+        scope: Scope<'_>,
+        name: &str,
+        object: &'c Value,
+    ) -> Result<Vec<ListedSecret<'c>>, Problem> {
+        let Ok(id) = ProviderId::parse(name) else { return Ok(Vec::new()) };
+        let Some(stored) = provider::find(scope.rows, scope.account, &id)?.map(|row| row.value) else {
+            return Ok(Vec::new());
+        };
+        let secret = scope.app.open_provider_secret(scope.account, &stored)?;
+
+        // The listed `kind` chooses the field, and may differ from the stored one.
+        let compare = |field: &'static str| {
+            let value = object.get(field)?.as_str()?;
+            let is_stored = token::is_same_secret(value.as_bytes(), secret.expose());
+            Some(ListedSecret::new(field, value, is_stored, Object::Provider(stored.reference()).deletion()))
+        };
+        Ok(["bind_password", "client_secret", "private_key"].into_iter().filter_map(compare).collect())
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {

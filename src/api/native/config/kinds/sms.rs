@@ -1,12 +1,14 @@
 //! The section `sms`.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::api::native::config::entry::{Entry, Item, is_same_secret};
+use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Kind, Scope, Section, Steps};
 use crate::api::native::config::schema::Schema;
 use crate::api::native::sms::{GatewayRequest, GatewayView, action_of, view_of};
 use crate::app::sms::TWILIO_URL;
+use crate::auth::token;
 use crate::domain::authority::permission;
 use crate::domain::sms::{self, DEFAULT_DAILY_LIMIT, Protocol, SmsCommand};
 use crate::domain::{Action, Sealed};
@@ -45,6 +47,23 @@ impl Kind for Sms {
         Ok(vec![
             entry.with_secret(gateway.protocol.secret_field(), gateway.secret.as_ref().map(Sealed::as_bytes)),
         ])
+    }
+
+    fn compare_secrets<'c>(
+        &self,
+        scope: Scope<'_>,
+        _: &str,
+        object: &'c Value,
+    ) -> Result<Vec<ListedSecret<'c>>, Problem> {
+        let Some(stored) = sms::find_gateway(scope.rows, scope.account)? else { return Ok(Vec::new()) };
+        let Some(secret) = scope.app.open_sms_secret(scope.account, &stored)? else { return Ok(Vec::new()) };
+
+        let compare = |field: &'static str| {
+            let value = object.get(field)?.as_str()?;
+            let is_stored = token::is_same_secret(value.as_bytes(), secret.expose().as_bytes());
+            Some(ListedSecret::new(field, value, is_stored, Action::Sms(SmsCommand::DeleteGateway)))
+        };
+        Ok(["authorization", "auth_token"].into_iter().filter_map(compare).collect())
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
 use crate::api::event_types;
 use crate::api::native::config::entry::{Entry, Item};
+use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Kind, Scope, Section, Steps, new_id};
 use crate::api::native::config::schema::Schema;
 use crate::api::native::webhooks::{WantedState, action, labels};
@@ -86,6 +87,41 @@ impl Kind for Webhooks {
             entries.push(entry);
         }
         Ok(entries)
+    }
+
+    fn compare_secrets<'c>(
+        &self,
+        scope: Scope<'_>,
+        name: &str,
+        object: &'c Value,
+    ) -> Result<Vec<ListedSecret<'c>>, Problem> {
+        let Scope { app, rows, account, .. } = scope;
+        let url = self.key(name);
+        let all = webhook::list(rows, account)?.into_iter().map(|row| row.value);
+        let Some(stored) =
+            all.filter(|one| self.key(one.url.as_str()) == url).min_by_key(|one| one.created_at)
+        else {
+            return Ok(Vec::new());
+        };
+        let text_at = |pointer: &str| object.pointer(pointer).and_then(Value::as_str);
+
+        let mut listed = Vec::new();
+        if let Some(value) = text_at("/secret") {
+            let chosen = Secret::new(value.to_owned());
+            let replacement = app.chosen_webhook_secret(account, stored.id, &chosen, Some(&stored.secret));
+            let write =
+                action(WebhookCommand::ReplaceSecret { webhook: stored.id, secret: stored.secret.clone() });
+            listed.push(ListedSecret::new("secret", value, matches!(replacement, Ok(None)), write));
+        }
+        if let Some(value) = text_at("/header/value") {
+            let header =
+                NewHeader::parse(text_at("/header/name").unwrap_or_default(), &Secret::new(value.to_owned()));
+            let is_stored = header
+                .map_or(Ok(false), |header| app.has_webhook_header(rows, account, stored.id, &header))?;
+            let write = action(WebhookCommand::SetHeader { webhook: stored.id, header: None });
+            listed.push(ListedSecret::new("header.value", value, is_stored, write));
+        }
+        Ok(listed)
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {

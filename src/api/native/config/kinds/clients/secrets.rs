@@ -4,6 +4,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Scope, new_id};
 use crate::app::Failure;
 use crate::app::openid::clients::check_chosen;
@@ -11,7 +12,7 @@ use crate::auth::{jwks, token};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret};
-use crate::domain::{Rejection, SecretHash};
+use crate::domain::{Action, Rejection, SecretHash};
 use crate::secret::Secret;
 
 #[derive(Deserialize, ToSchema)]
@@ -62,6 +63,25 @@ pub(super) fn replace(
         commands.push(OpenIdCommand::AddSecret { client: client.clone(), secret: new_secret(hash)? });
     }
     Ok(commands)
+}
+
+/// Compares the listed values with the valid secrets; `None` if there is nothing to compare.
+pub(super) fn compare<'c>(
+    scope: Scope<'_>,
+    client: ClientId,
+    listed: &'c Value,
+) -> Result<Option<ListedSecret<'c>>, Failure> {
+    let values = listed.as_array().map_or(std::slice::from_ref(listed), Vec::as_slice);
+    let mut values: Vec<&str> = values.iter().filter_map(Value::as_str).collect();
+    let mut stored = secret::list(scope.rows, scope.account, &client)?;
+    stored.retain(|one| one.is_good(scope.now));
+    if values.is_empty() || stored.is_empty() {
+        return Ok(None);
+    }
+
+    values.retain(|value| !stored.iter().any(|one| token::is_same(&one.hash, &token::hash(value))));
+    let write = Action::OpenId(OpenIdCommand::AddSecret { client, secret: new_secret(token::hash(""))? });
+    Ok(Some(ListedSecret { field: "client_secret", wrong: values, write }))
 }
 
 /// A plan masks secrets, so it cannot show which step of a rotation this is.
