@@ -414,6 +414,7 @@ pub(super) fn replies() -> Vec<Reply> {
         Reply::SignInRefused { locked_until: Some(at()) },
         Reply::SignInLocked { until: at() },
         Reply::FactorNeeded { user: user(), epoch: 300 },
+        Reply::TooManyGuesses { until: at() },
     ]
 }
 

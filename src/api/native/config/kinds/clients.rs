@@ -13,6 +13,7 @@ use crate::api::native::config::change::{Change, Verb};
 use crate::api::native::config::entry::{
     Entry, Fields, Item, into_fields, member, parse, patch, remove_defaults, without,
 };
+use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Kind, Scope, Section, Steps, adoption_needed};
 use crate::api::native::config::schema::Schema;
 use crate::api::native::references::unknown;
@@ -73,13 +74,24 @@ impl Kind for Clients {
             let mut fields = Value::from(view(&client, &options::of(scope.rows, scope.account, &client.id)?));
             use_names(scope, &client, &mut fields)?;
             shorten(&mut fields, &nested_defaults);
-            secrets::remove_private_keys(fields.get_mut("jwks"));
             let mut entry =
                 Entry::new(client.id.as_str(), Some(Object::Client(client.id.clone())), fields, &defaults);
             saml::hide_published_certificates(&mut entry.exported);
             entries.push(entry.with_secret("client_secret", secrets::read(scope, &client.id)?.as_deref()));
         }
         Ok(entries)
+    }
+
+    fn compare_secrets<'c>(
+        &self,
+        scope: Scope<'_>,
+        name: &str,
+        object: &'c Value,
+    ) -> Result<Vec<ListedSecret<'c>>, Problem> {
+        let (Ok(id), Some(listed)) = (ClientId::parse(name), object.get("client_secret")) else {
+            return Ok(Vec::new());
+        };
+        Ok(Vec::from_iter(secrets::compare(scope, id, listed)?))
     }
 
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {
@@ -90,9 +102,7 @@ impl Kind for Clients {
         fields.entry("name").or_insert_with(|| item.name.into());
         drop_unknown_users(scope, &mut fields, &mut steps)?;
         use_ids(scope, &mut fields);
-        if secrets::remove_private_keys(fields.get_mut("jwks")) {
-            return Err(Rejection::invalid("jwks", "has a private key: list only the public part").into());
-        }
+        steps.warnings.extend(fields.get("jwks").and_then(secrets::private_key_warning));
         if let Some(name) = fields.get("service_account").and_then(Value::as_str)
             && service::find_by_name(scope.rows, scope.account, name)?.is_none()
         {

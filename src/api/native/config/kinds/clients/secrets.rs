@@ -4,14 +4,15 @@ use serde::Deserialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use crate::api::native::config::guesses::ListedSecret;
 use crate::api::native::config::kind::{Scope, new_id};
 use crate::app::Failure;
 use crate::app::openid::clients::check_chosen;
-use crate::auth::token;
+use crate::auth::{jwks, token};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret};
-use crate::domain::{Rejection, SecretHash};
+use crate::domain::{Action, Rejection, SecretHash};
 use crate::secret::Secret;
 
 #[derive(Deserialize, ToSchema)]
@@ -64,6 +65,25 @@ pub(super) fn replace(
     Ok(commands)
 }
 
+/// Compares the listed values with the valid secrets; `None` if there is nothing to compare.
+pub(super) fn compare<'c>(
+    scope: Scope<'_>,
+    client: ClientId,
+    listed: &'c Value,
+) -> Result<Option<ListedSecret<'c>>, Failure> {
+    let values = listed.as_array().map_or(std::slice::from_ref(listed), Vec::as_slice);
+    let mut values: Vec<&str> = values.iter().filter_map(Value::as_str).collect();
+    let mut stored = secret::list(scope.rows, scope.account, &client)?;
+    stored.retain(|one| one.is_good(scope.now));
+    if values.is_empty() || stored.is_empty() {
+        return Ok(None);
+    }
+
+    values.retain(|value| !stored.iter().any(|one| token::is_same(&one.hash, &token::hash(value))));
+    let write = Action::OpenId(OpenIdCommand::AddSecret { client, secret: new_secret(token::hash(""))? });
+    Ok(Some(ListedSecret { field: "client_secret", wrong: values, write }))
+}
+
 /// A plan masks secrets, so it cannot show which step of a rotation this is.
 pub(super) fn warning(replacement: &[OpenIdCommand]) -> Option<String> {
     match replacement.iter().filter(|command| matches!(command, OpenIdCommand::RevokeSecret { .. })).count() {
@@ -73,16 +93,10 @@ pub(super) fn warning(replacement: &[OpenIdCommand]) -> Option<String> {
     }
 }
 
-/// Removes the private members of RFC 7518, which the API stores like any others. Returns whether there were any.
-pub(super) fn remove_private_keys(jwks: Option<&mut Value>) -> bool {
-    let keys = jwks.and_then(|jwks| jwks.get_mut("keys")?.as_array_mut()).into_iter().flatten();
-    let mut is_found = false;
-    for key in keys.filter_map(Value::as_object_mut) {
-        for member in ["d", "p", "q", "dp", "dq", "qi", "oth", "k"] {
-            is_found |= key.remove(member).is_some();
-        }
-    }
-    is_found
+/// The API drops private members silently. In a file they stay, for all who can read it.
+pub(super) fn private_key_warning(listed: &Value) -> Option<String> {
+    let warning = "only the public keys in `jwks` are stored: remove the rest, and replace a private key that was listed";
+    jwks::keep_public(listed).filter(|public| public != listed).map(|_| warning.to_owned())
 }
 
 pub(super) fn new_secret(hash: SecretHash) -> Result<NewClientSecret, Failure> {
