@@ -133,7 +133,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
 }
 
 /// A sample of each command, also of those inside an enum of their own.
-fn all_actions() -> Vec<Action> {
+pub(super) fn all_actions() -> Vec<Action> {
     let actions = [
         sample::actions(),
         sample::node_commands().into_iter().map(Action::Node).collect(),

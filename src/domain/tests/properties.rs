@@ -2,7 +2,8 @@
 //! accounts. Names, ids, roles and secrets come from small pools, so that they often collide.
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
-//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`].
+//! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
+//! [`guards`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
@@ -13,6 +14,7 @@ mod directories;
 mod escalation;
 mod events;
 mod files;
+mod guards;
 mod guesses;
 mod holders;
 mod holding;

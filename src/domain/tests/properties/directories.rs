@@ -35,7 +35,7 @@ pub(super) fn create(n: u8) -> Action {
     }))
 }
 
-fn key(n: u8) -> NewApiKey {
+pub(super) fn key(n: u8) -> NewApiKey {
     NewApiKey { id: api_key(200 + n), hash: secret(200 + n), label: None, lifetime: Lifetime(u64::MAX) }
 }
 

@@ -78,7 +78,7 @@ impl World {
     }
 }
 
-fn record(entry: Entry) -> Record {
+pub(super) fn record(entry: Entry) -> Record {
     Record { position: Position::default(), entry }
 }
 
@@ -102,7 +102,7 @@ fn verified_user() -> Entry {
     Entry::User(Box::new(verified()))
 }
 
-fn verified() -> ImportedUser {
+pub(super) fn verified() -> ImportedUser {
     ImportedUser {
         fresh_id: IMPORTED,
         source_id: None,

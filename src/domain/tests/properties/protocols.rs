@@ -2,7 +2,7 @@
 
 mod placeholders;
 mod rows;
-mod steps;
+pub(super) mod steps;
 
 use std::collections::BTreeSet;
 

@@ -292,7 +292,7 @@ pub(super) fn factor_action() -> BoxedStrategy<Action> {
     command.prop_map(Action::Factor).boxed()
 }
 
-fn passkey(credential: u8) -> Passkey {
+pub(super) fn passkey(credential: u8) -> Passkey {
     Passkey {
         credential: vec![credential; 16],
         public_key: vec![credential; 77],

@@ -51,7 +51,7 @@ const BROWSER: u8 = 5;
 const PARTNER: &str = "https://partner.example/saml";
 
 /// The steps that give the first account an application with both protocols, a provider of each kind, and some of their rows.
-pub(super) fn first_steps() -> Vec<Step> {
+pub(in crate::tests::properties) fn first_steps() -> Vec<Step> {
     let entry = user_entry(0, "dora");
     let actions = [
         create_client(0),
@@ -78,7 +78,7 @@ pub(super) fn first_steps() -> Vec<Step> {
     access::first_steps().into_iter().chain(own).collect()
 }
 
-pub(super) fn step() -> BoxedStrategy<Step> {
+pub(in crate::tests::properties) fn step() -> BoxedStrategy<Step> {
     let action = Union::new_weighted(vec![
         (3, client_action()),
         (3, key_action()),

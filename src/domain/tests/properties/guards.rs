@@ -1,0 +1,109 @@
+//! Tests the promises of `docs/reference/revocation.md` on random histories of a whole company.
+//!
+//! Two employees, a help desk and an intruder sign in, add credentials and use applications. Meanwhile administrators, providers,
+//! directories, imports, plans and restores change the account. A [model](model) notes who has learned which secret. The
+//! [oracles](oracles) try those secrets, and never read the table of revocations. [`coverage`] checks that the histories have every
+//! command, and reach the situations that matter.
+
+mod administration;
+mod company;
+mod coverage;
+mod model;
+mod moves;
+mod oracles;
+mod people;
+mod samples;
+mod writers;
+
+use proptest::prelude::*;
+use proptest::test_runner::Config;
+
+use company::Company;
+use moves::{Move, history};
+
+/// Whether to check that a restore brings back nothing that a recovery or a promotion has revoked.
+const CHECKS_REVOCATIONS_AFTER_RESTORE: bool = false;
+
+/// All that the properties excuse. Each is a row of "Exceptions" in the manual.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Exception {
+    PausedAppPassword,
+    SessionOlderThanRequirement,
+    GrantInPerson,
+    ApplicationPermission,
+    Restore,
+}
+
+/// How each row of the manual begins. A row without an [`Exception`] is about something that the histories do not do.
+const EXCEPTIONS: [(&str, Option<Exception>); 7] = [
+    ("A paused app password works again", Some(Exception::PausedAppPassword)),
+    ("A session from before MFA was required continues", Some(Exception::SessionOlderThanRequirement)),
+    // The node checks the age of a password, not `apply`.
+    ("An expired password works again", None),
+    ("An administrator who gives a user a role or a group in person", Some(Exception::GrantInPerson)),
+    ("Permissions of applications", Some(Exception::ApplicationPermission)),
+    // The intruder changes only the user.
+    ("A recovery does not revoke what the intruder has done as an administrator", None),
+    ("A restore brings back what its backup has", Some(Exception::Restore)),
+];
+
+impl Exception {
+    /// Whether the exception excuses a case that `fits` it. It does so only while the manual has it.
+    fn excuses(self, fits: bool) -> bool {
+        fits && EXCEPTIONS.iter().any(|(_, listed)| *listed == Some(self))
+    }
+}
+
+/// A fault needs several moves to meet, so these properties take more cases than the others.
+fn config() -> Config {
+    let mut config = super::config();
+    config.cases *= 4;
+    config
+}
+
+/// Makes the moves, and asks the oracle after each one.
+fn play(moves: &[Move], oracle: fn(&mut Company) -> Result<(), String>) -> Result<(), TestCaseError> {
+    let mut company = Company::new();
+    for one in moves {
+        company.make(one);
+        oracle(&mut company)
+            .map_err(|fault| TestCaseError::fail(format!("{fault}\n{}", company.trace.join("\n"))))?;
+    }
+    Ok(())
+}
+
+proptest! {
+    #![proptest_config(config())]
+
+    #[test]
+    fn what_was_rejected_once_is_never_accepted_again(moves in history(moves::REVOCATIONS)) {
+        play(&moves, oracles::check_revivals)?;
+    }
+
+    #[test]
+    fn nobody_acts_with_a_permission_that_nobody_entitled_gave(moves in history(moves::PROMOTIONS)) {
+        play(&moves, oracles::check_permissions)?;
+    }
+
+    #[test]
+    fn required_mfa_holds_on_every_way_in(moves in history(moves::MFA)) {
+        play(&moves, oracles::check_mfa)?;
+    }
+
+    #[test]
+    fn after_a_recovery_nothing_of_the_intruder_signs_in(moves in history(moves::TAKEOVERS)) {
+        play(&moves, oracles::check_recoveries)?;
+    }
+}
+
+#[test]
+fn the_exceptions_are_those_of_the_manual() {
+    let page = include_str!("../../../../docs/reference/revocation.md");
+    let section = page.split("\n## ").find(|section| section.starts_with("Exceptions")).unwrap();
+    let rows: Vec<_> = section.lines().filter_map(|line| line.strip_prefix("| ")).skip(1).collect();
+
+    assert_eq!(rows.len(), EXCEPTIONS.len(), "{rows:#?}");
+    for (beginning, _) in EXCEPTIONS {
+        assert!(rows.iter().any(|row| row.starts_with(beginning)), "the manual lacks: {beginning}");
+    }
+}

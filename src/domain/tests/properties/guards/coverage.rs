@@ -1,0 +1,132 @@
+//! Checks that the histories have every command, and reach what the properties are about.
+
+use std::collections::BTreeSet;
+
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::TestRunner;
+
+use super::company::Company;
+use super::moves::{self, history};
+use super::oracles;
+use crate::Action;
+use crate::tests::golden::all_actions;
+
+/// The commands that no history has, by their names or the first words of them.
+const REASONS: [(&str, &[&str]); 3] = [
+    (
+        "It changes the cluster or another account. `isolation` tests that this leaves an account as it is.",
+        &["Node", "RaiseLevel", "OfferSetup", "OpenDefaultAccount", "CreateFirstAdmin", "Setup"],
+    ),
+    (
+        "It is for accounts of key holders, which have no users and no sessions. `holders` tests them.",
+        &[
+            "OpenKeyAccount",
+            "RotateHolder",
+            "SetRecovery",
+            "Recover",
+            "AddMember",
+            "RemoveMember",
+            "AddSubjectKey",
+            "RevokeSubjectKey",
+            "ShortenSubjectKey",
+        ],
+    ),
+    (
+        "It is a part of a restore in steps. `stepped_restores` tests that this ends like the restore of these histories.",
+        &["Restore", "AbandonRestore"],
+    ),
+];
+
+/// Without these, a property could pass because its oracle never has anything to judge.
+const SITUATIONS: [&str; 29] = [
+    "Rejected: session",
+    "Rejected: cookie",
+    "Rejected: link",
+    "Rejected: device",
+    "Rejected: app password",
+    "Paused: app password",
+    "help desk has: password",
+    "help desk has: mailbox",
+    "help desk has: link",
+    "help desk has: factor",
+    "help desk has: identity",
+    "help desk has: session",
+    "without MFA: password",
+    "without MFA: sign-in link",
+    "without MFA: email code",
+    "without MFA: provider",
+    "without MFA: LDAP password",
+    "without MFA: bind",
+    "without MFA: bound connection",
+    "without MFA: app password",
+    "without MFA: step-up",
+    "recovered from: password",
+    "recovered from: mailbox",
+    "recovered from: link",
+    "recovered from: factor",
+    "recovered from: identity",
+    "recovered from: session",
+    "recovered from: cookie",
+    "recovered from: app password",
+];
+
+/// The variant, and the variants of the command enums inside it: `Console Webhooks Create`.
+pub(super) fn name_of(action: &Action) -> String {
+    let shown = format!("{action:?}");
+    let words: Vec<_> = shown.split(['(', ')', ' ']).take(3).collect();
+    let depth = match words.as_slice() {
+        ["Console", ..] | ["Directory", "Provision", ..] => 3,
+        [
+            "Binding" | "Configuration" | "Credential" | "Delegation" | "Directory" | "Factor" | "Federation"
+            | "Group" | "Import" | "Ldap" | "LdapSource" | "Link" | "Mail" | "Node" | "OpenId" | "Restore"
+            | "Saml" | "Setup" | "Sms" | "StatusList" | "Trail" | "User",
+            ..,
+        ] => 2,
+        _ => 1,
+    };
+    words[..depth].join(" ")
+}
+
+pub(super) fn has_reason(name: &str) -> bool {
+    REASONS.iter().flat_map(|(_, names)| *names).any(|listed| is_named_by(name, listed))
+}
+
+fn is_named_by(name: &str, listed: &str) -> bool {
+    name.strip_prefix(listed).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+}
+
+#[test]
+fn histories_have_every_command_and_reach_every_situation() {
+    let commands = all_actions().iter().map(name_of).filter(|name| !has_reason(name)).collect::<Vec<_>>();
+    let mut missing: BTreeSet<_> = commands.into_iter().chain(SITUATIONS.map(str::to_owned)).collect();
+    let histories = [moves::REVOCATIONS, moves::PROMOTIONS, moves::MFA, moves::TAKEOVERS].map(history);
+
+    let mut runner = TestRunner::deterministic();
+    for strategy in histories.iter().cycle().take(400) {
+        let mut company = Company::new();
+        for one in strategy.new_tree(&mut runner).unwrap().current() {
+            company.make(&one);
+            // The oracles are slow, and the properties judge their results.
+            if missing.iter().any(|name| name.starts_with("help desk")) {
+                drop(oracles::check_permissions(&mut company));
+            }
+            if missing.iter().any(|name| name.starts_with("without MFA")) {
+                drop(oracles::check_mfa(&mut company));
+            }
+        }
+
+        missing.retain(|name| !company.reached.contains(name));
+        if missing.is_empty() {
+            return;
+        }
+    }
+    panic!("no history has {missing:#?}: add a move, or a reason to `REASONS`");
+}
+
+#[test]
+fn each_reason_is_about_a_command() {
+    let commands: Vec<_> = all_actions().iter().map(name_of).collect();
+    for listed in REASONS.iter().flat_map(|(_, names)| *names) {
+        assert!(commands.iter().any(|name| is_named_by(name, listed)), "there is no command {listed}");
+    }
+}

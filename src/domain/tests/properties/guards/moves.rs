@@ -1,0 +1,420 @@
+//! The random moves. A move says who wants what; the commands follow from the rows and from what that person knows.
+
+use proptest::option::weighted;
+use proptest::prelude::*;
+use proptest::sample::select;
+use proptest::strategy::Union;
+
+use super::super::steps::{self, Step};
+use super::super::{access, links, protocols};
+use super::company::{App, Idp};
+use super::model::{Person, SEATS};
+
+#[derive(Clone, Debug)]
+pub(super) enum Move {
+    /// Creates an employee's user, unless there is one.
+    Hire(usize, Hire),
+    /// Signs in, or continues a session if there is no way, and then does these things.
+    Act(usize, Person, Option<Way>, Vec<Deed>),
+    /// The intruder learns the password, or else copies the cookies of the owner's browser.
+    Steal {
+        seat: usize,
+        is_password: bool,
+    },
+    Manage(usize, Staff, Task),
+    Write(usize, Writer),
+    Recover(usize, Recovery),
+    Set {
+        rule: Rule,
+        is_tight: bool,
+        channel: Channel,
+    },
+    /// Tightens a rule, waits, and loosens it again.
+    Flip {
+        rule: Rule,
+        wait_ms: u64,
+        channel: Channel,
+    },
+    Wait(u64),
+    BackUp,
+    Restore,
+    /// A command from the generators of the other properties.
+    Other(Box<Step>),
+    /// Some adjacent samples of the golden tests, for an employee's user.
+    Samples {
+        seat: usize,
+        first: usize,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Staff {
+    /// Holds `*`, and hands what it sets to the owner.
+    Administrator,
+    /// Keeps what it sets.
+    Desk,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Hire {
+    Create { by: Staff, mailbox: Person, has_password: bool },
+    Import { by: Staff, mailbox: Person },
+    Invite { by: Staff, mailbox: Person },
+    Scim,
+    Ldap,
+    Provider(Idp),
+}
+
+/// The first step of a sign-in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Way {
+    Password,
+    /// A sign-in link, which stands for the password.
+    Link,
+    EmailCode,
+    /// A new password by email, and then that password.
+    Reset,
+    Passkey,
+    Ldap,
+    /// Only the owner's account at the provider can have the claim of administrators.
+    Provider {
+        idp: Idp,
+        has_mfa: bool,
+        is_administrator: bool,
+    },
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Deed {
+    ChangePassword,
+    ChangeAddress { confirms: bool },
+    AskForLinks,
+    UseLinks,
+    AddApp,
+    AddPasskey { is_security_key: bool },
+    RemoveFactor,
+    RememberDevice,
+    CreateAppPassword,
+    Connect(Idp),
+    Disconnect,
+    Authorize { app: App, is_offline: bool },
+    Refresh,
+    SignOut { is_everywhere: bool },
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Task {
+    SetPassword,
+    SetAddress,
+    AskAddress,
+    CreateLink,
+    AddIdentity(Idp),
+    ResetMfa,
+    Import,
+    Recover,
+    Promote,
+    Demote,
+    HandToScim,
+    Delete,
+}
+
+/// What a directory or a provider does by itself.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Writer {
+    ScimUser {
+        is_active: bool,
+        sets_password: bool,
+    },
+    ScimGroup {
+        joins: bool,
+    },
+    LdapUser {
+        is_active: bool,
+        has_new_password: bool,
+    },
+    LdapGroup {
+        joins: bool,
+    },
+    MigratePassword,
+    /// The jobs of the leader.
+    Sweep,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Recovery {
+    Command { sets_address: bool, sets_password: bool },
+    ByHand(Vec<Part>),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Part {
+    Address,
+    Password,
+    Factors,
+    Sessions,
+}
+
+/// Something that an administrator can tighten and loosen.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Rule {
+    MfaForAll,
+    MfaForAdministrators,
+    PasskeysEnableMfa,
+    RememberDays,
+    StrictDelegation,
+    TrustMfa(Idp),
+    Exclusive(Idp),
+    ProviderEnabled(Idp),
+    ProviderExists(Idp),
+    Tenant,
+    Access(App),
+    Assurance(App),
+    Consent(App),
+    AppEnabled(App),
+    AppExists(App),
+    ApiAccess,
+    IdleTimeout,
+    Origin,
+    CookieLifetime,
+    UserEnabled(usize),
+    /// Membership in the group that a tight [`Rule::Access`] admits.
+    Member(usize),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Channel {
+    Api,
+    Transaction,
+    Plan,
+}
+
+/// How often each kind of move occurs. Every history can have all of them.
+#[derive(Clone, Copy)]
+pub(super) struct Bias {
+    desk: u32,
+    intruder: u32,
+    promotions: u32,
+    mfa_rules: u32,
+    other_rules: u32,
+}
+
+pub(super) const REVOCATIONS: Bias =
+    Bias { desk: 2, intruder: 1, promotions: 3, mfa_rules: 3, other_rules: 16 };
+pub(super) const PROMOTIONS: Bias =
+    Bias { desk: 12, intruder: 1, promotions: 12, mfa_rules: 1, other_rules: 1 };
+pub(super) const MFA: Bias = Bias { desk: 1, intruder: 1, promotions: 4, mfa_rules: 10, other_rules: 1 };
+pub(super) const TAKEOVERS: Bias =
+    Bias { desk: 1, intruder: 10, promotions: 2, mfa_rules: 1, other_rules: 2 };
+
+pub(super) fn history(bias: Bias) -> BoxedStrategy<Vec<Move>> {
+    let moves = prop::collection::vec(any_move(bias), 1..70);
+    let parts = (hire(bias), hire(bias), moves);
+    parts
+        .prop_map(|(first, second, rest)| [vec![Move::Hire(0, first), Move::Hire(1, second)], rest].concat())
+        .boxed()
+}
+
+fn any_move(bias: Bias) -> BoxedStrategy<Move> {
+    let manage = |by| (seat(), task()).prop_map(move |(seat, task)| Move::Manage(seat, by, task)).boxed();
+    let steal =
+        (seat(), prop::bool::weighted(0.8)).prop_map(|(seat, is_password)| Move::Steal { seat, is_password });
+    let other = prop_oneof![
+        4 => steps::step().boxed(),
+        2 => protocols::steps::step(),
+        1 => access::step(),
+        1 => links::step().boxed(),
+    ];
+
+    Union::new_weighted(vec![
+        (2, (seat(), hire(bias)).prop_map(|(seat, hire)| Move::Hire(seat, hire)).boxed()),
+        (16, act(Person::Owner)),
+        (bias.desk, manage(Staff::Desk)),
+        (bias.desk, act(Person::Desk)),
+        (bias.intruder, steal.boxed()),
+        (bias.intruder * 2, act(Person::Intruder)),
+        (
+            bias.intruder.div_ceil(2),
+            (seat(), recovery()).prop_map(|(seat, how)| Move::Recover(seat, how)).boxed(),
+        ),
+        (3, manage(Staff::Administrator)),
+        (3, (seat(), writer()).prop_map(|(seat, writer)| Move::Write(seat, writer)).boxed()),
+        (bias.promotions, promotion()),
+        (bias.mfa_rules, change(mfa_rule(), 0.6)),
+        (bias.other_rules, change(other_rule(), 0.4)),
+        (
+            3,
+            select(vec![120_000, 120_000, 660_000, 660_000, 7_200_000, 700_000_000])
+                .prop_map(Move::Wait)
+                .boxed(),
+        ),
+        (2, Just(Move::BackUp).boxed()),
+        (1, Just(Move::Restore).boxed()),
+        (6, other.prop_map(|step| Move::Other(Box::new(step))).boxed()),
+        (2, (seat(), 0..1_000_usize).prop_map(|(seat, first)| Move::Samples { seat, first }).boxed()),
+    ])
+    .boxed()
+}
+
+/// Most moves are about one employee, so that they meet.
+fn seat() -> impl Strategy<Value = usize> {
+    prop_oneof![2 => Just(0), 1 => 0..SEATS]
+}
+
+fn idp() -> impl Strategy<Value = Idp> {
+    select(vec![Idp::Oidc, Idp::Entra])
+}
+
+fn app() -> impl Strategy<Value = App> {
+    select(App::ALL.to_vec())
+}
+
+fn hire(bias: Bias) -> BoxedStrategy<Hire> {
+    let by = prop_oneof![4 => Just(Staff::Administrator), bias.desk => Just(Staff::Desk)];
+    let hire = (0..12_u8, by, prop::bool::weighted(0.3), idp()).prop_map(|(kind, by, keeps_mailbox, idp)| {
+        let mailbox = if by == Staff::Desk && keeps_mailbox { Person::Desk } else { Person::Owner };
+        match kind {
+            0 => Hire::Import { by, mailbox },
+            1 => Hire::Invite { by, mailbox },
+            2 => Hire::Scim,
+            3 | 4 => Hire::Ldap,
+            5 => Hire::Provider(idp),
+            _ => Hire::Create { by, mailbox, has_password: kind > 6 },
+        }
+    });
+    hire.boxed()
+}
+
+fn act(person: Person) -> BoxedStrategy<Move> {
+    let provider = (idp(), any::<bool>(), prop::bool::weighted(0.2))
+        .prop_map(|(idp, has_mfa, is_administrator)| Way::Provider { idp, has_mfa, is_administrator });
+    let local = select(vec![
+        Way::Password,
+        Way::Password,
+        Way::Link,
+        Way::EmailCode,
+        Way::Reset,
+        Way::Passkey,
+        Way::Ldap,
+    ]);
+    let way = prop_oneof![3 => local, 2 => provider];
+
+    let parts = (seat(), weighted(0.8, way), prop::collection::vec(deed(), 0..5));
+    parts.prop_map(move |(seat, way, deeds)| Move::Act(seat, person, way, deeds)).boxed()
+}
+
+fn deed() -> BoxedStrategy<Deed> {
+    let deed = (0..26_u8, any::<bool>(), idp(), app()).prop_map(|(kind, flag, idp, app)| match kind {
+        0 => Deed::ChangePassword,
+        1 | 2 => Deed::ChangeAddress { confirms: flag },
+        3 => Deed::AskForLinks,
+        4 => Deed::UseLinks,
+        5 => Deed::AddApp,
+        6 => Deed::AddPasskey { is_security_key: flag },
+        7 => Deed::RemoveFactor,
+        8..=10 => Deed::RememberDevice,
+        11..=13 => Deed::CreateAppPassword,
+        14 | 15 => Deed::Connect(idp),
+        16 => Deed::Disconnect,
+        17 => Deed::Refresh,
+        18 => Deed::SignOut { is_everywhere: flag },
+        _ => Deed::Authorize { app, is_offline: flag },
+    });
+    deed.boxed()
+}
+
+fn task() -> BoxedStrategy<Task> {
+    let task = (0..18_u8, idp()).prop_map(|(kind, idp)| match kind {
+        0 | 1 => Task::SetAddress,
+        2 => Task::AskAddress,
+        3 | 4 => Task::CreateLink,
+        5 => Task::AddIdentity(idp),
+        6 => Task::ResetMfa,
+        7 => Task::Import,
+        8 => Task::Recover,
+        9 => Task::Promote,
+        10..=12 => Task::Demote,
+        13 => Task::HandToScim,
+        14 => Task::Delete,
+        _ => Task::SetPassword,
+    });
+    task.boxed()
+}
+
+fn writer() -> BoxedStrategy<Writer> {
+    let writer =
+        (0..8_u8, prop::bool::weighted(0.8), any::<bool>()).prop_map(|(kind, is_active, flag)| match kind {
+            0 | 1 => Writer::ScimUser { is_active, sets_password: flag },
+            2 | 3 => Writer::LdapUser { is_active, has_new_password: flag },
+            4 => Writer::ScimGroup { joins: false },
+            5 => Writer::LdapGroup { joins: false },
+            6 => Writer::MigratePassword,
+            _ => Writer::Sweep,
+        });
+    writer.boxed()
+}
+
+/// A mapping or a directory makes the employee an administrator.
+fn promotion() -> BoxedStrategy<Move> {
+    let promotion =
+        (0..4_u8, seat(), idp(), any::<bool>()).prop_map(|(kind, seat, idp, has_mfa)| match kind {
+            0 => Move::Write(seat, Writer::ScimGroup { joins: true }),
+            1 => Move::Write(seat, Writer::LdapGroup { joins: true }),
+            _ => Move::Act(
+                seat,
+                Person::Owner,
+                Some(Way::Provider { idp, has_mfa, is_administrator: true }),
+                Vec::new(),
+            ),
+        });
+    promotion.boxed()
+}
+
+fn recovery() -> BoxedStrategy<Recovery> {
+    let command = (prop::bool::weighted(0.7), any::<bool>())
+        .prop_map(|(sets_address, sets_password)| Recovery::Command { sets_address, sets_password });
+    let order = Just(vec![Part::Address, Part::Password, Part::Factors, Part::Sessions]).prop_shuffle();
+    prop_oneof![command, order.prop_map(Recovery::ByHand)].boxed()
+}
+
+fn change(rule: BoxedStrategy<Rule>, stays: f64) -> BoxedStrategy<Move> {
+    let channel = select(vec![Channel::Api, Channel::Api, Channel::Transaction, Channel::Plan]);
+    let wait = select(vec![0, 120_000, 120_000, 90_000_000]);
+    let parts = (rule, prop::bool::weighted(stays), any::<bool>(), wait, channel);
+    let change = parts.prop_map(|(rule, stays, is_tight, wait_ms, channel)| {
+        if stays { Move::Set { rule, is_tight, channel } } else { Move::Flip { rule, wait_ms, channel } }
+    });
+    change.boxed()
+}
+
+fn mfa_rule() -> BoxedStrategy<Rule> {
+    let rule = (0..8_u8, idp()).prop_map(|(kind, idp)| match kind {
+        0..=2 => Rule::MfaForAll,
+        3 | 4 => Rule::MfaForAdministrators,
+        5 => Rule::PasskeysEnableMfa,
+        _ => Rule::TrustMfa(idp),
+    });
+    rule.boxed()
+}
+
+fn other_rule() -> BoxedStrategy<Rule> {
+    let rule = (0..19_u8, idp(), app(), seat()).prop_map(|(kind, idp, app, seat)| match kind {
+        0 => Rule::RememberDays,
+        1 => Rule::StrictDelegation,
+        2 => Rule::Exclusive(idp),
+        3 => Rule::ProviderEnabled(idp),
+        4 => Rule::ProviderExists(idp),
+        5 => Rule::Tenant,
+        6..=8 => Rule::Access(app),
+        9 => Rule::Assurance(app),
+        10 => Rule::Consent(app),
+        11 => Rule::AppEnabled(app),
+        12 => Rule::AppExists(app),
+        13 => Rule::ApiAccess,
+        14 => Rule::IdleTimeout,
+        15 => Rule::Origin,
+        16 => Rule::CookieLifetime,
+        17 => Rule::UserEnabled(seat),
+        _ => Rule::Member(seat),
+    });
+    rule.boxed()
+}
