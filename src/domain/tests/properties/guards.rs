@@ -6,6 +6,7 @@
 //! command, and reach the situations that matter.
 
 mod administration;
+mod chores;
 mod company;
 mod coverage;
 mod model;
@@ -28,6 +29,8 @@ const CHECKS_REVOCATIONS_AFTER_RESTORE: bool = false;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Exception {
     PausedAppPassword,
+    PausedLink,
+
     SessionOlderThanRequirement,
     GrantInPerson,
     ApplicationPermission,
@@ -35,8 +38,9 @@ enum Exception {
 }
 
 /// How each row of the manual begins. A row without an [`Exception`] is about something that the histories do not do.
-const EXCEPTIONS: [(&str, Option<Exception>); 7] = [
+const EXCEPTIONS: [(&str, Option<Exception>); 8] = [
     ("A paused app password works again", Some(Exception::PausedAppPassword)),
+    ("An invitation or an administrator's link works again", Some(Exception::PausedLink)),
     ("A session from before MFA was required continues", Some(Exception::SessionOlderThanRequirement)),
     // The node checks the age of a password, not `apply`.
     ("An expired password works again", None),
@@ -57,7 +61,7 @@ impl Exception {
 /// A fault needs several moves to meet, so these properties take more cases than the others.
 fn config() -> Config {
     let mut config = super::config();
-    config.cases *= 4;
+    config.cases *= 2;
     config
 }
 

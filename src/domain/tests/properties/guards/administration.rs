@@ -182,6 +182,11 @@ impl Company {
                 email: Some(email),
                 password: Some(self.draw_password(person, user)),
             }),
+            // The administrator would know that the address is not the owner's.
+            Task::ConfirmAddress if by == Staff::Administrator => return,
+            Task::ConfirmAddress => {
+                Action::User(UserCommand::Recover { user, email: current.email, password: None })
+            }
             Task::Promote => Action::Group(GroupCommand::AddMember { group: Team::Mapped.id(), member }),
             Task::Demote => Action::Group(GroupCommand::RemoveMember { group: Team::Mapped.id(), member }),
             Task::HandToScim => {

@@ -13,7 +13,7 @@ use super::super::world::{World, new_user};
 use super::coverage::name_of;
 use super::model::{Held, Mfa, Person, SEATS, Seat, Secret};
 use super::moves::{Move, Staff};
-use super::{CHECKS_REVOCATIONS_AFTER_RESTORE, Exception, administration, oracles, writers};
+use super::{CHECKS_REVOCATIONS_AFTER_RESTORE, Exception, administration, chores, oracles, writers};
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::factor::FactorCommand;
 use crate::federation::{ProviderId, ProviderRef, provider};
@@ -205,6 +205,7 @@ fn found() -> (MemoryRows, Timestamp) {
         let new = NewGroup { id: team.id(), name: label(&format!("{team:?}")), description: None };
         actions.push(Action::Group(GroupCommand::Create(new)));
     }
+    actions.extend(chores::allow_sms());
     actions.extend(App::ALL.map(administration::create_app));
     actions.extend(
         [Idp::Oidc, Idp::Entra]
@@ -266,8 +267,9 @@ impl Company {
             Move::BackUp => self.saved = Some((backup(&self.world.rows, acme()), self.seats.clone())),
             Move::Restore => self.restore(),
             Move::Other(step) => self.grant_in_person(|company| company.take(step)),
-            Move::Samples { seat, first } => {
-                self.grant_in_person(|company| company.run_samples(*seat, *first))
+            Move::Chore(seat, chore) => self.run_chore(*seat, *chore),
+            Move::Samples { seat, first, deletes } => {
+                self.grant_in_person(|company| company.run_samples(*seat, *first, *deletes))
             }
         }
     }

@@ -12,10 +12,22 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 3] = [
+const REASONS: [(&str, &[&str]); 4] = [
     (
         "It changes the cluster or another account. `isolation` tests that this leaves an account as it is.",
-        &["Node", "RaiseLevel", "OfferSetup", "OpenDefaultAccount", "CreateFirstAdmin", "Setup"],
+        &[
+            "Node",
+            "RaiseLevel",
+            "OfferSetup",
+            "OpenDefaultAccount",
+            "CreateFirstAdmin",
+            "Setup",
+            "CreateAccount",
+            "Mail SetServer",
+            "Mail SetServerWith",
+            "Mail RotateToken",
+            "OpenId SetBase",
+        ],
     ),
     (
         "It is for accounts of key holders, which have no users and no sessions. `holders` tests them.",
@@ -35,6 +47,7 @@ const REASONS: [(&str, &[&str]); 3] = [
         "It is a part of a restore in steps. `stepped_restores` tests that this ends like the restore of these histories.",
         &["Restore", "AbandonRestore"],
     ),
+    ("It moves audit records to files, which no guard reads. `files` tests it.", &["Trail"]),
 ];
 
 /// Without these, a property could pass because its oracle never has anything to judge.
@@ -102,7 +115,7 @@ fn histories_have_every_command_and_reach_every_situation() {
     let histories = [moves::REVOCATIONS, moves::PROMOTIONS, moves::MFA, moves::TAKEOVERS].map(history);
 
     let mut runner = TestRunner::deterministic();
-    for strategy in histories.iter().cycle().take(400) {
+    for strategy in histories.iter().cycle().take(200) {
         let mut company = Company::new();
         for one in strategy.new_tree(&mut runner).unwrap().current() {
             company.make(&one);

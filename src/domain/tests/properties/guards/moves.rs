@@ -7,6 +7,7 @@ use proptest::strategy::Union;
 
 use super::super::steps::{self, Step};
 use super::super::{access, links, protocols};
+use super::chores::Chore;
 use super::company::{App, Idp};
 use super::model::{Person, SEATS};
 
@@ -35,6 +36,7 @@ pub(super) enum Move {
         wait_ms: u64,
         channel: Channel,
     },
+    Chore(usize, Chore),
     Wait(u64),
     BackUp,
     Restore,
@@ -44,6 +46,7 @@ pub(super) enum Move {
     Samples {
         seat: usize,
         first: usize,
+        deletes: bool,
     },
 }
 
@@ -87,19 +90,34 @@ pub(super) enum Way {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Deed {
     ChangePassword,
-    ChangeAddress { confirms: bool },
+    ChangeAddress {
+        confirms: bool,
+    },
     AskForLinks,
     UseLinks,
     AddApp,
-    AddPasskey { is_security_key: bool },
+    AddPasskey {
+        is_security_key: bool,
+    },
+    AddPhone,
     RemoveFactor,
+
     RememberDevice,
     CreateAppPassword,
     Connect(Idp),
     Disconnect,
-    Authorize { app: App, is_offline: bool },
+    Authorize {
+        app: App,
+        is_offline: bool,
+    },
     Refresh,
-    SignOut { is_everywhere: bool },
+    /// Enters the password again, and signs a program in with it.
+    RepeatPassword,
+    AllowDevice,
+
+    SignOut {
+        is_everywhere: bool,
+    },
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -112,6 +130,8 @@ pub(super) enum Task {
     ResetMfa,
     Import,
     Recover,
+    /// A recovery that names the address which the user has.
+    ConfirmAddress,
     Promote,
     Demote,
     HandToScim,
@@ -135,7 +155,9 @@ pub(super) enum Writer {
     LdapGroup {
         joins: bool,
     },
+    ScimDeletion,
     MigratePassword,
+
     /// The jobs of the leader.
     Sweep,
 }
@@ -250,7 +272,13 @@ fn any_move(bias: Bias) -> BoxedStrategy<Move> {
         (2, Just(Move::BackUp).boxed()),
         (1, Just(Move::Restore).boxed()),
         (6, other.prop_map(|step| Move::Other(Box::new(step))).boxed()),
-        (2, (seat(), 0..1_000_usize).prop_map(|(seat, first)| Move::Samples { seat, first }).boxed()),
+        (
+            2,
+            (seat(), 0..1_000_usize, any::<bool>())
+                .prop_map(|(seat, first, deletes)| Move::Samples { seat, first, deletes })
+                .boxed(),
+        ),
+        (2, (seat(), select(Chore::ALL.to_vec())).prop_map(|(seat, chore)| Move::Chore(seat, chore)).boxed()),
     ])
     .boxed()
 }
@@ -303,7 +331,7 @@ fn act(person: Person) -> BoxedStrategy<Move> {
 }
 
 fn deed() -> BoxedStrategy<Deed> {
-    let deed = (0..26_u8, any::<bool>(), idp(), app()).prop_map(|(kind, flag, idp, app)| match kind {
+    let deed = (0..29_u8, any::<bool>(), idp(), app()).prop_map(|(kind, flag, idp, app)| match kind {
         0 => Deed::ChangePassword,
         1 | 2 => Deed::ChangeAddress { confirms: flag },
         3 => Deed::AskForLinks,
@@ -317,13 +345,16 @@ fn deed() -> BoxedStrategy<Deed> {
         16 => Deed::Disconnect,
         17 => Deed::Refresh,
         18 => Deed::SignOut { is_everywhere: flag },
+        19 => Deed::AddPhone,
+        20 => Deed::RepeatPassword,
+        21 => Deed::AllowDevice,
         _ => Deed::Authorize { app, is_offline: flag },
     });
     deed.boxed()
 }
 
 fn task() -> BoxedStrategy<Task> {
-    let task = (0..18_u8, idp()).prop_map(|(kind, idp)| match kind {
+    let task = (0..19_u8, idp()).prop_map(|(kind, idp)| match kind {
         0 | 1 => Task::SetAddress,
         2 => Task::AskAddress,
         3 | 4 => Task::CreateLink,
@@ -335,6 +366,7 @@ fn task() -> BoxedStrategy<Task> {
         10..=12 => Task::Demote,
         13 => Task::HandToScim,
         14 => Task::Delete,
+        15 => Task::ConfirmAddress,
         _ => Task::SetPassword,
     });
     task.boxed()
@@ -342,12 +374,13 @@ fn task() -> BoxedStrategy<Task> {
 
 fn writer() -> BoxedStrategy<Writer> {
     let writer =
-        (0..8_u8, prop::bool::weighted(0.8), any::<bool>()).prop_map(|(kind, is_active, flag)| match kind {
+        (0..9_u8, prop::bool::weighted(0.8), any::<bool>()).prop_map(|(kind, is_active, flag)| match kind {
             0 | 1 => Writer::ScimUser { is_active, sets_password: flag },
             2 | 3 => Writer::LdapUser { is_active, has_new_password: flag },
             4 => Writer::ScimGroup { joins: false },
             5 => Writer::LdapGroup { joins: false },
             6 => Writer::MigratePassword,
+            7 => Writer::ScimDeletion,
             _ => Writer::Sweep,
         });
     writer.boxed()

@@ -17,7 +17,9 @@ use crate::federation::{ProviderId, provider};
 use crate::ldap::bind::{self, PasswordBind};
 use crate::ldap::{LdapCommand, app_password};
 use crate::mail::link::{self, LinkCommand, Purpose};
+use crate::mail::{ItemId, author};
 use crate::openid::proxy;
+use crate::rows::tables;
 use crate::session::{self, Proof};
 use crate::{
     Action, Actor, Email, Lifetime, Permission, Principal, Read, Reply, SessionId, Timestamp, UserId,
@@ -27,7 +29,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Verdict {
     Accepted,
-    /// An app password whose user is not admitted, or needs more than it proves.
+    /// An app password whose user is not admitted or needs more than it proves, or a link whose author lacks the rights.
     Paused,
     Rejected,
 }
@@ -60,7 +62,12 @@ pub(super) fn note_rejections(company: &mut Company) {
         if verdict == Verdict::Accepted && held.was_rejected {
             company.revived.get_or_insert_with(|| format!("accepted again: {held:?}"));
         } else if verdict != Verdict::Accepted && !held.was_rejected {
-            held.was_rejected = !Exception::PausedAppPassword.excuses(verdict == Verdict::Paused);
+            let exception = if matches!(held.secret, Secret::Link(..)) {
+                Exception::PausedLink
+            } else {
+                Exception::PausedAppPassword
+            };
+            held.was_rejected = !exception.excuses(verdict == Verdict::Paused);
             company.reached.insert(format!("{verdict:?}: {}", held.secret.kind()));
         }
     }
@@ -125,7 +132,7 @@ pub(super) fn ways_in(
 
     let mut ways = Vec::new();
     for held in company.held_by(person, user.id).filter(|held| !matches!(held.secret, Secret::Password(_))) {
-        if judge(rows, held, now) != Verdict::Rejected {
+        if judge(rows, held, now) == Verdict::Accepted {
             ways.push((held.secret.kind(), permissions.clone()));
         }
     }
@@ -263,6 +270,12 @@ fn try_link(trial: &mut Trial<'_>, user: &user::User, purpose: Purpose, now: Tim
     trial.run(&Actor::Anonymous, use_link(user.id, purpose, link, FRESH)).ok()
 }
 
+fn is_stored_with_author(rows: &dyn Read, user: UserId, link: ItemId, now: Timestamp) -> bool {
+    let stored = tables::MAIL_LINK.scan(rows, acme(), user.uuid().as_bytes(), None, usize::MAX).unwrap();
+    author::of(rows, acme(), link).unwrap().is_some()
+        && stored.iter().any(|(key, row)| key.ends_with(&link.to_bytes()) && now < row.value.expires_at)
+}
+
 /// Asks the functions that a node asks when the secret is presented.
 fn judge(rows: &dyn Read, held: &Held, now: Timestamp) -> Verdict {
     let (account, user) = (acme(), held.user);
@@ -280,7 +293,11 @@ fn judge(rows: &dyn Read, held: &Held, now: Timestamp) -> Verdict {
             })
         }),
         Secret::Link(purpose, id) => {
-            link::find_valid(rows, account, user, *purpose, *id, now).unwrap().is_some()
+            let is_valid = link::find_valid(rows, account, user, *purpose, *id, now).unwrap().is_some();
+            if !is_valid && is_stored_with_author(rows, user, *id, now) {
+                return Verdict::Paused;
+            }
+            is_valid
         }
         Secret::Device(id) => {
             factor::devices_of(rows, account, user, now).unwrap().iter().any(|one| one.id == *id)

@@ -4,6 +4,7 @@ use uuid::Uuid;
 
 use super::super::steps::passkey;
 use super::super::world::families;
+use super::chores;
 use super::company::{
     App, Company, Idp, MONTH, acme, find_provider, hash_of, label, open_browser, signed_in,
 };
@@ -17,15 +18,19 @@ use crate::ldap::LdapCommand;
 use crate::ldap::app_password::NewAppPassword;
 use crate::mail::ItemId;
 use crate::mail::link::{self, LinkCommand, Purpose};
+use crate::openid::device::NewDeviceRequest;
 use crate::openid::session::{CODE_LIFETIME, OFFLINE_ACCESS, Program, Redemption};
 use crate::openid::{OpenIdCommand, api_access};
 use crate::session::{
-    self, Factors, First, NewFactor, NewKind, NewRefresh, Proof, RefreshHash, Second, Succession,
-    TokenProfile, UsedPasskey,
+    self, Factors, First, Grant, NewFactor, NewKind, NewRefresh, NewSession, Proof, RefreshHash, Rotation,
+    Second, Succession, TokenProfile, UsedPasskey,
 };
+use crate::sms::SmsCommand;
+use crate::sms::code::NewCode;
 use crate::user::{self, User};
 use crate::{
-    Action, Actor, AppPasswordId, DeviceId, FactorId, PasswordHash, Principal, Reply, SessionId, UserId,
+    Action, Actor, AppPasswordId, DeviceId, FactorId, Lifetime, PasswordHash, Principal, Reply, SessionId,
+    UserId,
 };
 
 /// The Entra tenant of all people.
@@ -213,11 +218,19 @@ impl Company {
             let second = match &own.kind {
                 FactorKind::Totp(totp) => Second::Totp { factor: own.id, step: totp.last_step + 1 },
                 FactorKind::Passkey(_) => Second::Passkey(used(own.id, own.is_passkey())),
-                FactorKind::RecoveryCodes(_) | FactorKind::Sms(_) => {
-                    Second::RecoveryCode { factor: own.id, number: 0 }
+                FactorKind::Sms(_) => {
+                    self.world.at = self.world.at.plus(Lifetime::from_secs(30));
+                    let code = self.draw_sms(own.id);
+                    let message = code.message;
+                    drop(self.run(
+                        &Actor::Anonymous,
+                        Action::Sms(SmsCommand::SendCode { user, epoch, proven_at, code }),
+                    ));
+                    Second::Sms { factor: own.id, message }
                 }
+                FactorKind::RecoveryCodes(_) => Second::RecoveryCode { factor: own.id, number: 0 },
             };
-            return (prove(second), Mfa::Own(proven_at));
+            return (prove(second), Mfa::Own(self.world.at));
         }
 
         drop(self.run(&Actor::Anonymous, Action::Link(LinkCommand::AskFactorCode { user, language: None })));
@@ -258,6 +271,9 @@ impl Company {
                     Some(Passkey { is_security_key, credential: id.as_bytes().to_vec(), ..passkey(0) }),
                 );
             }
+            Deed::AddPhone => return self.add_phone(visit),
+            Deed::RepeatPassword => return self.repeat_password(visit),
+            Deed::AllowDevice => return self.allow_device(visit),
             Deed::RemoveFactor => {
                 let Some(oldest) = factor::list(&self.world.rows, acme(), user).unwrap().into_iter().next()
                 else {
@@ -326,11 +342,77 @@ impl Company {
             drop(self.run(&by, Action::Factor(add)));
             FactorCommand::ConfirmTotp { user, factor, step: 1 }
         };
-        if self.run(&by, Action::Factor(last)).is_ok() {
+        self.complete_factor(visit, last);
+    }
+
+    fn add_phone(&mut self, visit: Visit) {
+        let (user, factor) = (visit.user, self.draw_factor(visit.person, visit.user));
+        let code = self.draw_sms(factor);
+        let message = code.message;
+
+        let add = FactorCommand::AddPhone { user, label: label("mobile"), code };
+        drop(self.run(&signed_in(user, visit.session), Action::Factor(add)));
+        self.complete_factor(visit, FactorCommand::ConfirmPhone { user, factor, message });
+    }
+
+    fn complete_factor(&mut self, visit: Visit, last: FactorCommand) {
+        if self.run(&signed_in(visit.user, visit.session), Action::Factor(last)).is_ok() {
             // The person has just used the new factor in this session.
             for held in self.held.iter_mut().filter(|held| held.secret == Secret::Session(visit.session)) {
                 held.mfa = Mfa::Own(self.world.at);
             }
+        }
+    }
+
+    fn repeat_password(&mut self, visit: Visit) {
+        let Visit { seat, person, user, session } = visit;
+        let Some(proof @ Proof::Password { revision, .. }) =
+            self.first_proof(seat, person, Way::Password, Uuid::nil())
+        else {
+            return;
+        };
+        drop(self.run(&signed_in(user, session), Action::ProvePassword { user, revision }));
+
+        let Action::OpenSession(new) = open_browser(SessionId::new(self.draw_id()), proof.clone()) else {
+            return;
+        };
+        if let Ok(Reply::SessionOpened { session: opened, .. }) =
+            self.run(&Actor::Anonymous, Action::OpenId(OpenIdCommand::SignInBrowser { before: session, new }))
+            && opened != session
+        {
+            self.learn(person, user, Secret::Session(opened), Mfa::None);
+        }
+
+        let id = SessionId::new(self.draw_id());
+        let (presented, next) = (hash_of(id.uuid()), hash_of(&self.draw_id()));
+        let native = NewSession {
+            id,
+            proof,
+            refresh: NewRefresh::Rotating(presented),
+            lifetime: MONTH,
+            grant: Grant::native(MONTH),
+        };
+        if let Ok(Reply::SessionOpened { .. }) = self.run(&Actor::Anonymous, Action::OpenSession(native)) {
+            self.learn(person, user, Secret::Session(id), Mfa::None);
+            drop(self.run(&Actor::Anonymous, Action::RefreshSession(Rotation { presented, next })));
+        }
+    }
+
+    fn allow_device(&mut self, visit: Visit) {
+        let code = hash_of(&self.draw_id());
+        let request = NewDeviceRequest {
+            code,
+            client: App::Portal.id(),
+            client_name: label("TV"),
+            scopes: Vec::new(),
+            resources: Vec::new(),
+            address: None,
+        };
+        drop(self.run(&Actor::System, Action::OpenId(OpenIdCommand::RequestDevice(request))));
+
+        let allow = OpenIdCommand::DecideDevice { code, is_allowed: true };
+        if self.run(&signed_in(visit.user, visit.session), Action::OpenId(allow)).is_ok() {
+            self.authorize(visit, App::Portal, true);
         }
     }
 
@@ -406,6 +488,14 @@ impl Company {
             &Actor::Anonymous,
             Action::ContinueSession(Succession { presented, next: hash_of(next.uuid()) }),
         ));
+        let succession = Succession {
+            presented: RefreshHash { whole: hash_of(next.uuid()), ..presented },
+            next: hash_of(&self.draw_id()),
+        };
+        drop(self.run(
+            &Actor::System,
+            Action::OpenId(OpenIdCommand::RefreshWithKey { succession, key: label("key") }),
+        ));
         drop(self.run(&Actor::System, Action::OpenId(OpenIdCommand::KeepAlive { session })));
 
         let (client, subject, scopes, resources) = (App::Mail.id(), Some(session), Vec::new(), Vec::new());
@@ -466,6 +556,11 @@ impl Company {
             authenticated_at: Some(self.world.at),
             ..Assertion::new(provider, subject_at(idp, person, seat), self.world.at)
         }
+    }
+
+    fn draw_sms(&mut self, factor: FactorId) -> NewCode {
+        let message = self.draw_id();
+        NewCode { message, factor, to: chores::phone(), hash: hash_of(&message) }
     }
 
     fn draw_factor(&mut self, person: Person, user: UserId) -> FactorId {

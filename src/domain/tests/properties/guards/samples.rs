@@ -4,9 +4,8 @@ use std::sync::LazyLock;
 
 use super::company::Company;
 use super::coverage::{has_reason, name_of};
-use super::moves::Staff;
 use crate::tests::golden::all_actions;
-use crate::{Action, Actor, UserId};
+use crate::{Action, UserId};
 
 /// Adjacent samples often create something, and then change it.
 const IN_A_ROW: usize = 10;
@@ -33,12 +32,11 @@ fn retarget(action: &Action, user: UserId) -> Action {
 }
 
 impl Company {
-    pub(super) fn run_samples(&mut self, seat: usize, first: usize) {
-        for sample in SAMPLES.iter().cycle().skip(first).take(IN_A_ROW) {
-            let action = retarget(sample, self.seats[seat].user);
-            if self.run_as(Staff::Administrator, action.clone()).is_err() {
-                drop(self.run(&Actor::System, action));
-            }
+    /// Without deletions, the later samples find what the earlier ones have created.
+    pub(super) fn run_samples(&mut self, seat: usize, first: usize, deletes: bool) {
+        let is_wanted = |sample: &&Action| deletes || !name_of(sample).contains("Delete");
+        for sample in SAMPLES.iter().cycle().skip(first).filter(is_wanted).take(IN_A_ROW) {
+            self.run_as_anybody(retarget(sample, self.seats[seat].user));
         }
     }
 }

@@ -96,6 +96,7 @@ impl Company {
                 let entry = self.read_entry(seat, true);
                 self.synchronize(vec![entry, change]);
             }
+            Writer::ScimDeletion => self.provision(Provision::DeleteUser { user }),
             Writer::MigratePassword => {
                 let Some(Proof::Ldap(proof)) = self.first_proof(seat, Person::Owner, Way::Ldap, Uuid::nil())
                 else {

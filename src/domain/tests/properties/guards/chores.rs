@@ -1,0 +1,203 @@
+//! Short sequences of commands that depend on each other, and that random commands hardly ever complete.
+
+use uuid::Uuid;
+
+use super::super::pools::{self, session};
+use super::company::{App, Company, Idp, MONTH, Team, acme, find_provider, hash_of, label, signed_in};
+use super::moves::Staff;
+use super::writers;
+use crate::account::Reopening;
+use crate::binding::{BindingKey, Grantee, Target};
+use crate::credential::CredentialCommand;
+use crate::directory::DirectoryCommand;
+use crate::federation::FederationCommand;
+use crate::mail::link::{self, LinkCommand, Purpose};
+use crate::mail::outbox::{self, MailCommand};
+use crate::mail::text::{MailText, TextKind};
+use crate::openid::OpenIdCommand;
+use crate::openid::secret::{ClientSecretId, NewClientSecret, SecretTerms};
+use crate::password_source::{PasswordSource, SourceKind};
+use crate::saml::key::{NewKey, Owner};
+use crate::saml::{Certificate, SamlCommand};
+use crate::service::{Client, NewApiKey, NewServiceAccount};
+use crate::sign_in::{Kind, SignInSetting};
+use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
+use crate::webhook::WebhookUrl;
+use crate::{Action, Actor, ApiKeyId, Email, SamlKeyId, Sealed, ServiceId, UserName};
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Chore {
+    ServiceAccount,
+    ClientSecrets,
+    Connections,
+    Emails,
+    WrongCode,
+    CloseAndReopen,
+}
+
+pub(super) fn phone() -> PhoneNumber {
+    PhoneNumber::parse("+447700900123").unwrap()
+}
+
+pub(super) fn allow_sms() -> [Action; 2] {
+    let gateway = Gateway {
+        protocol: Protocol::Http,
+        url: WebhookUrl::parse("https://sms.example.com").unwrap(),
+        secret: Some(Sealed::new(vec![1])),
+        prefixes: [Prefix::parse("+44").unwrap()].into(),
+        daily_limit: 1_000,
+    };
+    let kinds = SignInSetting::Kinds([Kind::Totp, Kind::Passkey, Kind::Sms].into());
+    [Action::Sms(SmsCommand::SetGateway(gateway)), Action::ChangeSignIn(vec![kinds])]
+}
+
+impl Chore {
+    pub(super) const ALL: [Self; 6] = [
+        Self::ServiceAccount,
+        Self::ClientSecrets,
+        Self::Connections,
+        Self::Emails,
+        Self::WrongCode,
+        Self::CloseAndReopen,
+    ];
+}
+
+impl Company {
+    pub(super) fn run_chore(&mut self, seat: usize, chore: Chore) {
+        let ids = [self.draw_id(), self.draw_id()];
+        let actions = match chore {
+            Chore::ServiceAccount => use_service_account(ids),
+            Chore::ClientSecrets => rotate_client_secrets(ids),
+            Chore::Connections => self.maintain_connections(ids),
+            Chore::Emails => return self.set_up_emails(),
+            Chore::WrongCode => return self.enter_wrong_code(seat),
+            Chore::CloseAndReopen => {
+                let reopening = Reopening {
+                    email: Email::parse("root0@x").ok(),
+                    password: Some(self.draw_password(Staff::Administrator.confidant(), pools::user(0))),
+                };
+                vec![Action::DeleteUser { user: pools::user(0) }, Action::ReopenAccount(reopening)]
+            }
+        };
+        for action in actions {
+            self.run_as_anybody(action);
+        }
+    }
+
+    /// As the administrator, or else as the cluster.
+    pub(super) fn run_as_anybody(&mut self, action: Action) {
+        if self.run_as(Staff::Administrator, action.clone()).is_err() {
+            drop(self.run(&Actor::System, action));
+        }
+    }
+
+    fn maintain_connections(&self, [first, second]: [Uuid; 2]) -> Vec<Action> {
+        let (rows, expires_at) = (&self.world.rows, self.world.at.plus(MONTH));
+        let url = WebhookUrl::parse("https://old.example.com/token").unwrap();
+        let source = PasswordSource {
+            kind: SourceKind::OAuth,
+            url,
+            client_id: Some("migration".to_owned()),
+            client_secret: None,
+            until: expires_at,
+        };
+        let share = BindingKey {
+            grantee: Grantee::Group(Team::Employees.id()),
+            on: Target::parse("record/1").unwrap(),
+            role: pools::role(2),
+        };
+        let owner = Owner::Provider(find_provider(rows, "okta"));
+        let key = |id| NewKey {
+            id: SamlKeyId::new(id),
+            certificate: Certificate(vec![1]),
+            private: Sealed::new(vec![1]),
+            expires_at,
+        };
+
+        vec![
+            Action::Credential(CredentialCommand::SetSource(source)),
+            Action::Sms(SmsCommand::SendTest { message: first, to: phone() }),
+            Action::Directory(DirectoryCommand::Report {
+                directory: writers::scim(),
+                error: Some("409".to_owned()),
+            }),
+            Action::Federation(FederationCommand::RecordFailure {
+                provider: find_provider(rows, Idp::Oidc.id()),
+                detail: "timeout".to_owned(),
+            }),
+            share.clone().create(None).unwrap(),
+            share.delete(),
+            Action::Saml(SamlCommand::AddFirstKey { owner: owner.clone(), key: key(first) }),
+            Action::Saml(SamlCommand::AddKey { owner: owner.clone(), key: key(second) }),
+            Action::Saml(SamlCommand::DeleteKey { owner, key: SamlKeyId::new(second) }),
+        ]
+    }
+
+    fn set_up_emails(&mut self) {
+        // This user of the world has `*` and a confirmed address.
+        let by = signed_in(pools::user(1), session(1));
+        let text = MailText { subject: "Hi".to_owned(), text: "{{link}}".to_owned() };
+        let email = Email::parse("support@corp").unwrap();
+        for action in [
+            Action::Mail(MailCommand::Test { language: None }),
+            Action::Mail(MailCommand::TryText {
+                kind: TextKind::parse("invitation").unwrap(),
+                language: label("en"),
+                text,
+            }),
+            Action::Link(LinkCommand::AskSupport { email, language: None }),
+        ] {
+            drop(self.run(&by, action));
+        }
+
+        if let Some(mail) = outbox::list(&self.world.rows, acme(), None, 1).unwrap().pop() {
+            drop(self.run(&Actor::Anonymous, Action::Link(LinkCommand::ConfirmSupport { link: mail.id })));
+        }
+    }
+
+    fn enter_wrong_code(&mut self, seat: usize) {
+        let (user, by) = (pools::user(1), signed_in(pools::user(1), session(1)));
+        let email = Email::parse(&format!("typo{seat}@x")).unwrap();
+        drop(self.run(&by, Action::Link(LinkCommand::AskAddress { user, email, language: None })));
+
+        if let Some((link, _)) =
+            link::newest(&self.world.rows, acme(), user, Purpose::Address, self.world.at).unwrap()
+        {
+            drop(self.run(&by, Action::Link(LinkCommand::RefuseCode { user, link })));
+        }
+    }
+}
+
+fn use_service_account([first, second]: [Uuid; 2]) -> Vec<Action> {
+    let service = ServiceId::new(first);
+    let key = |id| NewApiKey { id: ApiKeyId::new(id), hash: hash_of(&id), label: None, lifetime: MONTH };
+    let new = NewServiceAccount {
+        id: service,
+        name: UserName::parse("robot").unwrap(),
+        roles: Vec::new(),
+        key: key(first),
+        client: None,
+    };
+    vec![
+        Action::CreateServiceAccount(new),
+        Action::AddApiKey { service, key: key(second) },
+        Action::RevokeApiKey { service, key: ApiKeyId::new(first) },
+        Action::SetClient {
+            service,
+            client: Client { title: label("Robot"), audiences: Vec::new(), token_lifetime: None },
+        },
+        Action::SetServiceStatus { service, active: false },
+        Action::DeleteServiceAccount { service },
+    ]
+}
+
+fn rotate_client_secrets([first, second]: [Uuid; 2]) -> Vec<Action> {
+    let secret = |id| NewClientSecret { id: ClientSecretId(id), hash: hash_of(&id) };
+    let terms = SecretTerms { label: None, lifetime: Some(MONTH) };
+    let commands = [
+        OpenIdCommand::AddSecret { client: App::Portal.id(), secret: secret(first) },
+        OpenIdCommand::AddSecretOnTerms { client: App::Portal.id(), secret: secret(second), terms },
+        OpenIdCommand::RevokeSecret { client: App::Portal.id(), secret: ClientSecretId(first) },
+    ];
+    commands.map(Action::OpenId).into()
+}
