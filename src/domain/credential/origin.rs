@@ -41,6 +41,10 @@ pub struct Authors {
     pub since: Timestamp,
     /// Whether one of them may have changed the email address, which can reset the password.
     pub has_chosen_address: bool,
+    /// Whether the user still has the address that one of them entered for the new user, and no provider or directory has named it.
+    pub has_first_address: bool,
+    /// Whether one of them may know a credential even if that first address is the owner's.
+    pub has_secret: bool,
 }
 
 /// What somebody has chosen for a user.
@@ -48,8 +52,10 @@ pub struct Authors {
 pub(crate) enum Chosen {
     /// A password or a factor.
     Secret,
-    /// Another address. The first one is not stored: providers and directories find the user by it.
+    /// Another address.
     Address,
+    /// The address of a new user. It is usually the owner's, and a provider or a directory can [confirm](confirm_first_address) that.
+    FirstAddress,
 }
 
 const MAX_AUTHORS: usize = 16;
@@ -81,10 +87,12 @@ pub(crate) fn find_chosen(diff: &Diff<'_>) -> Result<BTreeSet<(UserId, Chosen)>,
         chosen.insert((user.ok_or(Rejection::Damaged)?, Chosen::Secret));
     }
     for change in diff.of(&tables::USER)? {
-        if let (Some(before), Some(after)) = (change.before, change.after)
-            && after.email.is_some()
-            && !crate::is_same_address(level::GUARDS, before.email.as_ref(), after.email.as_ref())
-        {
+        let Some(after) = change.after.filter(|after| after.email.is_some()) else { continue };
+        let Some(before) = change.before else {
+            chosen.insert((after.id, Chosen::FirstAddress));
+            continue;
+        };
+        if !crate::is_same_address(level::GUARDS, before.email.as_ref(), after.email.as_ref()) {
             chosen.insert((after.id, Chosen::Address));
         }
     }
@@ -102,7 +110,7 @@ pub(crate) fn record_authors(
                 let limit = api_access::limit_of(context.rows, context.account, session)?;
                 record(context, user, (&principal, limit), chosen)?;
             }
-            _ if chosen == Chosen::Secret => {}
+            _ if chosen != Chosen::Address => {}
             // An author may be in the user's session.
             Caller::SignedIn { .. } | Caller::Anonymous => set_address_chosen(context, user, true)?,
             Caller::System | Caller::KeyHolder(_) => trust_address(context, user)?,
@@ -158,6 +166,8 @@ fn record(
         has_unknown: false,
         since: context.at,
         has_chosen_address: false,
+        has_first_address: false,
+        has_secret: false,
     });
     if is_application || (authors.principals.len() >= MAX_AUTHORS && !authors.principals.contains(author)) {
         authors.has_unknown = true;
@@ -165,6 +175,8 @@ fn record(
         authors.principals.insert(*author);
     }
     authors.has_chosen_address |= chosen == Chosen::Address;
+    authors.has_first_address |= chosen == Chosen::FirstAddress;
+    authors.has_secret |= chosen != Chosen::FirstAddress;
     tables::CREDENTIAL_AUTHORS.put(context.rows, account, user.uuid().as_bytes(), &authors)
 }
 
@@ -173,16 +185,28 @@ pub(crate) fn trust_address(context: &mut Context<'_>, user: UserId) -> Result<(
     set_address_chosen(context, user, false)
 }
 
+/// Call this if a provider or a directory names the user's current address as the owner's.
+pub(crate) fn confirm_first_address(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    let stored = authors_of(context.rows, context.account, user)?;
+    let Some(authors) = stored.filter(|authors| authors.has_first_address) else { return Ok(()) };
+
+    let rest = authors.has_secret.then_some(Authors { has_first_address: false, ..authors });
+    tables::CREDENTIAL_AUTHORS.set(context.rows, context.account, user.uuid().as_bytes(), rest.as_ref())
+}
+
+/// An author may have used the first address before it was replaced.
 fn set_address_chosen(
     context: &mut Context<'_>,
     user: UserId,
     has_chosen_address: bool,
 ) -> Result<(), Rejection> {
     let stored = authors_of(context.rows, context.account, user)?;
-    let Some(authors) = stored.filter(|authors| authors.has_chosen_address != has_chosen_address) else {
+    let is_affected =
+        |authors: &Authors| authors.has_first_address || authors.has_chosen_address != has_chosen_address;
+    let Some(authors) = stored.filter(is_affected) else {
         return Ok(());
     };
-    let authors = Authors { has_chosen_address, ..authors };
+    let authors = Authors { has_chosen_address, has_first_address: false, has_secret: true, ..authors };
     tables::CREDENTIAL_AUTHORS.put(context.rows, context.account, user.uuid().as_bytes(), &authors)
 }
 
@@ -197,10 +221,11 @@ pub(crate) fn forget_after_reset(context: &mut Context<'_>, user: UserId) -> Res
     };
     let has_identity = identity::stored(rows, account, user)?.iter().any(is_suspect);
     if authors.has_chosen_address || has_factor || has_identity {
-        Ok(())
-    } else {
-        forget_authors(context, user)
+        return Ok(());
     }
+
+    let rest = authors.has_first_address.then_some(Authors { has_secret: false, ..authors });
+    tables::CREDENTIAL_AUTHORS.set(context.rows, context.account, user.uuid().as_bytes(), rest.as_ref())
 }
 
 pub(super) fn forget_authors(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
@@ -269,7 +294,7 @@ pub(crate) fn review_promotions(
             Bounds { since: Some(authors.since), ..Bounds::default() },
         )?;
         let mut detail = Cause::Promoted.detail().to_owned();
-        if authors.has_chosen_address {
+        if authors.may_read_email() {
             remove_address(context, id)?;
             detail.push_str("; email address removed");
         }
@@ -281,6 +306,11 @@ pub(crate) fn review_promotions(
 }
 
 impl Authors {
+    /// Whether the user's address may be a mailbox of one of them.
+    pub const fn may_read_email(&self) -> bool {
+        self.has_chosen_address || self.has_first_address
+    }
+
     /// Whether all of them may take the user over now.
     ///
     /// # Errors

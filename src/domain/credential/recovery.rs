@@ -65,9 +65,13 @@ pub(crate) fn recover(
     }
     let keeps_chosen_address = email.is_none()
         && origin::authors_of(context.rows, context.account, id)?
-            .is_some_and(|authors| authors.has_chosen_address);
+            .is_some_and(|authors| authors.may_read_email());
     if !keeps_chosen_address {
         origin::forget_authors(context, id)?;
+    }
+    // The rows do not show who has chosen an address that stays the same.
+    if email.is_some() {
+        origin::record_authors(context, &[(id, origin::Chosen::Address)].into())?;
     }
 
     // The intruder may have caused both.

@@ -8,6 +8,7 @@ use super::activity;
 use super::users::{self, ManagedUser};
 use super::{Directory, ExternalName, handover, leavers};
 use crate::address::is_same;
+use crate::credential::origin;
 use crate::import::attempt;
 use crate::level;
 use crate::user::attributes::{self, Attributes};
@@ -153,6 +154,8 @@ pub(super) fn update(
         factor::trust_address(context, id, wanted.email.as_ref())?;
         mail::address_assigned(context, id)?;
         mail::invitation::end_all(context, before.email.as_ref())?;
+    } else if state.email.is_some() {
+        origin::confirm_first_address(context, id)?;
     }
     if is_edited {
         user::set_names(context, &wanted)?;

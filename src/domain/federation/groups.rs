@@ -95,6 +95,7 @@ fn record_origin(
     if assertion.verifies_address_of(provider, &user)
         && group::is_administrative(context.rows, context.account, group)?
     {
+        origin::confirm_first_address(context, id)?;
         origin::trust_address(context, id)?;
     }
 

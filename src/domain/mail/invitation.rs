@@ -327,6 +327,9 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
     if by.is_none() {
         account::await_approval(context, new.id)?;
     }
+    if let Some(inviter) = &by {
+        origin::record_inviter(context, new.id, (accepted, inviter), Chosen::FirstAddress)?;
+    }
     if outbox::is_shown(context, id)? {
         // The administrator entered the address, not the user.
         openid::email::forget(context, new.id);

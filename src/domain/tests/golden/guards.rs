@@ -13,7 +13,14 @@ use crate::openid::session::Factor;
 
 pub(super) fn authors() -> Authors {
     let principals = [Principal::User(user())].into();
-    Authors { principals, has_unknown: false, since: at(), has_chosen_address: true }
+    Authors {
+        principals,
+        has_unknown: false,
+        since: at(),
+        has_chosen_address: true,
+        has_first_address: false,
+        has_secret: true,
+    }
 }
 
 pub(super) fn repair_step() -> RepairStep {
