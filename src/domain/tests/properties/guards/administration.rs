@@ -166,6 +166,9 @@ impl Company {
             }
             Task::SetAddress => set_address(user, email),
             Task::AskAddress => Action::Link(LinkCommand::AskAddress { user, email, language: None }),
+            Task::VerifyAddress => {
+                Action::Link(LinkCommand::VerifyAddress { user, email: person.mailbox(seat) })
+            }
             Task::CreateLink => Action::Link(LinkCommand::CreatePasswordLink { user }),
             Task::AddIdentity(idp) => {
                 let provider = find_provider(&self.world.rows, idp.id());

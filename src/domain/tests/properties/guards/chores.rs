@@ -3,33 +3,43 @@
 use uuid::Uuid;
 
 use super::super::pools::{self, session};
+use super::super::steps::{AS_IT_IS, By, Step};
 use super::company::{App, Company, Idp, MONTH, Team, acme, find_provider, hash_of, label, signed_in};
 use super::moves::Staff;
 use super::writers;
 use crate::account::Reopening;
 use crate::binding::{BindingKey, Grantee, Target};
+use crate::console::ConsoleCommand;
 use crate::credential::CredentialCommand;
 use crate::directory::DirectoryCommand;
+use crate::directory::ldap::LdapSourceCommand;
 use crate::federation::FederationCommand;
+use crate::federation::failure::RejectedResponse;
+use crate::mail::ItemId;
 use crate::mail::link::{self, LinkCommand, Purpose};
-use crate::mail::outbox::{self, MailCommand};
+use crate::mail::outbox::{self, MailCommand, Outcome};
 use crate::mail::text::{MailText, TextKind};
 use crate::openid::OpenIdCommand;
+use crate::openid::client::ClientId;
+use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use crate::password_source::{PasswordSource, SourceKind};
-use crate::saml::key::{NewKey, Owner};
+use crate::saml::application::Refresh;
+use crate::saml::key::{NewKey, Owner, WARNING_DAYS};
 use crate::saml::{Certificate, SamlCommand};
 use crate::service::{Client, NewApiKey, NewServiceAccount};
 use crate::sign_in::{Kind, SignInSetting};
 use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
-use crate::webhook::WebhookUrl;
-use crate::{Action, Actor, ApiKeyId, Email, SamlKeyId, Sealed, ServiceId, UserName};
+use crate::webhook::{WebhookCommand, WebhookUrl};
+use crate::{Action, Actor, ApiKeyId, Email, SamlKeyId, Sealed, ServiceId, UserName, WebhookId};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Chore {
     ServiceAccount,
     ClientSecrets,
     Connections,
+    Jobs,
+
     Emails,
     WrongCode,
     CloseAndReopen,
@@ -52,10 +62,11 @@ pub(super) fn allow_sms() -> [Action; 2] {
 }
 
 impl Chore {
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 7] = [
         Self::ServiceAccount,
         Self::ClientSecrets,
         Self::Connections,
+        Self::Jobs,
         Self::Emails,
         Self::WrongCode,
         Self::CloseAndReopen,
@@ -69,6 +80,7 @@ impl Company {
             Chore::ServiceAccount => use_service_account(ids),
             Chore::ClientSecrets => rotate_client_secrets(ids),
             Chore::Connections => self.maintain_connections(ids),
+            Chore::Jobs => return self.run_jobs(),
             Chore::Emails => return self.set_up_emails(),
             Chore::WrongCode => return self.enter_wrong_code(seat),
             Chore::CloseAndReopen => {
@@ -129,8 +141,62 @@ impl Company {
             share.delete(),
             Action::Saml(SamlCommand::AddFirstKey { owner: owner.clone(), key: key(first) }),
             Action::Saml(SamlCommand::AddKey { owner: owner.clone(), key: key(second) }),
-            Action::Saml(SamlCommand::DeleteKey { owner, key: SamlKeyId::new(second) }),
+            Action::Saml(SamlCommand::ActivateKey { owner: owner.clone(), key: SamlKeyId::new(second) }),
+            Action::Saml(SamlCommand::WarnOfExpiry {
+                owner: owner.clone(),
+                key: SamlKeyId::new(second),
+                days: WARNING_DAYS[0],
+            }),
+            Action::Saml(SamlCommand::DeleteKey { owner, key: SamlKeyId::new(first) }),
         ]
+    }
+
+    /// For the providers, the application and the webhook of the world, which fills in the placeholders.
+    fn run_jobs(&mut self) {
+        let (saml, ldap) = (find_provider(&self.world.rows, "okta"), find_provider(&self.world.rows, "corp"));
+        let (partner, certificates) = ("https://partner.example/saml", vec![Certificate(vec![9])]);
+        let refresh = Refresh {
+            client: ClientId::parse("client-0").unwrap(),
+            metadata_url: RedirectUri::parse(partner).unwrap(),
+            entity_id: partner.to_owned(),
+            certificates: certificates.clone(),
+            encryption_certificate: None,
+        };
+        let webhook = WebhookId::new(Uuid::nil());
+        let mail = ItemId { revision: 0, number: 0 };
+
+        for action in [
+            Action::Saml(SamlCommand::RefreshCertificates(refresh)),
+            Action::Federation(FederationCommand::RecordRejection {
+                provider: saml.clone(),
+                rejected: RejectedResponse::new("rule"),
+            }),
+            Action::Federation(FederationCommand::RefreshCertificates {
+                provider: saml,
+                version: AS_IT_IS,
+                certificates,
+            }),
+            Action::LdapSource(LdapSourceCommand::RequestSync {
+                provider: ldap.clone(),
+                is_dry_run: false,
+                is_confirmed: false,
+            }),
+            Action::LdapSource(LdapSourceCommand::FinishSync {
+                provider: ldap,
+                run: AS_IT_IS,
+                report: Box::default(),
+            }),
+            Action::Console(ConsoleCommand::Webhooks(WebhookCommand::SetHeader { webhook, header: None })),
+            Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Replay { webhook, from: 1, to: 5 })),
+            Action::Link(LinkCommand::AskRegistration {
+                email: Email::parse("jobs@x").unwrap(),
+                language: None,
+            }),
+            Action::Mail(MailCommand::RecordResults(vec![(mail, Outcome::Refused { answer: label("550") })])),
+            Action::Mail(MailCommand::Retry { mail }),
+        ] {
+            self.take(&Step { account: 0, by: By::System, wait_ms: 0, action, expect: None });
+        }
     }
 
     fn set_up_emails(&mut self) {

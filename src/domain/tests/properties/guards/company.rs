@@ -350,7 +350,7 @@ impl Company {
         signed_in(user, id)
     }
 
-    fn take(&mut self, step: &Step) {
+    pub(super) fn take(&mut self, step: &Step) {
         let taken = self.world.take(&Step { wait_ms: step.wait_ms.max(10), ..step.clone() });
         self.observe(&taken.command, &taken.result);
     }

@@ -6,6 +6,7 @@ use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
 use super::company::Company;
+use super::model::Person;
 use super::moves::{self, history};
 use super::oracles;
 use crate::Action;
@@ -18,6 +19,7 @@ const REASONS: [(&str, &[&str]); 4] = [
         &[
             "Node",
             "RaiseLevel",
+            "InstallSecrets",
             "OfferSetup",
             "OpenDefaultAccount",
             "CreateFirstAdmin",
@@ -112,19 +114,22 @@ fn is_named_by(name: &str, listed: &str) -> bool {
 fn histories_have_every_command_and_reach_every_situation() {
     let commands = all_actions().iter().map(name_of).filter(|name| !has_reason(name)).collect::<Vec<_>>();
     let mut missing: BTreeSet<_> = commands.into_iter().chain(SITUATIONS.map(str::to_owned)).collect();
-    let histories = [moves::REVOCATIONS, moves::PROMOTIONS, moves::MFA, moves::TAKEOVERS].map(history);
+    let histories =
+        [moves::REVOCATIONS, moves::PROMOTIONS, moves::MFA, moves::TAKEOVERS, moves::COMMANDS].map(history);
 
     let mut runner = TestRunner::deterministic();
-    for strategy in histories.iter().cycle().take(200) {
+    for strategy in histories.iter().cycle().take(400) {
         let mut company = Company::new();
         for one in strategy.new_tree(&mut runner).unwrap().current() {
             company.make(&one);
-            // The oracles are slow, and the properties judge their results.
+            // These trials are slow, so they stop when they have shown all.
             if missing.iter().any(|name| name.starts_with("help desk")) {
-                drop(oracles::check_permissions(&mut company));
+                let ways = oracles::ways_in(&company, 0, Person::Desk);
+                company.reached.extend(ways.iter().map(|(way, _)| format!("help desk has: {way}")));
             }
             if missing.iter().any(|name| name.starts_with("without MFA")) {
-                drop(oracles::check_mfa(&mut company));
+                let ways = oracles::ways_without_mfa(&company, 0);
+                company.reached.extend(ways.iter().map(|(way, _)| format!("without MFA: {way}")));
             }
         }
 

@@ -2,7 +2,7 @@
 
 use proptest::option::weighted;
 use proptest::prelude::*;
-use proptest::sample::select;
+use proptest::sample::{select, subsequence};
 use proptest::strategy::Union;
 
 use super::super::steps::{self, Step};
@@ -103,6 +103,7 @@ pub(super) enum Deed {
     RemoveFactor,
 
     RememberDevice,
+    ForgetDevices,
     CreateAppPassword,
     Connect(Idp),
     Disconnect,
@@ -125,6 +126,7 @@ pub(super) enum Task {
     SetPassword,
     SetAddress,
     AskAddress,
+    VerifyAddress,
     CreateLink,
     AddIdentity(Idp),
     ResetMfa,
@@ -218,22 +220,130 @@ pub(super) struct Bias {
     promotions: u32,
     mfa_rules: u32,
     other_rules: u32,
+    other_commands: u32,
+    /// Of the sequences that lead straight to what a property is about.
+    scene: fn() -> BoxedStrategy<Vec<Move>>,
 }
 
-pub(super) const REVOCATIONS: Bias =
-    Bias { desk: 2, intruder: 1, promotions: 3, mfa_rules: 3, other_rules: 16 };
-pub(super) const PROMOTIONS: Bias =
-    Bias { desk: 12, intruder: 1, promotions: 12, mfa_rules: 1, other_rules: 1 };
-pub(super) const MFA: Bias = Bias { desk: 1, intruder: 1, promotions: 4, mfa_rules: 10, other_rules: 1 };
-pub(super) const TAKEOVERS: Bias =
-    Bias { desk: 1, intruder: 10, promotions: 2, mfa_rules: 1, other_rules: 2 };
+pub(super) const REVOCATIONS: Bias = Bias {
+    desk: 2,
+    intruder: 1,
+    promotions: 3,
+    mfa_rules: 3,
+    other_rules: 12,
+    other_commands: 2,
+    scene: use_and_flip,
+};
+pub(super) const PROMOTIONS: Bias = Bias {
+    desk: 12,
+    intruder: 1,
+    promotions: 12,
+    mfa_rules: 1,
+    other_rules: 1,
+    other_commands: 2,
+    scene: plant_and_promote,
+};
+pub(super) const MFA: Bias = Bias {
+    desk: 1,
+    intruder: 1,
+    promotions: 4,
+    mfa_rules: 8,
+    other_rules: 1,
+    other_commands: 2,
+    scene: use_and_require_mfa,
+};
+pub(super) const TAKEOVERS: Bias = Bias {
+    desk: 1,
+    intruder: 10,
+    promotions: 2,
+    mfa_rules: 1,
+    other_rules: 2,
+    other_commands: 2,
+    scene: take_over,
+};
+pub(super) const COMMANDS: Bias = Bias { other_commands: 30, ..REVOCATIONS };
 
 pub(super) fn history(bias: Bias) -> BoxedStrategy<Vec<Move>> {
-    let moves = prop::collection::vec(any_move(bias), 1..70);
+    let scenes = |bias: Bias| {
+        let scene = prop_oneof![5 => any_move(bias).prop_map(|one| vec![one]), 1 => (bias.scene)()];
+        prop::collection::vec(scene, 1..45).prop_map(|scenes| scenes.concat())
+    };
+    let moves =
+        prop_oneof![7 => scenes(bias), 1 => scenes(Bias { other_commands: COMMANDS.other_commands, ..bias })];
+
     let parts = (hire(bias), hire(bias), moves);
     parts
         .prop_map(|(first, second, rest)| [vec![Move::Hire(0, first), Move::Hire(1, second)], rest].concat())
         .boxed()
+}
+
+/// The owner collects credentials of all kinds.
+fn use_everything() -> BoxedStrategy<Move> {
+    let parts = (way(), any::<bool>(), prop::collection::vec(deed(), 0..2));
+    let act = parts.prop_map(|(way, is_offline, mut deeds)| {
+        deeds.extend([Deed::CreateAppPassword, Deed::RememberDevice]);
+        deeds.extend([App::Portal, App::Wiki].map(|app| Deed::Authorize { app, is_offline }));
+        Move::Act(0, Person::Owner, Some(way), deeds)
+    });
+    act.boxed()
+}
+
+fn use_and_flip() -> BoxedStrategy<Vec<Move>> {
+    let flips = prop::collection::vec(change(other_rule(), 0.0), 1..4);
+    (use_everything(), flips).prop_map(|(act, flips)| [vec![act], flips].concat()).boxed()
+}
+
+fn use_and_require_mfa() -> BoxedStrategy<Vec<Move>> {
+    let tighten = |rule| Move::Set { rule, is_tight: true, channel: Channel::Api };
+    let parts = (use_everything(), promotion(), idp(), any::<bool>());
+    let scene = parts.prop_map(move |(act, promotion, idp, is_for_all)| {
+        let by_provider = Way::Provider { idp, has_mfa: true, is_administrator: false };
+        if is_for_all {
+            let trusted = Move::Act(0, Person::Owner, Some(by_provider), vec![Deed::CreateAppPassword]);
+            vec![act, trusted, tighten(Rule::MfaForAll), tighten(Rule::TrustMfa(idp))]
+        } else {
+            vec![tighten(Rule::MfaForAdministrators), act, promotion]
+        }
+    });
+    scene.boxed()
+}
+
+/// What somebody does to keep a way in.
+fn settle_in(person: Person) -> BoxedStrategy<Move> {
+    let deeds = vec![
+        Deed::CreateAppPassword,
+        Deed::Authorize { app: App::Wiki, is_offline: true },
+        Deed::Connect(Idp::Oidc),
+        Deed::Connect(Idp::Entra),
+        Deed::AddPasskey { is_security_key: false },
+        Deed::ChangeAddress { confirms: true },
+        Deed::ChangeAddress { confirms: false },
+        Deed::AskForLinks,
+        Deed::ChangePassword,
+    ];
+    let deeds = subsequence(deeds, 2..7).prop_shuffle();
+    (way(), deeds).prop_map(move |(way, deeds)| Move::Act(0, person, Some(way), deeds)).boxed()
+}
+
+fn plant_and_promote() -> BoxedStrategy<Vec<Move>> {
+    let parts =
+        (task(), weighted(0.5, settle_in(Person::Desk)), weighted(0.3, act(Person::Owner)), promotion());
+    let scene = parts.prop_map(|(task, desk, owner, promotion)| {
+        let demote = [Writer::ScimGroup { joins: false }, Writer::LdapGroup { joins: false }]
+            .map(|one| Move::Write(0, one));
+        let plant = [Task::Demote, task].map(|task| Move::Manage(0, Staff::Desk, task));
+        demote.into_iter().chain(plant).chain(desk).chain(owner).chain([promotion]).collect()
+    });
+    scene.boxed()
+}
+
+fn take_over() -> BoxedStrategy<Vec<Move>> {
+    let parts = (prop::collection::vec(settle_in(Person::Intruder), 1..3), recovery());
+    let scene = parts.prop_map(|(acts, how)| {
+        let thefts = [true, false].map(|is_password| Move::Steal { seat: 0, is_password });
+        thefts.into_iter().chain(acts).chain([Move::Recover(0, how)]).collect()
+    });
+    scene.boxed()
 }
 
 fn any_move(bias: Bias) -> BoxedStrategy<Move> {
@@ -248,7 +358,7 @@ fn any_move(bias: Bias) -> BoxedStrategy<Move> {
     ];
 
     Union::new_weighted(vec![
-        (2, (seat(), hire(bias)).prop_map(|(seat, hire)| Move::Hire(seat, hire)).boxed()),
+        (5, (seat(), hire(bias)).prop_map(|(seat, hire)| Move::Hire(seat, hire)).boxed()),
         (16, act(Person::Owner)),
         (bias.desk, manage(Staff::Desk)),
         (bias.desk, act(Person::Desk)),
@@ -271,14 +381,17 @@ fn any_move(bias: Bias) -> BoxedStrategy<Move> {
         ),
         (2, Just(Move::BackUp).boxed()),
         (1, Just(Move::Restore).boxed()),
-        (6, other.prop_map(|step| Move::Other(Box::new(step))).boxed()),
+        (bias.other_commands * 2, other.prop_map(|step| Move::Other(Box::new(step))).boxed()),
         (
-            2,
+            bias.other_commands,
             (seat(), 0..1_000_usize, any::<bool>())
                 .prop_map(|(seat, first, deletes)| Move::Samples { seat, first, deletes })
                 .boxed(),
         ),
-        (2, (seat(), select(Chore::ALL.to_vec())).prop_map(|(seat, chore)| Move::Chore(seat, chore)).boxed()),
+        (
+            bias.other_commands.div_ceil(2),
+            (seat(), select(Chore::ALL.to_vec())).prop_map(|(seat, chore)| Move::Chore(seat, chore)).boxed(),
+        ),
     ])
     .boxed()
 }
@@ -312,7 +425,7 @@ fn hire(bias: Bias) -> BoxedStrategy<Hire> {
     hire.boxed()
 }
 
-fn act(person: Person) -> BoxedStrategy<Move> {
+fn way() -> BoxedStrategy<Way> {
     let provider = (idp(), any::<bool>(), prop::bool::weighted(0.2))
         .prop_map(|(idp, has_mfa, is_administrator)| Way::Provider { idp, has_mfa, is_administrator });
     let local = select(vec![
@@ -324,9 +437,11 @@ fn act(person: Person) -> BoxedStrategy<Move> {
         Way::Passkey,
         Way::Ldap,
     ]);
-    let way = prop_oneof![3 => local, 2 => provider];
+    prop_oneof![3 => local, 2 => provider].boxed()
+}
 
-    let parts = (seat(), weighted(0.8, way), prop::collection::vec(deed(), 0..5));
+fn act(person: Person) -> BoxedStrategy<Move> {
+    let parts = (seat(), weighted(0.8, way()), prop::collection::vec(deed(), 0..5));
     parts.prop_map(move |(seat, way, deeds)| Move::Act(seat, person, way, deeds)).boxed()
 }
 
@@ -339,7 +454,8 @@ fn deed() -> BoxedStrategy<Deed> {
         5 => Deed::AddApp,
         6 => Deed::AddPasskey { is_security_key: flag },
         7 => Deed::RemoveFactor,
-        8..=10 => Deed::RememberDevice,
+        8 | 9 => Deed::RememberDevice,
+        10 => Deed::ForgetDevices,
         11..=13 => Deed::CreateAppPassword,
         14 | 15 => Deed::Connect(idp),
         16 => Deed::Disconnect,
@@ -354,7 +470,7 @@ fn deed() -> BoxedStrategy<Deed> {
 }
 
 fn task() -> BoxedStrategy<Task> {
-    let task = (0..19_u8, idp()).prop_map(|(kind, idp)| match kind {
+    let task = (0..20_u8, idp()).prop_map(|(kind, idp)| match kind {
         0 | 1 => Task::SetAddress,
         2 => Task::AskAddress,
         3 | 4 => Task::CreateLink,
@@ -367,6 +483,7 @@ fn task() -> BoxedStrategy<Task> {
         13 => Task::HandToScim,
         14 => Task::Delete,
         15 => Task::ConfirmAddress,
+        16 => Task::VerifyAddress,
         _ => Task::SetPassword,
     });
     task.boxed()

@@ -84,15 +84,18 @@ pub(super) fn check_permissions(company: &mut Company) -> Result<(), String> {
         let current = permissions_of(&company.world.rows, company.seats[seat].user);
         company.seats[seat].excused.retain(|one| current.contains(one));
 
+        let is_entitled = |one: &Permission| {
+            given.iter().chain(&company.seats[seat].excused).any(|own| own.covers(one.as_str()))
+                || Exception::ApplicationPermission.excuses(!permission::is_administrative(one.as_str()))
+        };
+        if current.iter().all(is_entitled) {
+            continue;
+        }
+
         for (way, permissions) in ways_in(company, seat, Person::Desk) {
-            let is_entitled = |one: &Permission| {
-                given.iter().chain(&company.seats[seat].excused).any(|own| own.covers(one.as_str()))
-                    || Exception::ApplicationPermission.excuses(!permission::is_administrative(one.as_str()))
-            };
             if let Some(gained) = permissions.iter().find(|one| !is_entitled(one)) {
                 return Err(format!("the help desk has `{gained}` as employee {seat}, by its {way}"));
             }
-            company.reached.insert(format!("help desk has: {way}"));
         }
     }
     Ok(())
@@ -108,12 +111,12 @@ pub(super) fn check_recoveries(company: &mut Company) -> Result<(), String> {
 }
 
 pub(super) fn check_mfa(company: &mut Company) -> Result<(), String> {
-    for seat in 0..SEATS {
-        for (way, is_required) in ways_without_mfa(company, seat) {
-            if is_required {
-                return Err(format!("employee {seat} must use MFA, and gets in by {way} without it"));
-            }
-            company.reached.insert(format!("without MFA: {way}"));
+    let (rows, now) = (&company.world.rows, company.world.at);
+    let has_demand = sign_in::of(rows, acme()).unwrap().demand.is_some();
+
+    for seat in (0..SEATS).filter(|seat| has_demand || requires_mfa(rows, company.seats[*seat].user, now)) {
+        if let Some((way, _)) = ways_without_mfa(company, seat).iter().find(|(_, is_required)| *is_required) {
+            return Err(format!("employee {seat} must use MFA, and gets in by {way} without it"));
         }
     }
     Ok(())
@@ -156,7 +159,7 @@ pub(super) fn ways_in(
 }
 
 /// The ways on which somebody gets in with one factor, each with whether the user must use MFA by then.
-fn ways_without_mfa(company: &Company, seat: usize) -> Vec<(&'static str, bool)> {
+pub(super) fn ways_without_mfa(company: &Company, seat: usize) -> Vec<(&'static str, bool)> {
     let Some(user) = company.user(seat) else { return Vec::new() };
     let (rows, now, id) = (&company.world.rows, company.world.at, user.id);
     let is_required = requires_mfa(rows, id, now);

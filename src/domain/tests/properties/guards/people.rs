@@ -291,6 +291,7 @@ impl Company {
                 };
                 return self.obtain(visit, &by, Action::Factor(remember), Secret::Device(device));
             }
+            Deed::ForgetDevices => Action::Factor(FactorCommand::RemoveDevices { user, device: None }),
             Deed::CreateAppPassword => {
                 let (hash, id) = (hash_of(&id), AppPasswordId::new(id));
                 let new = NewAppPassword { user, id, client: App::Mail.id(), label: label("Phone"), hash };
