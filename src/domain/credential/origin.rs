@@ -20,7 +20,7 @@ use uuid::Uuid;
 
 use super::{Bounds, Cause, revoke_within};
 use crate::authority::{Caller, Me, permission};
-use crate::federation::identity;
+use crate::federation::{LinkPolicy, identity};
 use crate::guard::Diff;
 use crate::mail::{self, ItemId, author};
 use crate::openid::api_access::{self, Limit};
@@ -206,8 +206,29 @@ fn set_address_chosen(
     let Some(authors) = stored.filter(is_affected) else {
         return Ok(());
     };
+    distrust_linked_identities(context, user, &authors)?;
+
     let authors = Authors { has_chosen_address, has_first_address: false, has_secret: true, ..authors };
     tables::CREDENTIAL_AUTHORS.put(context.rows, context.account, user.uuid().as_bytes(), &authors)
+}
+
+/// An author's address may have linked the author's account at a provider. So such identities count as connected by the user.
+fn distrust_linked_identities(
+    context: &mut Context<'_>,
+    user: UserId,
+    authors: &Authors,
+) -> Result<(), Rejection> {
+    if !authors.may_read_email() {
+        return Ok(());
+    }
+
+    for (one, provider) in identity::of_user(context.rows, context.account, user)? {
+        let links_by_address = provider.link == LinkPolicy::VerifiedEmail && provider.ldap().is_none();
+        if links_by_address && authors.since <= one.created_at {
+            tables::OWN_IDENTITY.put(context.rows, context.account, &identity::key(user, one.id), &())?;
+        }
+    }
+    Ok(())
 }
 
 /// Call this after an email has reset the password. The authors stay while they may have another way in.
@@ -287,6 +308,7 @@ pub(crate) fn review_promotions(
             continue;
         }
 
+        distrust_linked_identities(context, id, &authors)?;
         revoke_within(
             context,
             id,
