@@ -149,9 +149,10 @@ fn is_for_root(
 mod tests {
     use super::*;
     use crate::domain::account::{NewAccount, Reopening};
-    use crate::domain::directory::{ExternalName, UserState};
+    use crate::domain::directory::{DirectoryCommand, ExternalName, Provision, UserState};
     use crate::domain::key::{KeyAlgorithm, NewSigningKey};
     use crate::domain::mail::ItemId;
+    use crate::domain::mail::link::LinkCommand;
     use crate::domain::testing::MemoryRows;
     use crate::domain::user::attributes::Attributes;
     use crate::domain::user::{NewUser, UserChanges};

@@ -235,6 +235,8 @@ impl Revoked<'_> {
             has_unknown: current.has_unknown || saved.has_unknown,
             since: current.since.min(saved.since),
             has_chosen_address: current.has_chosen_address || saved.has_chosen_address,
+            has_first_address: current.has_first_address || saved.has_first_address,
+            has_secret: current.has_secret || saved.has_secret,
         };
         encode(&union).map(Some)
     }

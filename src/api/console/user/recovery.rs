@@ -139,7 +139,7 @@ fn find_doubt(about: &About<'_>) -> Result<Option<&'static str>, Problem> {
     }
 
     let Some(authors) = origin::authors_of(rows, account, about.user.id)? else { return Ok(None) };
-    let is_doubtful = authors.has_chosen_address && !authors.outrank(rows, account, about.user.id)?;
+    let is_doubtful = authors.may_read_email() && !authors.outrank(rows, account, about.user.id)?;
     Ok(is_doubtful.then_some("An administrator with fewer rights than this user may have chosen it."))
 }
 
