@@ -31,7 +31,9 @@ use crate::service::{Client, NewApiKey, NewServiceAccount};
 use crate::sign_in::{Kind, SignInSetting};
 use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
 use crate::webhook::{WebhookCommand, WebhookUrl};
-use crate::{Action, Actor, ApiKeyId, Email, SamlKeyId, Sealed, ServiceId, UserName, WebhookId};
+use crate::{
+    Action, Actor, ApiKeyId, Email, PasswordHash, SamlKeyId, Sealed, ServiceId, UserName, WebhookId,
+};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Chore {
@@ -176,6 +178,7 @@ impl Company {
                 version: AS_IT_IS,
                 certificates,
             }),
+            Action::LdapSource(LdapSourceCommand::ScheduleSync { provider: ldap.clone() }),
             Action::LdapSource(LdapSourceCommand::RequestSync {
                 provider: ldap.clone(),
                 is_dry_run: false,
@@ -188,12 +191,23 @@ impl Company {
             }),
             Action::Console(ConsoleCommand::Webhooks(WebhookCommand::SetHeader { webhook, header: None })),
             Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Replay { webhook, from: 1, to: 5 })),
+            Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Test { webhook })),
             Action::Link(LinkCommand::AskRegistration {
                 email: Email::parse("jobs@x").unwrap(),
                 language: None,
             }),
             Action::Mail(MailCommand::RecordResults(vec![(mail, Outcome::Refused { answer: label("550") })])),
             Action::Mail(MailCommand::Retry { mail }),
+            Action::Link(LinkCommand::Invite {
+                emails: vec![Email::parse("guest@x").unwrap()],
+                roles: Vec::new(),
+                language: None,
+            }),
+            Action::Link(LinkCommand::Uninvite { invitation: mail }),
+            Action::RehashPassword {
+                user: pools::user(2),
+                password: PasswordHash::new("rehashed".to_owned()),
+            },
         ] {
             self.take(&Step { account: 0, by: By::System, wait_ms: 0, action, expect: None });
         }

@@ -266,7 +266,11 @@ impl Company {
             Move::Wait(ms) => self.wait(*ms),
             Move::BackUp => self.saved = Some((backup(&self.world.rows, acme()), self.seats.clone())),
             Move::Restore => self.restore(),
-            Move::Other(step) => self.grant_in_person(|company| company.take(step)),
+            Move::Other(steps) => {
+                for step in steps {
+                    self.grant_in_person(|company| company.take(step));
+                }
+            }
             Move::Chore(seat, chore) => self.run_chore(*seat, *chore),
             Move::Samples { seat, first, deletes } => {
                 self.grant_in_person(|company| company.run_samples(*seat, *first, *deletes))

@@ -24,6 +24,7 @@ const REASONS: [(&str, &[&str]); 4] = [
             "OpenDefaultAccount",
             "CreateFirstAdmin",
             "Setup",
+            "Console Operators",
             "CreateAccount",
             "Mail SetServer",
             "Mail SetServerWith",
@@ -114,11 +115,20 @@ fn is_named_by(name: &str, listed: &str) -> bool {
 fn histories_have_every_command_and_reach_every_situation() {
     let commands = all_actions().iter().map(name_of).filter(|name| !has_reason(name)).collect::<Vec<_>>();
     let mut missing: BTreeSet<_> = commands.into_iter().chain(SITUATIONS.map(str::to_owned)).collect();
-    let histories =
-        [moves::REVOCATIONS, moves::PROMOTIONS, moves::MFA, moves::TAKEOVERS, moves::COMMANDS].map(history);
+    let histories = [
+        moves::COMMANDS,
+        moves::REVOCATIONS,
+        moves::PROMOTIONS,
+        moves::COMMANDS,
+        moves::PROMOTIONS,
+        moves::MFA,
+        moves::TAKEOVERS,
+        moves::COMMANDS,
+    ]
+    .map(history);
 
     let mut runner = TestRunner::deterministic();
-    for strategy in histories.iter().cycle().take(400) {
+    for strategy in histories.iter().cycle().take(1_000) {
         let mut company = Company::new();
         for one in strategy.new_tree(&mut runner).unwrap().current() {
             company.make(&one);

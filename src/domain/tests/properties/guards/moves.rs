@@ -5,8 +5,8 @@ use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::strategy::Union;
 
-use super::super::steps::{self, Step};
-use super::super::{access, links, protocols};
+use super::super::steps::{self, By, Step};
+use super::super::{access, console, links, protocols};
 use super::chores::Chore;
 use super::company::{App, Idp};
 use super::model::{Person, SEATS};
@@ -40,8 +40,8 @@ pub(super) enum Move {
     Wait(u64),
     BackUp,
     Restore,
-    /// A command from the generators of the other properties.
-    Other(Box<Step>),
+    /// Commands from the generators of the other properties.
+    Other(Vec<Step>),
     /// Some adjacent samples of the golden tests, for an employee's user.
     Samples {
         seat: usize,
@@ -104,6 +104,9 @@ pub(super) enum Deed {
 
     RememberDevice,
     ForgetDevices,
+    NewRecoveryCodes,
+    Bind,
+
     CreateAppPassword,
     Connect(Idp),
     Disconnect,
@@ -317,11 +320,13 @@ fn settle_in(person: Person) -> BoxedStrategy<Move> {
         Deed::Connect(Idp::Entra),
         Deed::AddPasskey { is_security_key: false },
         Deed::ChangeAddress { confirms: true },
+        // The second change sends an undo link to the first address.
+        Deed::ChangeAddress { confirms: true },
         Deed::ChangeAddress { confirms: false },
         Deed::AskForLinks,
         Deed::ChangePassword,
     ];
-    let deeds = subsequence(deeds, 2..7).prop_shuffle();
+    let deeds = subsequence(deeds, 2..8).prop_shuffle();
     (way(), deeds).prop_map(move |(way, deeds)| Move::Act(0, person, Some(way), deeds)).boxed()
 }
 
@@ -350,12 +355,15 @@ fn any_move(bias: Bias) -> BoxedStrategy<Move> {
     let manage = |by| (seat(), task()).prop_map(move |(seat, task)| Move::Manage(seat, by, task)).boxed();
     let steal =
         (seat(), prop::bool::weighted(0.8)).prop_map(|(seat, is_password)| Move::Steal { seat, is_password });
+    let by_cluster = |action| Step { account: 0, by: By::System, wait_ms: 0, action, expect: None };
     let other = prop_oneof![
-        4 => steps::step().boxed(),
-        2 => protocols::steps::step(),
-        1 => access::step(),
-        1 => links::step().boxed(),
-    ];
+            2 => steps::step().boxed(),
+    4 => steps::action().prop_map(by_cluster).boxed(),
+    1 => console::action().prop_map(by_cluster).boxed(),
+            3 => protocols::steps::step(),
+            1 => access::step(),
+            1 => links::step().boxed(),
+        ];
 
     Union::new_weighted(vec![
         (5, (seat(), hire(bias)).prop_map(|(seat, hire)| Move::Hire(seat, hire)).boxed()),
@@ -381,7 +389,7 @@ fn any_move(bias: Bias) -> BoxedStrategy<Move> {
         ),
         (2, Just(Move::BackUp).boxed()),
         (1, Just(Move::Restore).boxed()),
-        (bias.other_commands * 2, other.prop_map(|step| Move::Other(Box::new(step))).boxed()),
+        (bias.other_commands, prop::collection::vec(other, 1..8).prop_map(Move::Other).boxed()),
         (
             bias.other_commands,
             (seat(), 0..1_000_usize, any::<bool>())
@@ -446,7 +454,7 @@ fn act(person: Person) -> BoxedStrategy<Move> {
 }
 
 fn deed() -> BoxedStrategy<Deed> {
-    let deed = (0..29_u8, any::<bool>(), idp(), app()).prop_map(|(kind, flag, idp, app)| match kind {
+    let deed = (0..31_u8, any::<bool>(), idp(), app()).prop_map(|(kind, flag, idp, app)| match kind {
         0 => Deed::ChangePassword,
         1 | 2 => Deed::ChangeAddress { confirms: flag },
         3 => Deed::AskForLinks,
@@ -464,6 +472,8 @@ fn deed() -> BoxedStrategy<Deed> {
         19 => Deed::AddPhone,
         20 => Deed::RepeatPassword,
         21 => Deed::AllowDevice,
+        22 => Deed::NewRecoveryCodes,
+        23 => Deed::Bind,
         _ => Deed::Authorize { app, is_offline: flag },
     });
     deed.boxed()
@@ -520,7 +530,7 @@ fn promotion() -> BoxedStrategy<Move> {
 }
 
 fn recovery() -> BoxedStrategy<Recovery> {
-    let command = (prop::bool::weighted(0.7), any::<bool>())
+    let command = (prop::bool::weighted(0.7), prop::bool::weighted(0.3))
         .prop_map(|(sets_address, sets_password)| Recovery::Command { sets_address, sets_password });
     let order = Just(vec![Part::Address, Part::Password, Part::Factors, Part::Sessions]).prop_shuffle();
     prop_oneof![command, order.prop_map(Recovery::ByHand)].boxed()

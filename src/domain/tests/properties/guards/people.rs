@@ -16,6 +16,7 @@ use crate::factor::{self, FactorCommand, FactorKind, Passkey, TotpSecret};
 use crate::federation::{AssertedEmail, Assertion, FederationCommand, ProviderProof, Step, Wanted, identity};
 use crate::ldap::LdapCommand;
 use crate::ldap::app_password::NewAppPassword;
+use crate::ldap::bind::PasswordBind;
 use crate::mail::ItemId;
 use crate::mail::link::{self, LinkCommand, Purpose};
 use crate::openid::device::NewDeviceRequest;
@@ -292,6 +293,15 @@ impl Company {
                 return self.obtain(visit, &by, Action::Factor(remember), Secret::Device(device));
             }
             Deed::ForgetDevices => Action::Factor(FactorCommand::RemoveDevices { user, device: None }),
+            Deed::NewRecoveryCodes => Action::Factor(FactorCommand::NewRecoveryCodes {
+                user,
+                factor: self.draw_factor(person, user),
+            }),
+            Deed::Bind => {
+                let Some(proof) = self.first_proof(seat, person, Way::Password, id) else { return };
+                let bind = LdapCommand::Bind(Box::new(PasswordBind { client: App::Mail.id(), user, proof }));
+                return drop(self.run(&Actor::Anonymous, Action::Ldap(bind)));
+            }
             Deed::CreateAppPassword => {
                 let (hash, id) = (hash_of(&id), AppPasswordId::new(id));
                 let new = NewAppPassword { user, id, client: App::Mail.id(), label: label("Phone"), hash };
@@ -457,7 +467,7 @@ impl Company {
             lifetime: MONTH,
             access: MONTH,
         }));
-        if self.trial().run(&Actor::System, redeem.clone()).is_err() {
+        if is_offline || self.trial().run(&Actor::System, redeem.clone()).is_err() {
             let consent = OpenIdCommand::GiveConsent {
                 client,
                 client_name: label("App"),
