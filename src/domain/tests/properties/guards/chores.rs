@@ -26,13 +26,15 @@ use crate::openid::secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use crate::password_source::{PasswordSource, SourceKind};
 use crate::saml::application::Refresh;
 use crate::saml::key::{NewKey, Owner, WARNING_DAYS};
+use crate::saml::session::{SessionIndex, SignIn};
 use crate::saml::{Certificate, SamlCommand};
 use crate::service::{Client, NewApiKey, NewServiceAccount};
 use crate::sign_in::{Kind, SignInSetting};
 use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
 use crate::webhook::{WebhookCommand, WebhookUrl};
 use crate::{
-    Action, Actor, ApiKeyId, Email, PasswordHash, SamlKeyId, Sealed, ServiceId, UserName, WebhookId,
+    Action, Actor, ApiKeyId, Email, PasswordHash, SamlKeyId, Sealed, ServiceId, SessionId, UserName,
+    WebhookId,
 };
 
 #[derive(Clone, Copy, Debug)]
@@ -164,10 +166,18 @@ impl Company {
             certificates: certificates.clone(),
             encryption_certificate: None,
         };
+        let sign_in = SignIn {
+            index: SessionIndex { session: SessionId::new(self.draw_id()), nonce: Uuid::max() },
+            client: refresh.client.clone(),
+            browser: session(5),
+            acs_url: refresh.metadata_url.clone(),
+            scopes: Vec::new(),
+        };
         let webhook = WebhookId::new(Uuid::nil());
         let mail = ItemId { revision: 0, number: 0 };
 
         for action in [
+            Action::Saml(SamlCommand::SignIn(sign_in)),
             Action::Saml(SamlCommand::RefreshCertificates(refresh)),
             Action::Federation(FederationCommand::RecordRejection {
                 provider: saml.clone(),

@@ -331,12 +331,14 @@ fn settle_in(person: Person) -> BoxedStrategy<Move> {
 }
 
 fn plant_and_promote() -> BoxedStrategy<Vec<Move>> {
+    let task =
+        select(vec![Task::SetPassword, Task::SetPassword, Task::SetAddress, Task::CreateLink, Task::Recover]);
     let parts =
-        (task(), weighted(0.5, settle_in(Person::Desk)), weighted(0.3, act(Person::Owner)), promotion());
+        (task, weighted(0.7, settle_in(Person::Desk)), weighted(0.3, act(Person::Owner)), promotion());
     let scene = parts.prop_map(|(task, desk, owner, promotion)| {
         let demote = [Writer::ScimGroup { joins: false }, Writer::LdapGroup { joins: false }]
             .map(|one| Move::Write(0, one));
-        let plant = [Task::Demote, task].map(|task| Move::Manage(0, Staff::Desk, task));
+        let plant = [Task::Demote, Task::ResetMfa, task].map(|task| Move::Manage(0, Staff::Desk, task));
         demote.into_iter().chain(plant).chain(desk).chain(owner).chain([promotion]).collect()
     });
     scene.boxed()
