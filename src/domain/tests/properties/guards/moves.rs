@@ -332,7 +332,7 @@ fn settle_in(person: Person) -> BoxedStrategy<Move> {
 
 fn plant_and_promote() -> BoxedStrategy<Vec<Move>> {
     let task =
-        select(vec![Task::SetPassword, Task::SetPassword, Task::SetAddress, Task::CreateLink, Task::Recover]);
+        select(vec![Task::SetPassword, Task::SetAddress, Task::SetAddress, Task::CreateLink, Task::Recover]);
     let parts =
         (task, weighted(0.7, settle_in(Person::Desk)), weighted(0.3, act(Person::Owner)), promotion());
     let scene = parts.prop_map(|(task, desk, owner, promotion)| {
@@ -421,7 +421,7 @@ fn app() -> impl Strategy<Value = App> {
 
 fn hire(bias: Bias) -> BoxedStrategy<Hire> {
     let by = prop_oneof![4 => Just(Staff::Administrator), bias.desk => Just(Staff::Desk)];
-    let hire = (0..12_u8, by, prop::bool::weighted(0.3), idp()).prop_map(|(kind, by, keeps_mailbox, idp)| {
+    let hire = (0..12_u8, by, prop::bool::weighted(0.6), idp()).prop_map(|(kind, by, keeps_mailbox, idp)| {
         let mailbox = if by == Staff::Desk && keeps_mailbox { Person::Desk } else { Person::Owner };
         match kind {
             0 => Hire::Import { by, mailbox },
