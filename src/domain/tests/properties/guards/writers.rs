@@ -93,8 +93,8 @@ impl Company {
                 } else {
                     Change::RemoveMembers { group, users }
                 };
-                let entry = self.read_entry(seat, true);
-                self.synchronize(vec![entry, change]);
+                let entry = joins.then(|| self.read_entry(seat, true));
+                self.synchronize(entry.into_iter().chain([change]).collect());
             }
             Writer::ScimDeletion => self.provision(Provision::DeleteUser { user }),
             Writer::MigratePassword => {
