@@ -131,17 +131,7 @@ pub(super) fn operations() -> Vec<Section> {
             passwords::operations(),
         ),
         section("Email links", "Password resets and email verification.", links::operations()),
-        section(
-            "Users",
-            "Users, by ID, username, email address or `me`.",
-            [
-                users::operations(),
-                recovery::operations(),
-                user_attributes::operations(),
-                app_passwords::operations(),
-            ]
-            .concat(),
-        ),
+        section("Users", "Users, by ID, username, email address or `me`.", user_operations()),
         section("Invitations", "Invite users by email.", invitations::operations()),
         section(
             "MFA",
@@ -217,6 +207,11 @@ pub(super) fn operations() -> Vec<Section> {
         section("Webhooks", "Deliver events to other systems over HTTP.", webhooks::operations()),
         section("Cluster", "Cluster administration, for operators.", cluster_operations()),
     ]
+}
+
+fn user_operations() -> Vec<Operation> {
+    [users::operations(), recovery::operations(), user_attributes::operations(), app_passwords::operations()]
+        .concat()
 }
 
 fn cluster_operations() -> Vec<Operation> {

@@ -21,7 +21,7 @@ use uuid::Uuid;
 use super::{Bounds, Cause, revoke_within};
 use crate::authority::{Caller, Me, permission};
 use crate::federation::{LinkPolicy, identity};
-use crate::guard::Diff;
+use crate::guard::{Change, Diff};
 use crate::mail::outbox::{Notice, notify};
 use crate::mail::{self, ItemId, author};
 use crate::openid::api_access::{self, Limit};
@@ -40,12 +40,19 @@ pub struct Authors {
     pub has_unknown: bool,
     /// When the first of them could sign in as the user.
     pub since: Timestamp,
-    /// Whether one of them may have changed the email address, which can reset the password.
-    pub has_chosen_address: bool,
-    /// Whether the user still has the address that one of them entered for the new user, and no provider or directory has named it.
-    pub has_first_address: bool,
-    /// Whether one of them may know a credential even if that first address is the owner's.
+    pub address: Address,
+    /// Whether one of them may know a credential even if the first address is the owner's.
     pub has_secret: bool,
+}
+
+/// What the authors have to do with the user's email address, which can reset the password. In the order of growing doubt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Address {
+    Trusted,
+    /// One of them entered it for the new user, and no provider or directory has named it since.
+    First,
+    /// One of them may have changed it.
+    Chosen,
 }
 
 /// What somebody has chosen for a user.
@@ -57,6 +64,8 @@ pub(crate) enum Chosen {
     Address,
     /// The address of a new user. It is usually the owner's, and a provider or a directory can [confirm](confirm_first_address) that.
     FirstAddress,
+    /// Another username. A directory that sends it back no longer shows by which login it has found the user.
+    Name,
 }
 
 const MAX_AUTHORS: usize = 16;
@@ -80,7 +89,7 @@ pub(crate) fn find_chosen(diff: &Diff<'_>) -> Result<BTreeSet<(UserId, Chosen)>,
     secrets.extend(
         diff.of(&tables::AWAITED_PASSWORD)?.into_iter().filter(|one| !one.is_removed()).map(|one| one.key),
     );
-    secrets.extend(diff.of(&tables::FACTOR)?.into_iter().filter(|one| one.is_added()).map(|one| one.key));
+    secrets.extend(diff.of(&tables::FACTOR)?.into_iter().filter(Change::is_added).map(|one| one.key));
 
     let mut chosen = BTreeSet::new();
     for key in secrets {
@@ -95,6 +104,8 @@ pub(crate) fn find_chosen(diff: &Diff<'_>) -> Result<BTreeSet<(UserId, Chosen)>,
         };
         if !crate::is_same_address(level::GUARDS, before.email.as_ref(), after.email.as_ref()) {
             chosen.insert((after.id, Chosen::Address));
+        } else if before.name != after.name {
+            chosen.insert((after.id, Chosen::Name));
         }
     }
     Ok(chosen)
@@ -107,13 +118,14 @@ pub(crate) fn record_authors(
 ) -> Result<(), Rejection> {
     for (user, chosen) in chosen.iter().copied() {
         match *context.caller {
+            _ if chosen == Chosen::Name => doubt_first_address(context, user)?,
             Caller::SignedIn { principal, session, .. } if principal != Principal::User(user) => {
                 let limit = api_access::limit_of(context.rows, context.account, session)?;
                 record(context, user, (&principal, limit), chosen)?;
             }
             _ if chosen != Chosen::Address => {}
             // An author may be in the user's session.
-            Caller::SignedIn { .. } | Caller::Anonymous => set_address_chosen(context, user, true)?,
+            Caller::SignedIn { .. } | Caller::Anonymous => replace_address(context, user, Address::Chosen)?,
             Caller::System | Caller::KeyHolder(_) => trust_address(context, user)?,
         }
     }
@@ -166,8 +178,7 @@ fn record(
         principals: BTreeSet::new(),
         has_unknown: false,
         since: context.at,
-        has_chosen_address: false,
-        has_first_address: false,
+        address: Address::Trusted,
         has_secret: false,
     });
     if is_application || (authors.principals.len() >= MAX_AUTHORS && !authors.principals.contains(author)) {
@@ -175,41 +186,45 @@ fn record(
     } else {
         authors.principals.insert(*author);
     }
-    authors.has_chosen_address |= chosen == Chosen::Address;
-    authors.has_first_address |= chosen == Chosen::FirstAddress;
+    authors.address = match chosen {
+        Chosen::Address => Address::Chosen,
+        Chosen::FirstAddress => authors.address.max(Address::First),
+        Chosen::Secret | Chosen::Name => authors.address,
+    };
     authors.has_secret |= chosen != Chosen::FirstAddress;
     tables::CREDENTIAL_AUTHORS.put(context.rows, account, user.uuid().as_bytes(), &authors)
 }
 
 /// Call this if the user's address comes from somebody who could give the user any rights.
 pub(crate) fn trust_address(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    set_address_chosen(context, user, false)
+    replace_address(context, user, Address::Trusted)
 }
 
 /// Call this if a provider or a directory names the user's current address as the owner's.
 pub(crate) fn confirm_first_address(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     let stored = authors_of(context.rows, context.account, user)?;
-    let Some(authors) = stored.filter(|authors| authors.has_first_address) else { return Ok(()) };
+    let Some(authors) = stored.filter(|authors| authors.address == Address::First) else { return Ok(()) };
 
-    let rest = authors.has_secret.then_some(Authors { has_first_address: false, ..authors });
+    let rest = authors.has_secret.then_some(Authors { address: Address::Trusted, ..authors });
     tables::CREDENTIAL_AUTHORS.set(context.rows, context.account, user.uuid().as_bytes(), rest.as_ref())
 }
 
-/// An author may have used the first address before it was replaced.
-fn set_address_chosen(
-    context: &mut Context<'_>,
-    user: UserId,
-    has_chosen_address: bool,
-) -> Result<(), Rejection> {
+fn doubt_first_address(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    if authors_of(context.rows, context.account, user)?
+        .is_some_and(|authors| authors.address == Address::First)
+    {
+        replace_address(context, user, Address::Chosen)?;
+    }
+    Ok(())
+}
+
+/// An author may have used the old address before it was replaced.
+fn replace_address(context: &mut Context<'_>, user: UserId, address: Address) -> Result<(), Rejection> {
     let stored = authors_of(context.rows, context.account, user)?;
-    let is_affected =
-        |authors: &Authors| authors.has_first_address || authors.has_chosen_address != has_chosen_address;
-    let Some(authors) = stored.filter(is_affected) else {
-        return Ok(());
-    };
+    let Some(authors) = stored.filter(|authors| authors.address != address) else { return Ok(()) };
     distrust_linked_identities(context, user, &authors)?;
 
-    let authors = Authors { has_chosen_address, has_first_address: false, has_secret: true, ..authors };
+    let authors = Authors { address, has_secret: true, ..authors };
     tables::CREDENTIAL_AUTHORS.put(context.rows, context.account, user.uuid().as_bytes(), &authors)
 }
 
@@ -242,11 +257,11 @@ pub(crate) fn forget_after_reset(context: &mut Context<'_>, user: UserId) -> Res
         authors.since <= one.created_at && is_own_identity(rows, account, user, one.id)
     };
     let has_identity = identity::stored(rows, account, user)?.iter().any(is_suspect);
-    if authors.has_chosen_address || has_factor || has_identity {
+    if authors.address == Address::Chosen || has_factor || has_identity {
         return Ok(());
     }
 
-    let rest = authors.has_first_address.then_some(Authors { has_secret: false, ..authors });
+    let rest = (authors.address == Address::First).then_some(Authors { has_secret: false, ..authors });
     tables::CREDENTIAL_AUTHORS.set(context.rows, context.account, user.uuid().as_bytes(), rest.as_ref())
 }
 
@@ -332,8 +347,8 @@ pub(crate) fn review_promotions(
 
 impl Authors {
     /// Whether the user's address may be a mailbox of one of them.
-    pub const fn may_read_email(&self) -> bool {
-        self.has_chosen_address || self.has_first_address
+    pub fn may_read_email(&self) -> bool {
+        self.address != Address::Trusted
     }
 
     /// Whether all of them may take the user over now.

@@ -106,6 +106,7 @@ impl Kind {
 impl Cause {
     /// What the event revokes of each kind in [`Kind::ALL`].
     #[rustfmt::skip]
+    #[expect(clippy::match_same_arms, reason = "one row for each cause")]
     pub const fn shares(self) -> [Share; Kind::ALL.len()] {
         use Share::{All, Keep, Leavable, Migrated, Others, Own, Recent, Via, Weak};
         match self {

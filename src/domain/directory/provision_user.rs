@@ -39,6 +39,13 @@ impl UserState {
         ManagedUser { directory: directory.id, user_name, external_id }
     }
 
+    /// Whether the address is the directory's own. A SCIM `PATCH` has the stored one unless it changes it, so only the login by
+    /// which the directory has found the user counts.
+    fn names_address(&self, directory: &Directory) -> bool {
+        let Some(email) = &self.email else { return false };
+        directory.ldap_provider().is_some() || email.folded() == self.user_name.folded()
+    }
+
     fn password_from(&self, directory: &Directory) -> Option<&(PasswordHash, u8)> {
         self.password.as_ref().filter(|_| directory.passwords)
     }
@@ -154,7 +161,7 @@ pub(super) fn update(
         factor::trust_address(context, id, wanted.email.as_ref())?;
         mail::address_assigned(context, id)?;
         mail::invitation::end_all(context, before.email.as_ref())?;
-    } else if state.email.is_some() {
+    } else if state.names_address(directory) {
         origin::confirm_first_address(context, id)?;
     }
     if is_edited {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::revoked::Revoked;
-use super::terms::{RestoreOptions, Terms, copy_provider};
+use super::terms::{CopiedRows, RestoreOptions, Terms, copy_provider};
 use super::{below, is_needed, is_of_trail};
 use crate::account::{self, Account, Owner};
 use crate::directory::restore::Sides;
@@ -45,8 +45,8 @@ pub(super) struct Merge<'m> {
 /// What must be known before the first row changes.
 pub(super) struct Plan {
     pub(super) mode: Mode,
-    /// The rows of the providers that come back, by their complete keys.
-    providers: Vec<(Vec<u8>, Vec<u8>)>,
+    /// The rows of the providers that come back.
+    providers: CopiedRows,
     /// The email address of the root user before and after the restore.
     root_email: (Option<String>, Option<String>),
     /// The key that owns the account, if only the backup has one.

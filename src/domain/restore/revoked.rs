@@ -234,8 +234,7 @@ impl Revoked<'_> {
             principals: &current.principals | &saved.principals,
             has_unknown: current.has_unknown || saved.has_unknown,
             since: current.since.min(saved.since),
-            has_chosen_address: current.has_chosen_address || saved.has_chosen_address,
-            has_first_address: current.has_first_address || saved.has_first_address,
+            address: current.address.max(saved.address),
             has_secret: current.has_secret || saved.has_secret,
         };
         encode(&union).map(Some)

@@ -9,6 +9,9 @@ use crate::rows::{from_bytes, tables};
 use crate::saml::key::{self, Owner, SamlKey};
 use crate::{AccountId, Read, Rejection};
 
+/// Values by their complete keys.
+pub(super) type CopiedRows = Vec<(Vec<u8>, Vec<u8>)>;
+
 /// The choices of an operator. They have no effect on an account that is new to the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestoreOptions {
@@ -90,12 +93,12 @@ impl Terms {
     }
 }
 
-/// The rows of a provider in the backup that the merge would not take, by their complete keys.
+/// The rows of a provider in the backup that the merge would not take.
 pub(super) fn copy_provider(
     backup: &dyn Read,
     account: AccountId,
     provider: &Provider,
-) -> Result<Vec<(Vec<u8>, Vec<u8>)>, Rejection> {
+) -> Result<CopiedRows, Rejection> {
     let uid = provider.uid.uuid().as_bytes();
     let mut keys = vec![
         tables::PROVIDER.key(account, provider.id.as_str().as_bytes()),

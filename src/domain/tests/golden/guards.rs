@@ -17,8 +17,7 @@ pub(super) fn authors() -> Authors {
         principals,
         has_unknown: false,
         since: at(),
-        has_chosen_address: true,
-        has_first_address: false,
+        address: crate::credential::origin::Address::Chosen,
         has_secret: true,
     }
 }

@@ -22,9 +22,6 @@ use proptest::test_runner::Config;
 use company::Company;
 use moves::{Move, history};
 
-/// Whether to check that a restore brings back nothing that a recovery or a promotion has revoked.
-const CHECKS_REVOCATIONS_AFTER_RESTORE: bool = true;
-
 /// All that the properties excuse. Each is a row of "Exceptions" in the manual.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Exception {

@@ -13,7 +13,7 @@ use super::super::world::{World, new_user};
 use super::coverage::name_of;
 use super::model::{Held, Mfa, Person, SEATS, Seat, Secret};
 use super::moves::{Move, Staff};
-use super::{CHECKS_REVOCATIONS_AFTER_RESTORE, Exception, administration, chores, oracles, writers};
+use super::{Exception, administration, chores, oracles, writers};
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::factor::FactorCommand;
 use crate::federation::{ProviderId, ProviderRef, provider};
@@ -414,14 +414,10 @@ impl Company {
         self.reached.extend(["BeginRestore", "RestoreRows", "FinishRestore"].map(str::to_owned));
 
         for (seat, saved) in self.seats.iter_mut().zip(seats) {
-            if seat.user != saved.user {
+            if Exception::Restore.excuses(seat.user != saved.user) {
                 *seat = Seat { is_recovered: false, ..saved.clone() };
             }
             seat.excused.extend(saved.excused);
-            if Exception::Restore.excuses(!CHECKS_REVOCATIONS_AFTER_RESTORE) {
-                seat.is_recovered = false;
-                seat.excused = oracles::permissions_of(&self.world.rows, seat.user);
-            }
         }
         oracles::note_rejections(self);
     }
