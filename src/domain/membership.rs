@@ -268,6 +268,11 @@ pub(super) fn key(principal: &Principal, role: &RoleName) -> Vec<u8> {
     [principal.key().as_slice(), role.as_str().as_bytes()].concat()
 }
 
+pub(crate) fn parse_key(key: &[u8]) -> Result<(Principal, RoleName), Rejection> {
+    let principal = key.get(..Principal::KEY_BYTES).and_then(Principal::from_key);
+    Ok((principal.ok_or(Rejection::Damaged)?, role::name_in(key, Principal::KEY_BYTES)?))
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
@@ -332,9 +337,4 @@ mod tests {
             prop_assert_eq!(give(&rows, account, &principal, "a:b"), Ok(expected));
         }
     }
-}
-
-pub(crate) fn parse_key(key: &[u8]) -> Result<(Principal, RoleName), Rejection> {
-    let principal = key.get(..Principal::KEY_BYTES).and_then(Principal::from_key);
-    Ok((principal.ok_or(Rejection::Damaged)?, role::name_in(key, Principal::KEY_BYTES)?))
 }

@@ -273,7 +273,7 @@ impl Company {
             }
             Move::Chore(seat, chore) => self.run_chore(*seat, *chore),
             Move::Samples { seat, first, deletes } => {
-                self.grant_in_person(|company| company.run_samples(*seat, *first, *deletes))
+                self.grant_in_person(|company| company.run_samples(*seat, *first, *deletes));
             }
         }
     }

@@ -54,7 +54,7 @@ pub(super) fn subject_at(idp: Idp, person: Person, seat: usize) -> String {
 }
 
 pub(super) fn ask_for(purpose: Purpose, user: &User) -> Action {
-    let (login, others, language) = (user.login().to_owned(), Vec::new(), None);
+    let (login, others, language) = (user.login(), Vec::new(), None);
     Action::Link(if purpose == Purpose::SignIn {
         LinkCommand::AskSignIn { login, others, language }
     } else {

@@ -70,7 +70,7 @@ impl Company {
         let user = self.seats[seat].user;
         match writer {
             Writer::ScimUser { is_active, sets_password } => {
-                self.provision_user(seat, is_active, sets_password)
+                self.provision_user(seat, is_active, sets_password);
             }
             Writer::ScimGroup { joins } => {
                 // A directory provisions a user before it names the user in a group.
