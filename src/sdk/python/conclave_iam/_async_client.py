@@ -1314,15 +1314,26 @@ class AsyncClient(AsyncBaseClient):
         self,
         account: str,
         body: Upload,
+        *,
+        dry_run: bool | None = None,
+        keep_disabled: bool | None = None,
+        providers: str | None = None,
         **options: Unpack[CallOptions],
     ) -> types.RestoredAccount:
         """Restores an account from a backup.
 
         The body is a backup of the account or of the whole cluster. It is verified first; then all data of the
         account is replaced at once. Keys and sessions that were revoked after the backup stay revoked. Signing
-        keys and the audit log do not change.
+        keys and the audit log do not change. Users and service accounts that were disabled since are enabled
+        again: `changes` lists them, and `dry_run` shows that beforehand.
 
         `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+
+        `dry_run`: Only reports what the restore would do.
+
+        `keep_disabled`: Users and service accounts that are disabled or deleted now are disabled afterwards.
+
+        `providers`: The IDs of deleted identity providers to restore with their identities, separated by commas.
         """
         call = Call(
             "POST",
@@ -1330,6 +1341,7 @@ class AsyncClient(AsyncBaseClient):
             CallOptions,
             options,
             path_values={"account": account},
+            query={"dry_run": dry_run, "keep_disabled": keep_disabled, "providers": providers},
             upload=body,
             repeatable=False,
             is_transfer=True,
@@ -1533,7 +1545,9 @@ class AsyncClient(AsyncBaseClient):
         """Shows what applying a configuration would change.
 
         It requires only the permissions to read the listed sections. The body may have 2 MiB. An invalid
-        configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`.
+        configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`. A
+        caller who lists secrets that it may not write gets 429 `too_many_guesses` after 10 different wrong values
+        in an hour.
         """
         call = Call("POST", "/v1/accounts/{account}/config/plan", ReadOptions, options, json=body)
         return cast("types.ConfigPlan", await self._json(call))
@@ -1850,7 +1864,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def get_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[ReadOptions],
     ) -> types.MailText:
@@ -1868,10 +1882,11 @@ class AsyncClient(AsyncBaseClient):
         same, if the user entered the old address and never confirmed it | | `password_changed` | a password was
         changed | | `factor_added`, `factor_removed` | a user has added or removed an MFA factor | |
         `app_password_created` | the user created an app password | | `identity_added` | an identity at a provider
-        was linked to an existing user | | `factors_reset` | an administrator has removed all MFA factors of a
-        user | | `new_recovery_codes`, `recovery_code_used` | recovery codes were created, or one was used | |
-        `codes_locked` | somebody entered the right password, or a code from an email, and then several wrong
-        codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in` | a user has
+        was linked to an existing user | | `credentials_removed` | a user got administrative rights, and lost the
+        credentials that somebody else had set up | | `factors_reset` | an administrator has removed all MFA
+        factors of a user | | `new_recovery_codes`, `recovery_code_used` | recovery codes were created, or one was
+        used | | `codes_locked` | somebody entered the right password, or a code from an email, and then several
+        wrong codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in` | a user has
         signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a day | |
         `test` | an administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
         `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | |
@@ -1943,7 +1958,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def preview_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.TriedMailText,
         **options: Unpack[WriteOptions],
@@ -1977,7 +1992,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def reset_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[WriteOptions],
     ) -> types.MailText:
@@ -2025,7 +2040,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def set_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.NewMailText,
         **options: Unpack[WriteOptions],
@@ -4536,6 +4551,32 @@ class AsyncClient(AsyncBaseClient):
             },
         )
         return self._items(call)
+
+    async def recover_user(
+        self,
+        user: str,
+        body: types.UserRecovery | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> types.RecoveredUser:
+        """Recovers a user after a takeover: revokes all credentials.
+
+        Revokes the password, sessions, tokens, MFA factors, identities, app passwords, remembered browsers,
+        consents and email links. It also ends a lockout, and a deletion that the user has requested. Without
+        `password`, the owner gets a link by email, if one can be sent. You must have all permissions of the user.
+        For yourself, ask another administrator. Permission: `iam:users:write`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/users/{user}/recover",
+            WriteOptions,
+            options,
+            path_values={"user": user},
+            json=body,
+        )
+        return cast("types.RecoveredUser", await self._json(call))
 
     async def revoke_app_password(self, user: str, app_password: str, **options: Unpack[WriteOptions]) -> None:
         """Revokes an app password.

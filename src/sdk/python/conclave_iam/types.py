@@ -122,6 +122,11 @@ class AppPassword(TypedDict):
     """The app password's ID, by which it is revoked."""
     label: str
     """What the user has called it."""
+    paused_reason: NotRequired[str]
+    """Why it does not work now: `mfa_required` (it was created without MFA, which the user needs by now),
+    `assurance_too_low` (for the application), `access_denied`, `application_disabled` or
+    `provider_sign_in_required`. It works again when the reason ends.
+    """
 
 
 class AppPasswordPage(TypedDict):
@@ -568,7 +573,7 @@ class ClientPatch(TypedDict):
     returns.
     """
     jwks: NotRequired[dict[str, Any] | None]
-    """The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes."""
+    """The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped."""
     jwks_uri: NotRequired[str | None]
     """The `https` URL of the client's JWKS, instead of `jwks`."""
     keycloak: NotRequired[KeycloakPatch | None]
@@ -898,6 +903,11 @@ class CreatedAppPassword(TypedDict):
     """The app password's ID, by which it is revoked."""
     label: str
     """What the user has called it."""
+    paused_reason: NotRequired[str]
+    """Why it does not work now: `mfa_required` (it was created without MFA, which the user needs by now),
+    `assurance_too_low` (for the application), `access_denied`, `application_disabled` or
+    `provider_sign_in_required`. It works again when the reason ends.
+    """
     password: str
     """The password. It cannot be shown again."""
 
@@ -2187,7 +2197,7 @@ class NewClient(TypedDict):
     returns.
     """
     jwks: NotRequired[dict[str, Any] | None]
-    """The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes."""
+    """The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped."""
     jwks_uri: NotRequired[str | None]
     """The `https` URL of the client's JWKS, instead of `jwks`."""
     keycloak: NotRequired[KeycloakPatch | None]
@@ -3073,6 +3083,17 @@ class PasswordsRule(TypedDict):
     """
 
 
+class PendingWork(TypedDict):
+    """What waits for an administrator, in all accounts."""
+
+    directories_without_key: int
+    """The number of enabled SCIM directories without a valid key."""
+    first_directories: list[str]
+    """The first five of them, as `ACCOUNT/NAME`."""
+    paused_webhooks: int
+    """The number of webhooks that are still paused after a restore."""
+
+
 class PhoneRequest(TypedDict):
     """A new phone."""
 
@@ -3111,9 +3132,34 @@ class PrincipalPage(TypedDict):
     """The cursor of the next page; missing on the last."""
 
 
+class RecoveredUser(TypedDict):
+    """What a recovery has done, and what is left to do."""
+
+    next_steps: list[RecoveryStep]
+    """What you still have to do, in this order."""
+    password_state: str
+    """`set`: the password of the request. `link_sent`: an email lets the owner choose one. `missing`: the user has
+    none, and no email was sent. `in_directory`: an LDAP directory has it. `at_provider`: the user signs in only
+    at an exclusive identity provider.
+    """
+    revoked: RevokedCredentials
+    """What the user had just before."""
+
+
 class RecoveryCodes(TypedDict):
     codes: list[str]
     """The recovery codes. Each works once, and they are shown only once."""
+
+
+class RecoveryStep(TypedDict):
+    """Something that a recovery cannot do itself."""
+
+    code: str
+    """`reset_directory_password`, `secure_provider_accounts`, `enable_user`, `create_password_link`, `set_password`
+    or `review_audit_log`.
+    """
+    message: str
+    """A human-readable message."""
 
 
 class RefreshToken(TypedDict):
@@ -3243,12 +3289,57 @@ class Report(TypedDict):
 class Reports(TypedDict):
     node: int
     """The ID of the node that collected the reports."""
+    pending: NotRequired[PendingWork | None]
+    """What waits for an administrator, as after a restore. `null` if the node could not read it."""
     reports: list[Report]
     """One report for each member."""
     time_ahead_ms: int
     """Milliseconds that the cluster's time, which decides all expiry, is ahead of the clocks of a majority of the
     voters; negative if behind.
     """
+
+
+class RestoreChanges(TypedDict):
+    """What a restore does to access."""
+
+    disabled: RestoreList
+    """Those that are enabled in the backup, but disabled after the restore."""
+    enabled: RestoreList
+    """Users, service accounts and applications that were disabled or deleted, and are enabled again."""
+    left_out: RestoreList
+    """What is not taken from the backup."""
+    new_account: bool
+    """Whether the account is new to the cluster, or is the `default` of an unrelated cluster. Then only `left_out`
+    has items.
+    """
+    protected: RestoreList
+    """Users whose password is not taken from the backup, because somebody else may know it."""
+    regained: RestoreList
+    """Who gets a group or a role back, and which role a permission."""
+
+
+class RestoreItem(TypedDict):
+    """An object that a restore affects."""
+
+    detail: str
+    """What it regains, or why it is listed, for people. May be empty."""
+    id: str
+    """Its ID, or that of the account if it has none."""
+    kind: str
+    """Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook`
+    or `saml_key`.
+    """
+    name: str
+    """Its name, for people."""
+
+
+class RestoreList(TypedDict):
+    """A list in the result of a restore."""
+
+    items: list[RestoreItem]
+    """Its first 1,000 items."""
+    total: int
+    """The length of the whole list."""
 
 
 class RestoredAccount(TypedDict):
@@ -3260,8 +3351,12 @@ class RestoredAccount(TypedDict):
     """When the backup was saved (RFC 3339)."""
     backup_revision: int
     """The revision at which the backup was saved."""
+    changes: NotRequired[RestoreChanges | None]
+    """What the restore does to access. `null` if the node could not compare the account with what it was."""
+    dry_run: bool
+    """Whether this was a dry run, which has changed nothing."""
     revision: int
-    """The revision at which the account changed."""
+    """The revision at which the account changed; in a dry run, the one that was compared with the backup."""
     rows: int
     """The number of the account's rows in the backup."""
 
@@ -3280,6 +3375,23 @@ class RevokedCertificates(TypedDict):
     """The serial number of the node's new certificate. Missing if the node did not respond."""
     node: int
     """The node ID."""
+
+
+class RevokedCredentials(TypedDict):
+    """The numbers of revoked credentials."""
+
+    app_passwords: int
+    """App passwords."""
+    consents: int
+    """Consents to applications."""
+    devices: int
+    """Remembered browsers."""
+    factors: int
+    """MFA factors, not counting recovery codes."""
+    identities: int
+    """Identities at identity providers."""
+    sessions: int
+    """Sessions, with their tokens."""
 
 
 class Role(TypedDict):
@@ -3566,6 +3678,10 @@ class SessionPage(TypedDict):
 class Settings(TypedDict):
     lockout: LockoutRule
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
+    passkeys_enable_mfa: bool
+    """Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
+    that user in, unless the account requires MFA.
+    """
     passwords: PasswordsRule
     """The password policy for new passwords."""
     registration: RegistrationRule
@@ -3615,6 +3731,10 @@ class SettingsPatch(TypedDict):
     """Must be `true` to require MFA for everyone, because the older APIs do not support it."""
     lockout: NotRequired[LockoutRule | None]
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
+    passkeys_enable_mfa: NotRequired[bool | None]
+    """Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
+    that user in, unless the account requires MFA.
+    """
     passwords: NotRequired[PasswordsRule | None]
     """The password policy for new passwords."""
     registration: NotRequired[RegistrationRule | None]
@@ -4173,6 +4293,15 @@ class UserPatch(TypedDict):
     """The user's last name: at most 200 characters."""
     name: NotRequired[str | None]
     """A new username, unique in the account."""
+
+
+class UserRecovery(TypedDict):
+    """How the owner gets back in."""
+
+    email: NotRequired[str | None]
+    """The owner's email address. Required if the user entered the current one, even if it is the same."""
+    password: NotRequired[str | None]
+    """A new password, which must satisfy the password policy."""
 
 
 class Validity(TypedDict):

@@ -646,10 +646,11 @@ export abstract class Operations {
    *
    * The body is a backup of the account or of the whole cluster. It is verified first; then all data of the
    * account is replaced at once. Keys and sessions that were revoked after the backup stay revoked. Signing keys
-   * and the audit log do not change.
+   * and the audit log do not change. Users and service accounts that were disabled since are enabled again:
+   * `changes` lists them, and `dry_run` shows that beforehand.
    */
-  restoreAccount(account: string, body: c.Upload, options?: c.CallOptions): c.Call<t.RestoredAccount> {
-    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/restore`, upload: body, response: "json", repeatable: false }, options);
+  restoreAccount(account: string, body: c.Upload, options?: c.CallOptions, query?: t.RestoreAccountQuery): c.Call<t.RestoredAccount> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/restore`, query, upload: body, response: "json", repeatable: false }, options);
   }
 
   /**
@@ -792,7 +793,9 @@ export abstract class Operations {
    * Shows what applying a configuration would change
    *
    * It requires only the permissions to read the listed sections. The body may have 2 MiB. An invalid
-   * configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`.
+   * configuration gets 422 `invalid_config`, with the `path` and `detail` of each mistake in `errors`. A caller
+   * who lists secrets that it may not write gets 429 `too_many_guesses` after 10 different wrong values in an
+   * hour.
    */
   planConfig(body: t.ConfigRequest, options?: c.ReadOptions): c.Call<t.ConfigPlan> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/config/plan`, json: body, response: "json" }, options);
@@ -986,16 +989,18 @@ export abstract class Operations {
    * it | | `unconfirmed_address_changed` | the same, if the user entered the old address and never confirmed it |
    * | `password_changed` | a password was changed | | `factor_added`, `factor_removed` | a user has added or
    * removed an MFA factor | | `app_password_created` | the user created an app password | | `identity_added` | an
-   * identity at a provider was linked to an existing user | | `factors_reset` | an administrator has removed all
-   * MFA factors of a user | | `new_recovery_codes`, `recovery_code_used` | recovery codes were created, or one was
-   * used | | `codes_locked` | somebody entered the right password, or a code from an email, and then several wrong
-   * codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in` | a user has signed in
-   * from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a day | | `test` | an
-   * administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | | `step_up_code` |
-   * a user needs a code to add or change MFA factors on the hosted pages | | `password_demanded` | an
-   * administrator requires a new password in the console | Permission: `iam:settings:read`.
+   * identity at a provider was linked to an existing user | | `credentials_removed` | a user got administrative
+   * rights, and lost the credentials that somebody else had set up | | `factors_reset` | an administrator has
+   * removed all MFA factors of a user | | `new_recovery_codes`, `recovery_code_used` | recovery codes were
+   * created, or one was used | | `codes_locked` | somebody entered the right password, or a code from an email,
+   * and then several wrong codes | | `sign_in_locked` | somebody entered several wrong passwords | | `new_sign_in`
+   * | a user has signed in from a new IP address | | `webhook_fails` | the endpoint of a webhook has failed for a
+   * day | | `test` | an administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with
+   * | | `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | |
+   * `password_demanded` | an administrator requires a new password in the console | Permission:
+   * `iam:settings:read`.
    */
-  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
+  getMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.ReadOptions): c.Call<t.MailText> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json" }, options);
   }
 
@@ -1028,7 +1033,7 @@ export abstract class Operations {
    * The link in the preview does not work. `send` requires that your own email address is confirmed. Permission:
    * `iam:settings:write`.
    */
-  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
+  previewMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.TriedMailText, options?: c.WriteOptions): c.Call<t.MailPreview> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}/preview`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -1046,7 +1051,7 @@ export abstract class Operations {
    *
    * Permission: `iam:settings:write`.
    */
-  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
+  resetMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, response: "json", keyed: true }, options);
   }
 
@@ -1077,7 +1082,7 @@ export abstract class Operations {
    * for a contact. An English or German template is also sent to users whose language has no template. Permission:
    * `iam:settings:write`.
    */
-  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
+  setMailText(kind: "new_password" | "address_restored" | "confirm_address" | "invitation" | "registration" | "address_changed" | "address_replaced" | "password_changed" | "factor_added" | "factor_removed" | "factors_reset" | "new_recovery_codes" | "recovery_code_used" | "codes_locked" | "sign_in_locked" | "new_sign_in" | "test" | "sign_in" | "webhook_fails" | "approval_requested" | "approval_pending" | "approval_granted" | "approval_denied" | "unconfirmed_address_changed" | "step_up_code" | "password_demanded" | "first_password" | "identity_added" | "app_password_created" | "credentials_removed", language: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant", body: t.NewMailText, options?: c.WriteOptions): c.Call<t.MailText> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/mail/texts/${kind}/${language}`, json: body, response: "json", keyed: true }, options);
   }
 
@@ -2317,6 +2322,18 @@ export abstract class Operations {
   /** Yields the items of all pages of `listUsers`. `limit` is the page size. */
   iterUsers(query?: t.ListUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.User, void, undefined> {
     return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/users`, query, response: "json" }, options);
+  }
+
+  /**
+   * Recovers a user after a takeover: revokes all credentials
+   *
+   * Revokes the password, sessions, tokens, MFA factors, identities, app passwords, remembered browsers, consents
+   * and email links. It also ends a lockout, and a deletion that the user has requested. Without `password`, the
+   * owner gets a link by email, if one can be sent. You must have all permissions of the user. For yourself, ask
+   * another administrator. Permission: `iam:users:write`.
+   */
+  recoverUser(user: string, body?: t.UserRecovery, options?: c.WriteOptions): c.Call<t.RecoveredUser> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/users/${user}/recover`, json: body, response: "json", keyed: true }, options);
   }
 
   /**

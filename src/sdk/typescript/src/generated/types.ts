@@ -113,6 +113,12 @@ export interface AppPassword {
   id: string;
   /** What the user has called it. */
   label: string;
+  /**
+   * Why it does not work now: `mfa_required` (it was created without MFA, which the user needs by now),
+   * `assurance_too_low` (for the application), `access_denied`, `application_disabled` or
+   * `provider_sign_in_required`. It works again when the reason ends.
+   */
+  paused_reason?: string;
 }
 
 /** A page of a list. */
@@ -548,7 +554,7 @@ export interface ClientPatch {
    * returns.
    */
   id_token_claims?: ClaimsRequest;
-  /** The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. */
+  /** The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped. */
   jwks?: { [key: string]: unknown } | null;
   /** The `https` URL of the client's JWKS, instead of `jwks`. */
   jwks_uri?: string | null;
@@ -883,6 +889,12 @@ export interface CreatedAppPassword {
   id: string;
   /** What the user has called it. */
   label: string;
+  /**
+   * Why it does not work now: `mfa_required` (it was created without MFA, which the user needs by now),
+   * `assurance_too_low` (for the application), `access_denied`, `application_disabled` or
+   * `provider_sign_in_required`. It works again when the reason ends.
+   */
+  paused_reason?: string;
   /** The password. It cannot be shown again. */
   password: string;
 }
@@ -2139,7 +2151,7 @@ export interface NewClient {
    * returns.
    */
   id_token_claims?: ClaimsRequest | null;
-  /** The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. */
+  /** The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped. */
   jwks?: { [key: string]: unknown } | null;
   /** The `https` URL of the client's JWKS, instead of `jwks`. */
   jwks_uri?: string | null;
@@ -3028,6 +3040,16 @@ export interface PasswordsRule {
   own?: PasswordPolicy;
 }
 
+/** What waits for an administrator, in all accounts. */
+export interface PendingWork {
+  /** The number of enabled SCIM directories without a valid key. */
+  directories_without_key: number;
+  /** The first five of them, as `ACCOUNT/NAME`. */
+  first_directories: string[];
+  /** The number of webhooks that are still paused after a restore. */
+  paused_webhooks: number;
+}
+
 /** A new phone. */
 export interface PhoneRequest {
   /** A name that tells it apart from the user's other factors: at most 200 characters. */
@@ -3065,9 +3087,34 @@ export interface PrincipalPage {
   next?: string;
 }
 
+/** What a recovery has done, and what is left to do. */
+export interface RecoveredUser {
+  /** What you still have to do, in this order. */
+  next_steps: RecoveryStep[];
+  /**
+   * `set`: the password of the request. `link_sent`: an email lets the owner choose one. `missing`: the user has
+   * none, and no email was sent. `in_directory`: an LDAP directory has it. `at_provider`: the user signs in only
+   * at an exclusive identity provider.
+   */
+  password_state: string;
+  /** What the user had just before. */
+  revoked: RevokedCredentials;
+}
+
 export interface RecoveryCodes {
   /** The recovery codes. Each works once, and they are shown only once. */
   codes: string[];
+}
+
+/** Something that a recovery cannot do itself. */
+export interface RecoveryStep {
+  /**
+   * `reset_directory_password`, `secure_provider_accounts`, `enable_user`, `create_password_link`, `set_password`
+   * or `review_audit_log`.
+   */
+  code: string;
+  /** A human-readable message. */
+  message: string;
 }
 
 /**
@@ -3197,6 +3244,8 @@ export interface Report {
 export interface Reports {
   /** The ID of the node that collected the reports. */
   node: number;
+  /** What waits for an administrator, as after a restore. `null` if the node could not read it. */
+  pending?: PendingWork | null;
   /** One report for each member. */
   reports: Report[];
   /**
@@ -3208,6 +3257,48 @@ export interface Reports {
 
 export type ResourcesRequest = "registered" | "any";
 
+/** What a restore does to access. */
+export interface RestoreChanges {
+  /** Those that are enabled in the backup, but disabled after the restore. */
+  disabled: RestoreList;
+  /** Users, service accounts and applications that were disabled or deleted, and are enabled again. */
+  enabled: RestoreList;
+  /** What is not taken from the backup. */
+  left_out: RestoreList;
+  /**
+   * Whether the account is new to the cluster, or is the `default` of an unrelated cluster. Then only `left_out`
+   * has items.
+   */
+  new_account: boolean;
+  /** Users whose password is not taken from the backup, because somebody else may know it. */
+  protected: RestoreList;
+  /** Who gets a group or a role back, and which role a permission. */
+  regained: RestoreList;
+}
+
+/** An object that a restore affects. */
+export interface RestoreItem {
+  /** What it regains, or why it is listed, for people. May be empty. */
+  detail: string;
+  /** Its ID, or that of the account if it has none. */
+  id: string;
+  /**
+   * Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook`
+   * or `saml_key`.
+   */
+  kind: string;
+  /** Its name, for people. */
+  name: string;
+}
+
+/** A list in the result of a restore. */
+export interface RestoreList {
+  /** Its first 1,000 items. */
+  items: RestoreItem[];
+  /** The length of the whole list. */
+  total: number;
+}
+
 /** A restored account. */
 export interface RestoredAccount {
   /** The account ID: 12 digits, or `default`. */
@@ -3216,7 +3307,11 @@ export interface RestoredAccount {
   backup_created_at: string;
   /** The revision at which the backup was saved. */
   backup_revision: number;
-  /** The revision at which the account changed. */
+  /** What the restore does to access. `null` if the node could not compare the account with what it was. */
+  changes?: RestoreChanges | null;
+  /** Whether this was a dry run, which has changed nothing. */
+  dry_run: boolean;
+  /** The revision at which the account changed; in a dry run, the one that was compared with the backup. */
   revision: number;
   /** The number of the account's rows in the backup. */
   rows: number;
@@ -3237,6 +3332,22 @@ export interface RevokedCertificates {
   kept?: string | null;
   /** The node ID. */
   node: number;
+}
+
+/** The numbers of revoked credentials. */
+export interface RevokedCredentials {
+  /** App passwords. */
+  app_passwords: number;
+  /** Consents to applications. */
+  consents: number;
+  /** Remembered browsers. */
+  devices: number;
+  /** MFA factors, not counting recovery codes. */
+  factors: number;
+  /** Identities at identity providers. */
+  identities: number;
+  /** Sessions, with their tokens. */
+  sessions: number;
 }
 
 /** `read` views the cluster; `operate` also manages its nodes and operators. */
@@ -3523,6 +3634,11 @@ export interface SessionPage {
 export interface Settings {
   /** The lockout policy: how many wrong passwords lock a user out, and for how long. */
   lockout: LockoutRule;
+  /**
+   * Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
+   * that user in, unless the account requires MFA.
+   */
+  passkeys_enable_mfa: boolean;
   /** The password policy for new passwords. */
   passwords: PasswordsRule;
   /** Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
@@ -3576,6 +3692,11 @@ export interface SettingsPatch {
   confirm?: boolean;
   /** The lockout policy: how many wrong passwords lock a user out, and for how long. */
   lockout?: LockoutRule | null;
+  /**
+   * Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
+   * that user in, unless the account requires MFA.
+   */
+  passkeys_enable_mfa?: boolean | null;
   /** The password policy for new passwords. */
   passwords?: PasswordsRule | null;
   /** Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
@@ -4125,6 +4246,14 @@ export interface UserPatch {
   name?: string | null;
 }
 
+/** How the owner gets back in. */
+export interface UserRecovery {
+  /** The owner's email address. Required if the user entered the current one, even if it is the same. */
+  email?: string | null;
+  /** A new password, which must satisfy the password policy. */
+  password?: string | null;
+}
+
 export interface Validity {
   /** Whether the token is valid now. */
   valid: boolean;
@@ -4431,6 +4560,15 @@ export interface ListAccountsQuery {
   limit?: number;
   /** `next` from the previous page. */
   cursor?: string;
+}
+
+export interface RestoreAccountQuery {
+  /** Only reports what the restore would do. */
+  dry_run?: boolean;
+  /** Users and service accounts that are disabled or deleted now are disabled afterwards. */
+  keep_disabled?: boolean;
+  /** The IDs of deleted identity providers to restore with their identities, separated by commas. */
+  providers?: string;
 }
 
 export interface SaveBackupQuery {
