@@ -5,10 +5,12 @@
 //! | which event revokes which kind | [`table`] |
 //! | whether a credential still holds, in any protocol | [`Basis`] |
 //! | who may know a credential, apart from its user | [`origin`] |
+//! | what new rights revoke | `promotion` |
 
 mod basis;
 mod command;
 pub mod origin;
+pub(crate) mod promotion;
 pub mod recovery;
 mod revocation;
 pub mod table;

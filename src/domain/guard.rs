@@ -4,7 +4,7 @@
 //! | the rows show | guard |
 //! |---|---|
 //! | a credential that somebody else has set | [`origin::record_authors`] |
-//! | administrative rights that no administrator gave in person | [`origin::review_promotions`] |
+//! | administrative rights that no administrator gave in person | [`promotion::review`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
 //! | fewer administrators in `default` | [`administrators::check`] |
@@ -18,7 +18,7 @@ mod members;
 pub(crate) use journal::{Change, Diff};
 
 use crate::authority::administrators;
-use crate::credential::origin;
+use crate::credential::{origin, promotion};
 use crate::openid::revocation::Review;
 use crate::{AccountId, Context, Rejection, audit, level};
 use journal::Journal;
@@ -44,10 +44,10 @@ pub(crate) fn run<T>(
     // These can remove identities, and with them memberships, which the other guards must see.
     if has_all_guards {
         let chosen = origin::find_chosen(&journal.diff())?;
-        let grants = origin::find_grants(&journal.diff(), caller)?;
+        let promotions = promotion::find(&journal.diff(), caller)?;
         let context = &mut Context { rows: &mut journal, ..*context };
         origin::record_authors(context, &chosen)?;
-        origin::review_promotions(context, &grants)?;
+        promotion::review(context, &promotions)?;
     }
 
     let diff = journal.diff();

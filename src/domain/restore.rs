@@ -66,8 +66,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::{self, Observation, Trail};
 use crate::authority::Caller;
+use crate::credential::promotion;
 use crate::factor::FactorKind;
 use crate::federation::restore::expire_saml_requests;
+use crate::guard;
 use crate::holder::KeyHolder;
 use crate::key::SigningKey;
 use crate::ldap::posix;
@@ -435,6 +437,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     let is_known = mode.is_known;
     if let Some(terms) = &mode.terms {
         remove_stale_operators(context, terms)?;
+        guard::run(context, promotion::review_restored)?;
         if terms.is_foreign {
             skip_own_events(context)?;
         }

@@ -139,7 +139,9 @@ fn describe(done: &Restored, file: &Path, is_dry_run: bool) -> String {
         changes.enabled.describe("Enabled again", &mut text);
         changes.regained.describe("Groups, roles and permissions regained", &mut text);
         changes.disabled.describe("Disabled, although enabled in the backup", &mut text);
-        changes.protected.describe("Password not taken from the backup", &mut text);
+        changes
+            .protected
+            .describe("Password not taken from the backup, because it was revoked since", &mut text);
         changes.left_out.describe("Not taken from the backup", &mut text);
 
         if changes.left_out.items.iter().any(|item| item.kind == "identity_provider") {
@@ -147,6 +149,10 @@ fn describe(done: &Restored, file: &Path, is_dry_run: bool) -> String {
         }
         if changes.new_account {
             let _ = write!(text, "\nThe account is new to this cluster. {}", super::LEFT_TO_DO);
+        } else {
+            text.push_str(
+                "\nOther passwords are those of the backup. Tell users who have changed theirs since.\n",
+            );
         }
     }
 

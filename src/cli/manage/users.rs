@@ -322,7 +322,10 @@ async fn recover(api: &mut Connection, args: RecoverArgs) -> Result<(), Failure>
     }
 
     if text(&result, "password_state") == "link_sent" {
-        lines.push("A password reset link is on its way to the owner".to_owned());
+        let user = api.send(Request::new(Method::GET, &["users", &id])).await;
+        // The recovery has succeeded, even if the caller may not read users.
+        let recipient = user.map_or_else(|_| "the owner".to_owned(), |user| text(&user, "email"));
+        lines.push(format!("A password reset link is on its way to {recipient}"));
     }
     for step in result.get("next_steps").and_then(Value::as_array).into_iter().flatten() {
         lines.push(format!("Next: {}", text(step, "message")));

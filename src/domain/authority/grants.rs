@@ -187,7 +187,7 @@ impl Me<'_> {
         Err(Rejection::Forbidden(permission::ASSIGN_ROLES.to_owned()))
     }
 
-    fn give_group(&self, group: GroupId) -> Result<(), Rejection> {
+    pub(crate) fn give_group(&self, group: GroupId) -> Result<(), Rejection> {
         self.give_roles_of(group)?;
         if self.managed()?.has_group(group) || !self.is_bound_by_strict()? {
             return Ok(());

@@ -1,35 +1,30 @@
 //! Who may know the credentials of a user, apart from the user.
 //!
-//! An administrator may set the password of a user only if the user has no more rights than the administrator. But a group mapping
-//! or a directory can give the user more later, and nobody looks at the user then. So these authors are stored, and what they may
-//! know or have added is revoked when the user gets administrative rights beyond theirs.
+//! An administrator may set the password of a user only if the user has no more rights than the administrator. But the user can get
+//! more later, so these authors are stored for `promotion`.
 //!
 //! # Why the user's own new password does not end that
 //! The author may be the one who has set it.
 //!
-//! # Why a grant by an administrator revokes nothing
-//! Programs create a user with a password, and then have an administrator give it roles. That administrator has chosen the user.
+//! # Why the authors of an author count too
+//! They may have signed in as that author.
 //!
 //! A holder of `*` is never stored: nothing is beyond their rights. Nor is the author of a credential from before
 //! [`level::GUARDS`].
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{Bounds, Cause, revoke_within};
 use crate::authority::{Caller, Me, permission};
 use crate::federation::{LinkPolicy, identity};
 use crate::guard::{Change, Diff};
-use crate::mail::outbox::{Notice, notify};
-use crate::mail::{self, ItemId, author};
+use crate::mail::{ItemId, author};
 use crate::openid::api_access::{self, Limit};
 use crate::rows::tables;
-use crate::user::{self, User};
 use crate::{
-    AccountId, Context, IdentityId, Principal, Read, Rejection, Timestamp, UserId, UserName, audit,
-    directory, factor, group, level, membership, role,
+    AccountId, Context, IdentityId, Principal, Read, Rejection, Timestamp, UserId, directory, factor, level,
 };
 
 /// The administrators without `*` who have set a credential of a user.
@@ -43,13 +38,19 @@ pub struct Authors {
     pub address: Address,
     /// Whether one of them may know a credential even if the first address is the owner's.
     pub has_secret: bool,
+    /// The identity whose provider has verified the current address: its holder is the one who reads the email.
+    pub verified_by: Option<IdentityId>,
+    /// An identity that one of them may have connected. It has outlasted a promotion, because the rights were given to it.
+    pub spared: Option<IdentityId>,
+    /// Whether they have set a secret since the backup that is being restored.
+    pub is_newer_than_backup: bool,
 }
 
 /// What the authors have to do with the user's email address, which can reset the password. In the order of growing doubt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Address {
     Trusted,
-    /// One of them entered it for the new user, and no provider or directory has named it since.
+    /// One of them entered it for the new user, and no directory has named it since.
     First,
     /// One of them may have changed it.
     Chosen,
@@ -62,7 +63,7 @@ pub(crate) enum Chosen {
     Secret,
     /// Another address.
     Address,
-    /// The address of a new user. It is usually the owner's, and a provider or a directory can [confirm](confirm_first_address) that.
+    /// The address of a new user. It is usually the owner's, and a directory can [confirm](confirm_first_address) that.
     FirstAddress,
     /// Another username. A directory that sends it back no longer shows by which login it has found the user.
     Name,
@@ -180,12 +181,25 @@ fn record(
         since: context.at,
         address: Address::Trusted,
         has_secret: false,
+        verified_by: None,
+        spared: None,
+        is_newer_than_backup: false,
     });
-    if is_application || (authors.principals.len() >= MAX_AUTHORS && !authors.principals.contains(author)) {
+    if is_application {
         authors.has_unknown = true;
     } else {
-        authors.principals.insert(*author);
+        authors.add(*author);
     }
+    if let Principal::User(author) = author
+        && let Some(earlier) = authors_of(rows, account, *author)?
+    {
+        authors.has_unknown |= earlier.has_unknown;
+        for principal in earlier.principals {
+            authors.add(principal);
+        }
+    }
+
+    authors.verified_by.take_if(|_| chosen == Chosen::Address);
     authors.address = match chosen {
         Chosen::Address => Address::Chosen,
         Chosen::FirstAddress => authors.address.max(Address::First),
@@ -200,13 +214,23 @@ pub(crate) fn trust_address(context: &mut Context<'_>, user: UserId) -> Result<(
     replace_address(context, user, Address::Trusted)
 }
 
-/// Call this if a provider or a directory names the user's current address as the owner's.
+/// Call this if the provider of this identity has verified the user's current address.
+pub(crate) fn note_verified(
+    context: &mut Context<'_>,
+    user: UserId,
+    by: IdentityId,
+) -> Result<(), Rejection> {
+    let stored = authors_of(context.rows, context.account, user)?;
+    let Some(authors) = stored.filter(Authors::may_read_email) else { return Ok(()) };
+    store(context, user, &Authors { verified_by: Some(by), ..authors })
+}
+
+/// Call this if a directory names the user's current address as the owner's.
 pub(crate) fn confirm_first_address(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     let stored = authors_of(context.rows, context.account, user)?;
     let Some(authors) = stored.filter(|authors| authors.address == Address::First) else { return Ok(()) };
 
-    let rest = authors.has_secret.then_some(Authors { address: Address::Trusted, ..authors });
-    tables::CREDENTIAL_AUTHORS.set(context.rows, context.account, user.uuid().as_bytes(), rest.as_ref())
+    store(context, user, &Authors { address: Address::Trusted, verified_by: None, ..authors })
 }
 
 fn doubt_first_address(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
@@ -221,15 +245,17 @@ fn doubt_first_address(context: &mut Context<'_>, user: UserId) -> Result<(), Re
 /// An author may have used the old address before it was replaced.
 fn replace_address(context: &mut Context<'_>, user: UserId, address: Address) -> Result<(), Rejection> {
     let stored = authors_of(context.rows, context.account, user)?;
-    let Some(authors) = stored.filter(|authors| authors.address != address) else { return Ok(()) };
+    let Some(authors) = stored.filter(|authors| authors.address != address || authors.verified_by.is_some())
+    else {
+        return Ok(());
+    };
     distrust_linked_identities(context, user, &authors)?;
 
-    let authors = Authors { address, has_secret: true, ..authors };
-    tables::CREDENTIAL_AUTHORS.put(context.rows, context.account, user.uuid().as_bytes(), &authors)
+    store(context, user, &Authors { address, has_secret: true, verified_by: None, ..authors })
 }
 
 /// An author's address may have linked the author's account at a provider. So such identities count as connected by the user.
-fn distrust_linked_identities(
+pub(super) fn distrust_linked_identities(
     context: &mut Context<'_>,
     user: UserId,
     authors: &Authors,
@@ -261,8 +287,18 @@ pub(crate) fn forget_after_reset(context: &mut Context<'_>, user: UserId) -> Res
         return Ok(());
     }
 
-    let rest = (authors.address == Address::First).then_some(Authors { has_secret: false, ..authors });
-    tables::CREDENTIAL_AUTHORS.set(context.rows, context.account, user.uuid().as_bytes(), rest.as_ref())
+    store(context, user, &Authors { has_secret: false, spared: None, ..authors })
+}
+
+/// Deletes authors who have no way in any more.
+pub(super) fn store(context: &mut Context<'_>, user: UserId, authors: &Authors) -> Result<(), Rejection> {
+    let is_needed = authors.has_secret || authors.may_read_email() || authors.spared.is_some();
+    tables::CREDENTIAL_AUTHORS.set(
+        context.rows,
+        context.account,
+        user.uuid().as_bytes(),
+        is_needed.then_some(authors),
+    )
 }
 
 pub(super) fn forget_authors(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
@@ -275,80 +311,15 @@ pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(),
     forget_authors(context, user)
 }
 
-/// The users with authors to whom a command has given administrative rights, unless an administrator has sent it.
-pub(crate) fn find_grants(diff: &Diff<'_>, caller: &Caller) -> Result<BTreeSet<UserId>, Rejection> {
-    let (rows, account) = (diff.after, diff.account);
-    if matches!(caller, Caller::SignedIn { principal, .. } if !directory::is_one(rows, account, principal)) {
-        return Ok(BTreeSet::new());
-    }
-    let with_authors = |member| match member {
-        Principal::User(user) if tables::CREDENTIAL_AUTHORS.has(rows, account, user.uuid().as_bytes()) => {
-            Some(user)
-        }
-        Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => None,
-    };
-
-    let mut joining = BTreeMap::<_, Vec<UserId>>::new();
-    for change in diff.of(&tables::GROUP_MEMBER)?.iter().filter(|one| one.is_added()) {
-        let (id, member) = group::parse_member_key(&change.key)?;
-        if let Some(user) = with_authors(member) {
-            joining.entry(id).or_default().push(user);
-        }
-    }
-
-    let mut promoted = BTreeSet::new();
-    for (id, users) in joining {
-        if group::is_administrative(rows, account, id)? {
-            promoted.extend(users);
-        }
-    }
-    for change in diff.of(&tables::MEMBERSHIP)?.iter().filter(|one| one.is_added()) {
-        let (member, name) = membership::parse_key(&change.key)?;
-        if let Some(user) = with_authors(member)
-            && role::is_administrative(rows, account, &name)?
-        {
-            promoted.insert(user);
-        }
-    }
-    Ok(promoted)
-}
-
-/// Revokes the credentials of those users whose authors could no longer set them.
-pub(crate) fn review_promotions(
-    context: &mut Context<'_>,
-    users: &BTreeSet<UserId>,
-) -> Result<(), Rejection> {
-    for id in users.iter().copied() {
-        let Some(authors) = authors_of(context.rows, context.account, id)? else { continue };
-        if authors.outrank(context.rows, context.account, id)? {
-            continue;
-        }
-
-        distrust_linked_identities(context, id, &authors)?;
-        revoke_within(
-            context,
-            id,
-            Cause::Promoted,
-            Bounds { since: Some(authors.since), ..Bounds::default() },
-        )?;
-        let mut detail = Cause::Promoted.detail().to_owned();
-        if authors.may_read_email() {
-            remove_address(context, id)?;
-            detail.push_str("; email address removed");
-        }
-
-        forget_authors(context, id)?;
-        audit::append_beside(context, "user.revoke-credentials", Principal::User(id).to_string(), &detail)?;
-        // Last, so that an address which an author has chosen gets nothing.
-        notify(context, id, Notice::CredentialsRemoved)?;
-    }
-    Ok(())
-}
-
 impl Authors {
     /// Whether the user's address may be a mailbox of one of them.
     pub fn may_read_email(&self) -> bool {
         self.address != Address::Trusted
+    }
+
+    /// Whether one of them may have a way in to which no provider has given the user's rights.
+    pub fn may_know_credential(&self) -> bool {
+        self.has_secret || (self.may_read_email() && self.verified_by.is_none())
     }
 
     /// Whether all of them may take the user over now.
@@ -356,8 +327,17 @@ impl Authors {
     /// # Errors
     /// [`Rejection::Damaged`] if a row cannot be read.
     pub fn outrank(&self, rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+        self.are_allowed(rows, account, |me| me.outrank(&Principal::User(user)))
+    }
+
+    pub(super) fn are_allowed(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        check: impl Fn(&Me<'_>) -> Result<(), Rejection>,
+    ) -> Result<bool, Rejection> {
         for author in &self.principals {
-            match Me::of(rows, account, author).and_then(|me| me.outrank(&Principal::User(user))) {
+            match Me::of(rows, account, author).and_then(|me| check(&me)) {
                 Ok(()) => {}
                 Err(Rejection::Forbidden(_) | Rejection::NotFound(_)) => return Ok(false),
                 Err(other) => return Err(other),
@@ -365,15 +345,11 @@ impl Authors {
         }
         Ok(!self.has_unknown)
     }
-}
 
-/// A user who has no other login gets a generated name.
-fn remove_address(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
-    let user = user::existing(context.rows, context.account, id)?;
-    // The time keeps an author from taking this name first.
-    let name =
-        user.name.clone().map_or_else(|| UserName::parse(&format!("user-{id}-{}", context.at.0)), Ok)?;
-
-    mail::address_assigned(context, id)?;
-    user::set_names(context, &User { name: Some(name), email: None, ..user })
+    fn add(&mut self, author: Principal) {
+        if self.principals.len() < MAX_AUTHORS {
+            self.principals.insert(author);
+        }
+        self.has_unknown |= !self.principals.contains(&author);
+    }
 }

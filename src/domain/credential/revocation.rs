@@ -4,16 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use super::origin;
 use super::table::{Cause, Kind, Share};
+use crate::federation::exclusive;
 use crate::federation::identity::{self, Identity};
 use crate::federation::sessions::{self as provider_sessions, Via};
-use crate::federation::{exclusive, groups};
 use crate::ldap::app_password::{self, AppPassword};
 use crate::openid::assurance::Assurance;
 use crate::openid::consent;
 use crate::rows::tables;
 use crate::{
-    AccountId, Context, Principal, Read, Rejection, SessionId, Timestamp, UserId, factor, level, mail,
-    operator, session, user,
+    AccountId, Context, IdentityId, Principal, Read, Rejection, SessionId, Timestamp, UserId, factor, level,
+    mail, operator, session, user,
 };
 
 /// A revocation in progress. Only this module can make one, and the functions that revoke a kind in bulk require it.
@@ -33,6 +33,8 @@ pub(crate) struct Bounds<'b> {
     pub(crate) is_lost: Option<&'b dyn Fn(Via) -> bool>,
     /// For [`Share::Recent`] and [`Share::Leavable`].
     pub(crate) since: Option<Timestamp>,
+    /// The identity that [`Share::Recent`] leaves.
+    pub(crate) own_identity: Option<IdentityId>,
 }
 
 /// The last revocation of a user's credentials that [outlasts a restore](Cause::outlasts_restore).
@@ -41,7 +43,7 @@ pub struct LastingRevocation {
     pub cause: Cause,
     /// That of its command, and greater than the one before. Unlike a time, it never moves back in a restore.
     pub revision: u64,
-    /// That of the last [`Cause::Recovered`], or 0. The links that the user has created before may be an intruder's.
+    /// That of the last [`Cause::Recovered`] or [`Cause::Promoted`], or 0. Earlier links in the user's name may be somebody else's.
     pub recovered_at: u64,
 }
 
@@ -148,9 +150,7 @@ impl Revocation {
         if share == Share::Own {
             meant.retain(is_own);
         } else if share == Share::Recent {
-            // The provider has given the rights to whoever has such an identity.
-            let entitled = groups::administrative_identities(rows, account, self.user)?;
-            meant.retain(|one| is_own(one) && is_recent(one) && !entitled.contains(&one.id));
+            meant.retain(|one| is_own(one) && is_recent(one) && Some(one.id) != bounds.own_identity);
         } else if share == Share::Leavable {
             let binding = exclusive::providers_of(rows, account, self.user)?;
             let live = identity::of_user(rows, account, self.user)?;
@@ -181,7 +181,7 @@ impl Revocation {
 
     fn record_for_restores(&self, context: &mut Context<'_>) -> Result<(), Rejection> {
         let before = last_lasting(context.rows, context.account, self.user)?;
-        let recovered_at = if self.cause == Cause::Recovered {
+        let recovered_at = if matches!(self.cause, Cause::Recovered | Cause::Promoted) {
             context.revision
         } else {
             before.map_or(0, |last| last.recovered_at)

@@ -48,6 +48,10 @@ pub(super) fn synchronize(
         match (group::is_member(context.rows, context.account, group, &member), is_wanted) {
             (false, true) => commands.push(GroupCommand::AddMember { group, member }),
             (true, false) => commands.push(GroupCommand::RemoveMember { group, member }),
+            // A member from before the mapping, or from an earlier release.
+            (true, true) if find_origin(context.rows, context.account, user, group)?.is_none() => {
+                record_origin(context, user, group, provider, assertion)?;
+            }
             (true, true) | (false, false) => {}
         }
     }
@@ -90,16 +94,12 @@ fn record_origin(
         return Ok(());
     }
 
-    // The address belongs to the very person who gets the rights, whoever has entered it.
+    let identity = identity::id_of(provider.uid, &assertion.subject);
     let user = user::existing(context.rows, context.account, id)?;
-    if assertion.verifies_address_of(provider, &user)
-        && group::is_administrative(context.rows, context.account, group)?
-    {
-        origin::confirm_first_address(context, id)?;
-        origin::trust_address(context, id)?;
+    if assertion.verifies_address_of(provider, &user) {
+        origin::note_verified(context, id, identity)?;
     }
 
-    let identity = identity::id_of(provider.uid, &assertion.subject);
     tables::MAPPED_MEMBER.put(context.rows, context.account, &origin_key(id, group), &identity)
 }
 
@@ -132,19 +132,14 @@ pub(super) fn end_memberships(
     Ok(())
 }
 
-/// The identities that have given the user an administrative group.
-pub(crate) fn administrative_identities(
+/// The identity that has given the user this group.
+pub(crate) fn find_origin(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,
-) -> Result<Vec<IdentityId>, Rejection> {
-    let mut identities = Vec::new();
-    for (group, identity) in mapped_memberships(rows, account, user)? {
-        if group::is_administrative(rows, account, group)? {
-            identities.push(identity);
-        }
-    }
-    Ok(identities)
+    group: GroupId,
+) -> Result<Option<IdentityId>, Rejection> {
+    Ok(tables::MAPPED_MEMBER.get(rows, account, &origin_key(user, group))?.map(|row| row.value))
 }
 
 /// The memberships in the groups that a provider maps, counted up to `limit`. They stay if the provider is deleted.

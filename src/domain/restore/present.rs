@@ -207,7 +207,7 @@ has_times! {
     ServiceAccount { created_at, updated_at } but { id, name, is_active, epoch, client };
     ApiKey { created_at, expires_at, revoked_at } but { id, hash, label };
     AppPassword { created_at } but { id, client, label, hash, assurance, via, is_by_provider_mfa };
-    Authors { since } but { principals, has_unknown, address, has_secret };
+    Authors { since } but { principals, has_unknown, address, has_secret, verified_by, spared, is_newer_than_backup };
     Role { created_at, updated_at } but { name, description, permissions };
     Directory { created_at, updated_at } but { id, name, provider, trusted_domains, passwords };
     Membership { since } but {};

@@ -223,21 +223,30 @@ impl Revoked<'_> {
         if !self.is_saved(user)? {
             return Ok(None);
         }
-        if self.is_marked(user)? {
-            return Ok(row.current.clone());
-        }
-        let Some((current, saved)) = row.both::<Authors>()? else {
-            return Ok(row.current.clone().or_else(|| row.saved.clone()));
+        let Some(mut authors) = decode::<Authors>(row.current.as_deref())? else {
+            return Ok(if self.is_marked(user)? { None } else { row.saved.clone() });
         };
+        let saved = decode::<Authors>(row.saved.as_deref())?;
 
-        let union = Authors {
-            principals: &current.principals | &saved.principals,
-            has_unknown: current.has_unknown || saved.has_unknown,
-            since: current.since.min(saved.since),
-            address: current.address.max(saved.address),
-            has_secret: current.has_secret || saved.has_secret,
-        };
-        encode(&union).map(Some)
+        let is_in_backup = saved.as_ref().is_some_and(|saved| {
+            saved.has_secret
+                && saved.principals.is_superset(&authors.principals)
+                && (saved.has_unknown || !authors.has_unknown)
+        });
+        authors.is_newer_than_backup = authors.has_secret && !is_in_backup;
+
+        if let Some(saved) = saved
+            && !self.is_marked(user)?
+        {
+            authors.principals.extend(saved.principals);
+            authors.has_unknown |= saved.has_unknown;
+            authors.since = authors.since.min(saved.since);
+            authors.address = authors.address.max(saved.address);
+            authors.has_secret |=
+                saved.has_secret || (saved.spared.is_some() && saved.spared != authors.spared);
+            authors.verified_by.take_if(|by| Some(*by) != saved.verified_by);
+        }
+        encode(&authors).map(Some)
     }
 
     /// Whether a mapping gave this membership of the backup to an identity that is gone. No sign-in would end it again.

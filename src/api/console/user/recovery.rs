@@ -65,7 +65,8 @@ impl CredentialAuthors {
     pub(super) fn new(about: &About<'_>) -> Result<Option<Self>, Problem> {
         let rows = about.permit.rows();
         let account = about.permit.account();
-        let Some(authors) = origin::authors_of(rows, account, about.user.id)? else { return Ok(None) };
+        let authors = origin::authors_of(rows, account, about.user.id)?;
+        let Some(authors) = authors.filter(origin::Authors::may_know_credential) else { return Ok(None) };
 
         let mut names = Vec::new();
         for principal in &authors.principals {

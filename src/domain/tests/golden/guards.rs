@@ -19,6 +19,9 @@ pub(super) fn authors() -> Authors {
         since: at(),
         address: crate::credential::origin::Address::Chosen,
         has_secret: true,
+        verified_by: None,
+        spared: None,
+        is_newer_than_backup: false,
     }
 }
 

@@ -35,7 +35,7 @@ enum Exception {
 }
 
 /// How each row of the manual begins. A row without an [`Exception`] is about something that the histories do not do.
-const EXCEPTIONS: [(&str, Option<Exception>); 8] = [
+const EXCEPTIONS: [(&str, Option<Exception>); 9] = [
     ("A paused app password works again", Some(Exception::PausedAppPassword)),
     ("An invitation or an administrator's link works again", Some(Exception::PausedLink)),
     ("A session from before MFA was required continues", Some(Exception::SessionOlderThanRequirement)),
@@ -43,6 +43,8 @@ const EXCEPTIONS: [(&str, Option<Exception>); 8] = [
     ("An expired password works again", None),
     ("An administrator who gives a user a role or a group in person", Some(Exception::GrantInPerson)),
     ("Permissions of applications", Some(Exception::ApplicationPermission)),
+    // A membership is no credential.
+    ("A member stays in a group that is no longer mapped", None),
     // The intruder changes only the user.
     ("A recovery does not revoke what the intruder has done as an administrator", None),
     ("A restore brings back what its backup has", Some(Exception::Restore)),

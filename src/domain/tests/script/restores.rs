@@ -181,6 +181,35 @@ fn a_restore_names_who_gets_access_back_and_can_keep_them_disabled() {
 }
 
 #[test]
+fn rights_do_not_come_back_to_credentials_that_a_lesser_administrator_has_set_since() {
+    let mut runner = Runner::start(
+        "
+        [root r1] create-role all has=* -> Done
+        [root r1] create-role desk has=iam:users:* -> Done
+        [root r1] create-user hal roles=desk -> Done
+        open h1 hal -> SessionOpened
+        [root r1] create-user cy roles=all -> Done
+        [hal h1] create-user di -> Done
+        [root r1] assign di all -> Changed",
+    );
+    let saved = runner.save();
+    runner.play(
+        "
+        [root r1] unassign cy all -> Changed
+        [hal h1] set-password cy known -> Done
+        open c1 cy -> SessionOpened
+        [cy c1] add-passkey cy planted -> Done",
+    );
+
+    let mut rows = runner.rows.clone();
+    let whole = runner.stage(&mut rows, &saved);
+    runner.send(&mut rows, Action::FinishRestore(whole)).unwrap();
+    runner.rows = rows;
+
+    runner.play("holds cy * -> yes\nfactors cy -> none\nstored-password di -> first");
+}
+
+#[test]
 fn a_recovered_user_keeps_password_and_address() {
     let mut runner = Runner::start(
         "[root r1] create-user ann email=intruder@x -> Done
