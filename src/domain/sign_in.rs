@@ -152,7 +152,8 @@ pub fn of(rows: &dyn Read, account: AccountId) -> Result<SignInPolicy, Rejection
 
 /// The setting `passkeys_enable_mfa`.
 pub fn passkeys_enable_mfa(rows: &dyn Read, account: AccountId) -> bool {
-    tables::PASSKEYS_ENABLE_MFA.has(rows, account, &[])
+    // A damaged row must not turn MFA off.
+    tables::PASSKEYS_ENABLE_MFA.get(rows, account, &[]).map_or(true, |row| row.is_some_and(|row| row.value))
 }
 
 /// Whether users may add a second factor of this kind.
@@ -268,7 +269,7 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
     policy.check()?;
 
     if enables_mfa != enabled_mfa {
-        tables::PASSKEYS_ENABLE_MFA.set(context.rows, context.account, &[], enables_mfa.then_some(&()))?;
+        tables::PASSKEYS_ENABLE_MFA.put(context.rows, context.account, &[], &enables_mfa)?;
     }
     let is_changed = self_service::set(context, own)? || enables_mfa != enabled_mfa;
     if policy == before {

@@ -186,6 +186,7 @@ fn wrong_arrows_are_seen() {
         ("src/domain/user.rs", "use super::{Rejection, rows::tables};\nuse serde::Serialize;\nuse std::fmt;"),
         ("src/domain/lib.rs", "mod user;\npub use user::User;\n// use tokio::time;"),
         ("src/backend/auth/mod.rs", "use conclave_cluster::LogTime;\nuse crate::secret::Secret;"),
+        ("src/domain/user.rs", "pub enum Cause { A }\nconst A: u8 = 1;"),
         ("src/main.rs", "use conclave::cli;"),
         ("src/client/lib.rs", "pub use conclave_base::{clock, secret};"),
         ("src/cli/dev/mod.rs", "use crate::Stop;"),
@@ -294,8 +295,9 @@ fn paths(code: &str, module: &[String]) -> Vec<String> {
     let mut rest = code.to_owned();
     for line in code.split(';') {
         let statement = line.rsplit_once("use ").filter(|(before, _)| {
+            let is_word = !before.ends_with(char::is_alphanumeric);
             let before = before.rsplit(['\n', '}', '{']).next().unwrap_or_default().trim();
-            before.is_empty() || before.starts_with("pub")
+            is_word && (before.is_empty() || before.starts_with("pub"))
         });
         if let Some((_, tree)) = statement {
             rest = rest.replace(&format!("use {tree};"), "");

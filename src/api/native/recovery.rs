@@ -64,7 +64,7 @@ struct RevokedCredentials {
     factors: usize,
     /// Identities at identity providers.
     identities: usize,
-    /// App passwords.
+    /// Passwords for LDAP applications.
     app_passwords: usize,
     /// Remembered browsers.
     devices: usize,

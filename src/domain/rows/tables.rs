@@ -138,7 +138,7 @@ tables! {
     SETTINGS: Settings = 0x03, since FIRST, restore FromBackup, times none;
     SIGN_IN: SignInPolicy = 0x04, since FACTORS, restore FromBackup, times shift;
     SELF_SERVICE: SelfService = 0x05, since ADDRESSES, restore FromBackup, times none;
-    PASSKEYS_ENABLE_MFA: () = 0x06, since GUARDS, restore FromBackup, times none;
+    PASSKEYS_ENABLE_MFA: bool = 0x06, since GUARDS, restore FromBackup, times none;
     /// By user id.
     USER: User = 0x10, since FIRST, restore FromBackup, times shift;
     /// By folded name.

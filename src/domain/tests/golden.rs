@@ -534,7 +534,7 @@ fn rows(text: &mut String) {
         REPAIR_STEP(b"id") = guards::repair_step();
         LASTING_REVOCATION(b"id") = guards::lasting_revocation();
         PROVIDER_MFA(b"id") = federation::via().provider;
-        PASSKEYS_ENABLE_MFA(&[]) = ();
+        PASSKEYS_ENABLE_MFA(&[]) = true;
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }
     cluster_rows(rows, text);

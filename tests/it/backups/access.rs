@@ -1,5 +1,6 @@
 //! What the command says about access, its options, and the account `default` in another cluster.
 
+use std::fs;
 use std::path::Path;
 
 use conclave::auth::kek::Kek;
@@ -86,7 +87,11 @@ async fn a_new_cluster_says_what_is_left_to_do_and_takes_another_default_whole()
     assert!(String::from_utf8_lossy(&doctor.stdout).contains(&format!("{}/entra", account.id)), "{doctor:?}");
     drop(node);
 
-    let other = settings_beside(cluster.settings(0), folder.path(), "other");
+    // Another machine: beside the first key file, a marker forbids a new cluster.
+    let (keys_only, key_file) = (folder.path().join("keys.toml"), folder.path().join("other.kek"));
+    fs::copy(setting(&copy, "key_file"), &key_file).unwrap();
+    fs::write(&keys_only, format!("key_file = '{}'", key_file.display())).unwrap();
+    let other = settings_beside(&keys_only, folder.path(), "other");
     let node = Single::start(&other).await;
     let restored =
         told(&["backup", "restore", &file, "--account", "default", "--config", &text(&other), "--json"]);

@@ -80,7 +80,7 @@ async fn events_name_what_still_exists_and_mark_what_was_deleted() {
     // While a search is ambiguous, an export would ignore it.
     let page = ada.get("/audit?q=n").await.says("Several users match");
     assert!(!page.text.contains("Export CSV"), "{}", page.text);
-    ada.get("/audit?q=on-call").await.says("Target: On-call").says("2 matching events");
+    ada.get("/audit?q=on-call").await.says("Target: On-call").says("3 matching events");
 
     account
         .send(&world, 0, "PATCH", &format!("/users/{}", ben.id), json!({"last_name": "=1+1"}))

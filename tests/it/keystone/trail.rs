@@ -22,7 +22,7 @@ const ACTS: [(&str, &[&str]); 17] = [
     ("PUT /api/v1/admin/clients/{client_id}", &["role.grant"]),
     ("DELETE /api/v1/admin/clients/{client_id}", &["service-account.delete", "role.delete"]),
     ("POST /api/v1/admin/clients/{client_id}/rotate-secret", &["api-key.create"]),
-    ("POST /api/v1/admin/users", &["user.create"]),
+    ("POST /api/v1/admin/users", &["user.create", "role.assign"]),
     ("PUT /api/v1/admin/users/{user_id}", &["user.update"]),
     ("DELETE /api/v1/admin/users/{user_id}", &["user.delete"]),
     ("POST /api/v1/admin/users/{user_id}/unlock", &[]),

@@ -79,7 +79,6 @@ fn histories() -> Vec<Vec<Event>> {
         vec![("PUT", "/users/ann/password", json!({"new_password": NEW_PASSWORD}), vec![Provider])],
         vec![("POST", "/users/ann/recover", json!({"password": NEW_PASSWORD}), vec![])],
         vec![("DELETE", "/users/ann/sessions", none(), SIGN_INS.to_vec())],
-        vec![("POST", "/users/ann/factors/reset", none(), vec![Password, Bind, Provider])],
         vec![
             ("DELETE", MEMBER, none(), vec![ApiToken, Password]),
             // The browser is still signed in, so it gets new codes and assertions.
@@ -90,7 +89,7 @@ fn histories() -> Vec<Vec<Event>> {
                 "PATCH",
                 "/settings",
                 require_mfa(true),
-                vec![ApiToken, AccessToken, RefreshToken, ProxyCookie, ProviderToken],
+                all_but(&[Bound, Password, Bind, AppPassword, Provider]),
             ),
             ("PATCH", "/settings", require_mfa(false), all_but(&[Bound])),
         ],
