@@ -18,7 +18,7 @@ async fn records(node: usize, account: &str, after: u64) -> Vec<AuditRecord> {
 /// leave nothing have nothing to change: a user who is not locked, an account that is closed to
 /// strangers.
 const ACTS: [(&str, &[&str]); 17] = [
-    ("POST /api/v1/admin/clients", &["role.create", "service-account.create"]),
+    ("POST /api/v1/admin/clients", &["role.create", "service-account.create", "role.assign"]),
     ("PUT /api/v1/admin/clients/{client_id}", &["role.grant"]),
     ("DELETE /api/v1/admin/clients/{client_id}", &["service-account.delete", "role.delete"]),
     ("POST /api/v1/admin/clients/{client_id}/rotate-secret", &["api-key.create"]),
