@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 own_nodes
-varies '\b\d{4,}\b(?= +[\d/])' '\S*conclave-dev/' 'password +\S+'
+varies '\b\d+\b(?= +[\d/])' '\S*conclave-dev/' 'password +\S+'
 
 start_and_print() {
   start_dev

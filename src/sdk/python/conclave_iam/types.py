@@ -3381,7 +3381,7 @@ class RevokedCredentials(TypedDict):
     """The numbers of revoked credentials."""
 
     app_passwords: int
-    """App passwords."""
+    """Passwords for LDAP applications."""
     consents: int
     """Consents to applications."""
     devices: int

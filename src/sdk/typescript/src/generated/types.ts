@@ -3336,7 +3336,7 @@ export interface RevokedCertificates {
 
 /** The numbers of revoked credentials. */
 export interface RevokedCredentials {
-  /** App passwords. */
+  /** Passwords for LDAP applications. */
   app_passwords: number;
   /** Consents to applications. */
   consents: number;
