@@ -1,6 +1,6 @@
 //! Rejects event types that no webhook can ever receive, and suggests the nearest action.
 
-use super::console::audit::labels;
+use super::events;
 use crate::domain::Label;
 use crate::domain::webhook::TEST;
 use crate::http::problem::Problem;
@@ -10,26 +10,32 @@ const OTHERS: [&str; 3] = ["gap", "reset", TEST];
 
 /// Rejects the first type that matches no event. The `stored` types of a webhook may be sent back.
 pub(super) fn must_exist(types: &[Label], stored: &[Label]) -> Result<(), Problem> {
-    let events = || labels::actions().filter(|action| !labels::is_check(action)).chain(OTHERS);
-    let exists = |text: &str| match text.strip_suffix('*') {
-        Some(beginning) => events().any(|action| action.starts_with(beginning)),
-        None => events().any(|action| action == text),
-    };
+    let exists = |text: &str| deliverable().any(|action| matches(text, action));
     let mut new = types.iter().filter(|one| !stored.contains(one)).map(Label::as_str);
     let Some(unknown) = new.find(|text| !exists(text)) else { return Ok(()) };
     let problem = |detail: String| Problem::bad_request("invalid_value", detail).with("field", "types");
-    if labels::is_check(unknown) {
+    if events::decisions().any(|event| matches(unknown, event.name)) {
         return Err(problem(format!(
             "`{unknown}` is in the log of permission checks, which webhooks do not receive."
         )));
     }
     let is_group = unknown.ends_with('*') || !unknown.contains('.');
     let group = |action: &str| action.split_once('.').map(|(group, _)| format!("{group}.*"));
-    let known = events().filter_map(|action| if is_group { group(action) } else { Some(action.to_owned()) });
+    let known =
+        deliverable().filter_map(|action| if is_group { group(action) } else { Some(action.to_owned()) });
     let typed = unknown.to_lowercase();
-    let nearest = known.min_by_key(|known| strsim::levenshtein(known, &typed)).unwrap_or_default();
+    let nearest =
+        known.min_by_key(|known| (strsim::levenshtein(known, &typed), known.clone())).unwrap_or_default();
     Err(problem(format!("`{unknown}` is not an event type of the audit log. Did you mean `{nearest}`?"))
         .with("nearest", nearest))
+}
+
+fn deliverable() -> impl Iterator<Item = &'static str> {
+    events::all().map(|event| event.name).filter(|action| !events::is_decision(action)).chain(OTHERS)
+}
+
+fn matches(pattern: &str, action: &str) -> bool {
+    pattern.strip_suffix('*').map_or(action == pattern, |beginning| action.starts_with(beginning))
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ pub mod call;
 pub mod console;
 pub mod docs;
 mod event_types;
+pub mod events;
 mod forward_auth;
 pub mod health;
 pub mod iam;

@@ -3,7 +3,6 @@
 mod event;
 mod export;
 mod filters;
-pub(in crate::api) mod labels;
 mod names;
 pub(super) mod phrases;
 mod query;

@@ -8,13 +8,14 @@ mod steps;
 use askama::Template;
 use tokio::time::{Duration, Instant};
 
-use super::audit::{self as log_page, Sentence, labels};
+use super::audit::{self as log_page, Sentence};
 use super::calendar::Date;
 use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::statistics::{Figure, Tile, failed_sign_ins};
 use super::time::Moment;
+use crate::api::events;
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadAudit;
 use crate::app::statistics::{Period, Statistics};
@@ -178,8 +179,7 @@ fn changes(records: &mut dyn Records, head: &AuditHead) -> Result<Vec<AuditRecor
 
 fn is_change(record: &AuditRecord) -> bool {
     // Such a record repeats the action that its detail names.
-    let is_echo =
-        || labels::actions().any(|action| action == record.detail) || record.detail == "email_verified";
+    let is_echo = || events::find(&record.detail).is_some() || record.detail == "email_verified";
     // Setup deletes the built-in roles that an organization does not need.
     let is_cleanup = matches!(record.by, Actor::System) && record.action == "role.delete";
     record.success

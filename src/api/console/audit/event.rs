@@ -1,8 +1,9 @@
 //! Audit records in a list: grouped by day, each a sentence with details.
 
+use super::Sentence;
 use super::names::{Name, Names};
-use super::{Sentence, labels};
 use crate::api::console::calendar::Date;
+use crate::api::events;
 use crate::domain::audit::AuditRecord;
 use crate::domain::{Rejection, Timestamp};
 
@@ -89,7 +90,7 @@ fn note(record: &AuditRecord) -> String {
         "consent.give" => format!("Scopes: {}", rest.replace(',', ", ")),
         "client.refuse-redirect" => format!("Requested: {rest} {detail}"),
         // The detail may name the action that caused this record.
-        _ => labels::done(detail).to_owned(),
+        _ => events::label(detail).to_owned(),
     }
 }
 

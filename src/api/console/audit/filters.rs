@@ -1,9 +1,9 @@
 //! The filter bar of the audit log: chips whose links apply one filter and keep the others.
 
-use super::labels;
 use super::names::Names;
 use super::query::{AuditQuery, FAILED_SIGN_INS, moment};
 use crate::api::console::calendar::Date;
+use crate::api::events;
 use crate::domain::{Lifetime, Principal, Timestamp};
 use crate::http::problem::Problem;
 
@@ -34,6 +34,28 @@ pub(super) struct Choice {
 /// Each range with the number of days before today that it includes.
 const RANGES: [(&str, u64); 3] = [("Today", 0), ("Last 7 days", 6), ("Last 30 days", 29)];
 
+/// Groups of actions that the page offers as a filter.
+const KINDS: [(&str, &str); 18] = [
+    ("session.*", "Sign-ins and sessions"),
+    ("user.*", "Users"),
+    ("invitation.*", "Invitations"),
+    ("factor.*", "MFA"),
+    ("email.*", "Email addresses"),
+    ("password-reset.*", "Password resets"),
+    ("role.*", "Roles"),
+    ("binding.*", "Role bindings"),
+    ("group.*", "Groups"),
+    ("service-account.*", "Service accounts"),
+    ("identity-provider.*", "Identity providers"),
+    ("identity.*", "Linked identities"),
+    ("directory.*", "Directories"),
+    ("api-key.*", "API keys"),
+    ("client.*", "Applications"),
+    ("webhook.*", "Webhooks"),
+    ("settings.*", "Settings"),
+    ("denied", "Access denied"),
+];
+
 impl Filters {
     pub(super) fn new(query: &AuditQuery, names: &Names<'_>, now: Timestamp) -> Result<Self, Problem> {
         let menu = |id, name, chosen: Option<&str>, choices: &[(&str, &str)]| Menu {
@@ -42,10 +64,9 @@ impl Filters {
             chosen: chosen.map(str::to_owned),
             choices: choices.iter().map(|(value, label)| choice(label, query.list(id, value))).collect(),
         };
-        let events =
-            [[("", "All events"), (FAILED_SIGN_INS, "Failed sign-ins")].as_slice(), &labels::KINDS].concat();
+        let kinds = [[("", "All events"), (FAILED_SIGN_INS, "Failed sign-ins")].as_slice(), &KINDS].concat();
         let event = query.action.as_deref().map(|action| {
-            events.iter().find(|(kind, _)| *kind == action).map_or(labels::done(action), |(_, label)| *label)
+            kinds.iter().find(|(kind, _)| *kind == action).map_or(events::label(action), |(_, label)| *label)
         });
         let results = [("", "Any result"), ("true", "Succeeded"), ("false", "Failed")];
         let result = query.success.map(|success| if success { "Succeeded" } else { "Failed" });
@@ -55,7 +76,7 @@ impl Filters {
         Ok(Self {
             menus: vec![
                 dates(query, now)?,
-                menu("action", "Event", event, &events),
+                menu("action", "Event", event, &kinds),
                 menu("success", "Result", result, &results),
                 menu("trail", "Log", query.is_checks().then_some("Permission checks"), &logs),
             ],
@@ -116,4 +137,17 @@ fn chips(query: &AuditQuery, names: &Names<'_>) -> Result<Vec<Choice>, Problem> 
         chips.push(choice(&format!("{prefix}{label}"), query.list(parameter, "")));
     }
     Ok(chips)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_kind_has_events() {
+        for (kind, _) in KINDS {
+            let prefix = kind.trim_end_matches('*');
+            assert!(events::all().any(|event| event.name.starts_with(prefix)), "{kind}");
+        }
+    }
 }

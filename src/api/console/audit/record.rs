@@ -4,14 +4,15 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::Sentence;
 use super::event::{Change, changes};
 use super::names::{self, Name};
-use super::{Sentence, labels};
 use crate::api::Answer;
 use crate::api::console::calendar::Date;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::numbers::grouped;
 use crate::api::console::page::Page;
+use crate::api::events;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{RecordView, TrailName};
 use crate::domain::authority::permission;
@@ -82,7 +83,7 @@ pub(super) async fn record(page: &Page<'_>, sequence: &str) -> Answer {
     let names = super::names(page)?;
     let sentence = Sentence::new(&names, &found)?;
     let linked = |name: &Name| (name.label(), names.page_of(name));
-    let what = labels::done(&found.action).to_owned();
+    let what = events::label(&found.action).to_owned();
     let then = as_it_was(page, &found.target, found.revision)?;
     let template = Record {
         frame: Frame::new(page, Section::Audit, what.clone())?,

@@ -7,7 +7,8 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use super::names::{Kind, Name, Named, Names, capitalized};
-use super::{labels, phrases};
+use super::phrases;
+use crate::api::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::search::things;
@@ -54,7 +55,7 @@ impl Sentence {
         let mut parts = filled.unwrap_or_else(|| {
             // The record is from a newer release, or its target has another form.
             let mut parts = values.name(&named.actor, false);
-            parts.push(plain(format!(": {}", labels::done(&record.action))));
+            parts.push(plain(format!(": {}", events::label(&record.action))));
             parts
         });
         if !record.success && !states_failure {
@@ -68,7 +69,7 @@ impl Sentence {
             (true, true) => "lock",
             (true, false) if record.success => "alert",
             (true, false) => "ban",
-            (false, _) => labels::icon(&record.action),
+            (false, _) => events::find(&record.action).map_or("log", |event| event.icon),
         };
         Self { parts, icon, is_failure, actor: named.actor, targets: named.targets }
     }

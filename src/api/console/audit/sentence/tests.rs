@@ -8,119 +8,6 @@ use uuid::Uuid;
 use super::*;
 use crate::domain::{Actor, Origin, Principal, SessionId, Timestamp, UserId};
 
-/// The sections of the reference, each with the prefixes of its actions. The first match decides.
-const SECTIONS: [(&str, &[&str]); 11] = [
-    ("Sign-ins and sessions", &["session.", "sign-in-", "denied", "identity"]),
-    (
-        "Users and invitations",
-        &[
-            "user.",
-            "import.",
-            "invitation.",
-            "recovery.",
-            "registration.",
-            "password-",
-            "hash-key.",
-            "email.",
-        ],
-    ),
-    ("MFA", &["factor", "recovery-codes.", "device.", "sms-"]),
-    ("Groups and roles", &["binding.", "group.", "role."]),
-    ("Service accounts and directories", &["service-account.", "api-key.", "directory."]),
-    ("Applications", &["client", "consent.", "app-password.", "saml-key."]),
-    ("Emails and webhooks", &["mail.", "mail-text.", "support-address.", "test-mail.", "webhook"]),
-    ("Account", &["account.", "settings.", "signing-key.", "openid-key.", "openid-settings.", "audit."]),
-    ("Accounts of a client key", &["account-key.", "user-key."]),
-    ("Cluster and operators", &[""]),
-    ("Permission checks and queries", &[]),
-];
-
-/// Prefixes of actions, each with the form of its target. The first match decides.
-#[rustfmt::skip]
-const TARGETS: &[(&[&str], &str)] = &[
-    (&["account.restore-rows", "account.begin-", "account.abandon-"], "restore/ID"),
-    (&["account.restore", "backup.", "user.restore-all"], "backup/ID"),
-    (&["account.export"], "csv with passwords"),
-    (&["account.update"], "slug fernway"),
-    (&["api-key."], "service-account/ID/KEY"),
-    (&["app-password."], "user/ID client/ID app-password/ID"),
-    (&["audit.read"], "acts"),
-    (&["binding."], "group/ID role/editor on record/42"),
-    (&["certificate.issue"], "node/2 certificate/ID"),
-    (&["certificate.", "node.demote", "node.promote", "node.re"], "node/2"),
-    (&["check.membership"], "role/editor of subject/amara"),
-    (&["check.permission"], "docs:write for user/ID"),
-    (&["check.resource"], "record/42 record:read for user/ID"),
-    (&["check.user-key", "user-key."], "subject/amara/KEY"),
-    (&["check.who-can"], "docs:write"),
-    (&["check.workflow-who"], "docs:write,docs:publish"),
-    (&["check.workflow"], "docs:write,docs:publish for user/ID"),
-    (&["client.decide-device"], "allowed"),
-    (&["client.sign-in"], "client/ID session/ID of user/ID"),
-    (&["client.open-session"], "client/ID session/ID of service-account/ID"),
-    (&["client.end-on-reuse", "client.notice-failed"], "client/ID session/ID"),
-    (&["client.refuse-redirect"], "client/ID URI"),
-    (&["client.void-tokens", "session.end-on-reuse"], "session/ID"),
-    (&["client-secret."], "client/ID secret/ID"),
-    (&["consent.give"], "client/ID openid,email"),
-    (&["client.", "consent."], "client/ID"),
-    (&["cluster.raise-level"], "level/6"),
-    (&["cluster.recover", "cluster.restore"], "cluster"),
-    (&["cluster.reseal"], "authority"),
-    (&["cluster.set-up"], "Fernway"),
-    (&["denied"], "METHOD ROUTE iam:users:write"),
-    (&["device."], "user/ID device/ID"),
-    (&["factor.reset", "factor.refuse"], "user/ID"),
-    (&["directory.assign"], "user/ID directory/ID"),
-    (&["directory.release"], "user/ID"),
-    (&["directory."], "directory/ID"),
-    (&["factor.", "recovery-codes."], "user/ID factor/ID"),
-    (&["group.add-", "group.remove-", "group.set-"], "group/ID user/ID"),
-    (&["group."], "group/ID"),
-    (&["hash-key."], "hash-key/ID"),
-    (&["password-source.delete", "password-source.reseal"], ""),
-    (&["password-source.set"], "HOST"),
-    (&["sms-code."], "user/ID"),
-    (&["sms-gateway.set"], "HOST"),
-    (&["sms-gateway."], ""),
-    (&["identity-provider."], "identity-provider/ID"),
-    (&["identity."], "user/ID identity-provider/ID"),
-    (&["invitation.withdraw"], "invitation/ID"),
-    (&["join-token.", "node.admit"], "join-token/ID"),
-    (&["ldap.bind"], "client/ID user/ID"),
-    (&["list.roles"], "all"),
-    (&["list.user-", "list.memberships"], "subject/amara"),
-    (&["mail.settle"], "mail/ID sent"),
-    (&["mail.retry"], "mail/ID"),
-    (&["mail-server.set"], "smtps://smtp.example.com"),
-    (&["mail-text."], "mail-text/invitation/en"),
-    (&["config.apply"], "NAME"),
-    (&["openid-base."], "https://id.example.com"),
-    (&["openid-key.reseal"], "openid-key/ID"),
-    (&["operator.order"], "remove node/2"),
-    (&["operator.set"], "user/ID may operate"),
-    (&["password-reset.request", "registration.", "sign-in-code."], "login/HASH"),
-    (&["read.settings", "settings."], "settings"),
-    (&["role.set-manages"], "role/editor"),
-    (&["role.assign", "role.set"], "role/editor to user/ID"),
-    (&["role.unassign"], "role/editor from user/ID"),
-    (&["role.grant", "role.withdraw"], "role/editor docs:write"),
-    (&["role.", "user.invite", "list.permissions"], "role/editor"),
-    (&["saml-key.expiring"], "client/ID saml-key/ID days/60"),
-    (&["saml-key."], "client/ID saml-key/ID"),
-    (&["service-account."], "service-account/ID"),
-    (&["session.open", "session.refresh"], "session/ID of user/ID"),
-    (&["session.end-all", "session.challenge", "session.refuse"], "user/ID"),
-    (&["session."], "session/ID"),
-    (&["sign-up."], "accounts closed, key accounts closed"),
-    (&["import."], "import/ID"),
-    (&["signing-key."], "signing-key/ID"),
-    (&["webhook.create"], "webhook/ID at HOST"),
-    (&["webhook.replay"], "webhook/ID records 1 to 9"),
-    (&["webhook"], "webhook/ID"),
-    (&["user.", "account.create", "email.", "factor-code.", "invitation.", "operator.", "password-", "recovery.", "sign-in-link.", "token."], "user/ID"),
-];
-
 const BY_SYSTEM: [&str; 12] = [
     "account.clear-up",
     "backup.",
@@ -158,14 +45,13 @@ fn record(action: &str, target: &str, detail: &str) -> AuditRecord {
 }
 
 fn example(action: &str) -> AuditRecord {
-    let found = TARGETS.iter().find(|(prefixes, _)| prefixes.iter().any(|prefix| action.starts_with(prefix)));
     let detail = match action {
         "session.open" => "passkey",
         "session.refuse" => "wrong password",
         "user.update" => "last_name",
         _ => "",
     };
-    record(action, found.map_or("", |(_, target)| target), detail)
+    record(action, events::find(action).unwrap().target, detail)
 }
 
 fn known(kind: Kind, id: &str) -> Name {
@@ -222,14 +108,13 @@ fn hidden(kind: Kind, id: &str) -> Name {
 
 #[test]
 fn every_action_has_a_sentence_also_if_it_failed_or_its_names_are_gone_or_hidden() {
-    for action in labels::actions() {
-        assert!(phrases::of(&example(action)).is_some(), "{action} has no phrase");
+    for action in events::all().map(|event| event.name) {
         for (success, name) in
             [true, false].into_iter().flat_map(|success| [known, gone, hidden].map(|name| (success, name)))
         {
             let sentence = said(&AuditRecord { success, ..example(action) }, name);
             let text = sentence.text();
-            assert!(!text.ends_with(&format!(": {}", labels::done(action))), "no alternative fits: {text}");
+            assert!(!text.ends_with(&format!(": {}", events::label(action))), "no alternative fits: {text}");
             // A resource of an application has no other name than its type and ID.
             let is_clean = !text.replace("://", "").replace("record/42", "").contains(['/', '{', '}', '|'])
                 && !text.contains("  ");
@@ -282,17 +167,13 @@ fn names_stay_text() {
 fn the_reference_lists_all_actions() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/audit-events.md");
     let page = std::fs::read_to_string(&path).unwrap();
-    let section_of = |action: &str| {
-        let found = SECTIONS
-            .iter()
-            .position(|(_, prefixes)| prefixes.iter().any(|prefix| action.starts_with(prefix)));
-        if labels::is_check(action) { Some(SECTIONS.len() - 1) } else { found }
-    };
-    let mut expected = page.split(&format!("\n## {}\n", SECTIONS[0].0)).next().unwrap().to_owned();
-    for (index, (title, _)) in SECTIONS.iter().enumerate() {
+    let mut expected =
+        page.split(&format!("\n## {}\n", events::SECTIONS[0].title)).next().unwrap().to_owned();
+    for section in events::SECTIONS {
+        let title = section.title;
         write!(expected, "\n## {title}\n\n| `action` | `target` | in the console |\n|---|---|---|\n")
             .unwrap();
-        for action in labels::actions().filter(|action| section_of(action) == Some(index)) {
+        for action in section.events.iter().map(|event| event.name) {
             let record = example(action);
             let target =
                 if record.target.is_empty() { String::new() } else { format!("`{}` ", record.target) };

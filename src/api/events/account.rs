@@ -1,0 +1,54 @@
+//! The events of an account and its settings.
+
+use super::{Event, Section};
+
+pub(super) const SECTION: Section = Section { title: "Account", events: EVENTS };
+
+#[rustfmt::skip]
+const EVENTS: &[Event] = &[
+    Event::new("account.abandon-restore", "Restore canceled", "building")
+        .target("restore/ID")
+        .done("{actor} canceled the restore of the account"),
+    Event::new("account.begin-restore", "Restore started", "building")
+        .target("restore/ID")
+        .done("{actor} started to restore the account"),
+    Event::new("account.clear-up", "Expired data removed", "building")
+        .done("{actor} removed expired data"),
+    Event::new("account.create", "Account created", "building")
+        .target("user/ID")
+        .done("{actor} created the account"),
+    Event::new("account.export", "Account exported", "building")
+        .target("csv with passwords")
+        .done("{actor} exported the account as {target}"),
+    Event::new("account.reopen", "Account reopened", "building")
+        .done("{actor} reopened the account"),
+    Event::new("account.restore", "Account restored from a backup", "building")
+        .target("backup/ID")
+        .done("{actor} restored the account from a backup"),
+    Event::new("account.restore-rows", "Part of a backup restored", "building")
+        .target("restore/ID")
+        .done("{actor} uploaded a part of a backup"),
+    Event::new("account.update", "Slug or main account changed", "building")
+        .target("slug fernway")
+        .done("{actor} changed the account: {target} | {actor} changed the account"),
+    Event::new("audit.lose", "Events dropped by an overloaded node", "log")
+        .failed("An overloaded node dropped events"),
+    Event::new("openid-key.add", "OIDC signing keys created", "key")
+        .done("{actor} created the OIDC signing keys"),
+    Event::new("openid-key.reseal", "OIDC signing key re-encrypted", "key")
+        .target("openid-key/ID")
+        .done("{actor} re-encrypted an OIDC signing key"),
+    Event::new("openid-key.rotate", "OIDC signing keys rotated", "key")
+        .done("{actor} rotated the OIDC signing keys"),
+    Event::new("openid-settings.update", "OIDC settings or branding changed", "settings")
+        .done("{actor} changed the {topic} | {actor} changed the OIDC settings"),
+    Event::new("settings.update", "Settings changed", "settings")
+        .target("settings")
+        .done("{actor} changed the {topic} | {actor} changed the settings"),
+    Event::new("signing-key.reseal", "Signing key re-encrypted", "key")
+        .target("signing-key/ID")
+        .done("{actor} re-encrypted a signing key"),
+    Event::new("signing-key.rotate", "Signing key rotated", "key")
+        .target("signing-key/ID")
+        .done("{actor} rotated the signing key"),
+];

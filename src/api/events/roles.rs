@@ -1,0 +1,60 @@
+//! The events of groups, roles and bindings.
+
+use super::{Event, Section};
+
+pub(super) const SECTION: Section = Section { title: "Groups and roles", events: EVENTS };
+
+#[rustfmt::skip]
+const EVENTS: &[Event] = &[
+    Event::new("binding.create", "Role binding created", "role")
+        .target("group/ID role/editor on record/42")
+        .done("{actor} assigned {the role} on {resource} to {user} | {actor} assigned {the role} on {resource} to {the group} | {actor} assigned {the role} to {the group}"),
+    Event::new("binding.delete", "Role binding deleted", "role")
+        .target("group/ID role/editor on record/42")
+        .done("{actor} removed {the role} on {resource} from {user} | {actor} removed {the role} on {resource} from {the group} | {actor} removed {the role} from {the group}"),
+    Event::new("group.add-member", "Group member added", "group")
+        .target("group/ID user/ID")
+        .done("{actor} added {user} to {the group} | {actor} added {the child} to {the parent}"),
+    Event::new("group.create", "Group created", "group")
+        .target("group/ID")
+        .done("{actor} created {the group}"),
+    Event::new("group.delete", "Group deleted", "group")
+        .target("group/ID")
+        .done("{actor} deleted {the group}"),
+    Event::new("group.remove-member", "Group member removed", "group")
+        .target("group/ID user/ID")
+        .done("{actor} removed {user} from {the group} | {actor} removed {the child} from {the parent}"),
+    Event::new("group.set-members", "Group members replaced", "group")
+        .target("group/ID user/ID")
+        .done("{actor} set the members of {the group} to {user} | {actor} removed all members from {the group}"),
+    Event::new("group.update", "Group changed", "group")
+        .target("group/ID")
+        .done("{actor} changed {the group}"),
+    Event::new("role.assign", "Role assigned", "role")
+        .target("role/editor to user/ID")
+        .done("{actor} assigned {the role} to {user}"),
+    Event::new("role.create", "Role created", "role")
+        .target("role/editor")
+        .done("{actor} created {the role}"),
+    Event::new("role.delete", "Role deleted", "role")
+        .target("role/editor")
+        .done("{actor} deleted {the role}"),
+    Event::new("role.grant", "Permission added to a role", "role")
+        .target("role/editor docs:write")
+        .done("{actor} added the permission {value} to {the role}"),
+    Event::new("role.set", "Roles replaced", "role")
+        .target("role/editor to user/ID")
+        .done("{actor} set the roles of {user} to {role} | {actor} removed all roles from {user}"),
+    Event::new("role.set-manages", "Delegation of a role changed", "role")
+        .target("role/editor")
+        .done("{actor} changed which roles and groups {the role} manages"),
+    Event::new("role.unassign", "Role removed", "role")
+        .target("role/editor from user/ID")
+        .done("{actor} removed {the role} from {user}"),
+    Event::new("role.update", "Role changed", "role")
+        .target("role/editor")
+        .done("{actor} changed {the role}"),
+    Event::new("role.withdraw", "Permission removed from a role", "role")
+        .target("role/editor docs:write")
+        .done("{actor} removed the permission {value} from {the role}"),
+];
