@@ -146,7 +146,9 @@ impl<R: Reading + Send + Sync> Authorized for Reader<R> {
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let signed = Signed::authorize(api, call).await?;
-        let permit = signed.caller.authorize_managed::<R>(role_and_group(call), &signed.now, &signed.rows)?;
+        let Signed { caller, now, rows } = &signed;
+        let group = group_in_path(rows, caller, call)?;
+        let permit = caller.authorize_managed::<R>((call.parameter("role"), &group), now, rows)?;
         Ok(Self { signed, permit })
     }
 }
@@ -228,11 +230,20 @@ fn may(view: &View, call: &Call, caller: &Caller, need: Need, permission: &str) 
 
 /// Whether the caller manages what the request changes. Requests about bindings do not have their role in the path.
 fn is_manager(view: &View, call: &Call, caller: &Caller, permission: &str) -> Result<bool, Rejection> {
-    let (managed, (role, group)) = (caller.managed(view)?, role_and_group(call));
+    let (managed, role) = (caller.managed(view)?, call.parameter("role"));
     if permission == permission::ASSIGN_ROLES && role.is_empty() {
         return Ok(managed.replaces_for_some(permission));
     }
-    Ok(managed.replaces(permission, role, group))
+    Ok(managed.replaces(permission, role, &group_in_path(view, caller, call)?))
+}
+
+/// The ID of the group that the path names; empty if it names none.
+fn group_in_path(view: &View, caller: &Caller, call: &Call) -> Result<String, Rejection> {
+    let id = match call.parameter("group") {
+        "" => None,
+        text => super::native::resolve_group(view, caller.account(), text)?,
+    };
+    Ok(id.map(|id| id.to_string()).unwrap_or_default())
 }
 
 /// The name of the role and the ID of the group in the path; empty if it has none.

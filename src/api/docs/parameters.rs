@@ -26,11 +26,11 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
             "payment-service",
         ),
         "role" => ("The role's name.", "developer"),
-        "group" => ("The group's ID.", ID),
+        "group" => ("The group's ID or name.", ID),
         "directory" => ("The directory's ID or name.", "entra"),
         "provider" => ("The identity provider's ID.", "google"),
         "identity" => ("The identity's ID.", ID),
-        "member" => ("The ID of the group that is a member.", ID),
+        "member" => ("The ID or name of the group that is a member.", ID),
         "binding" => ("The binding's ID.", "Zyyaj45tC09emlENfG8fixFyZWNvcmQvNDIAZWRpdG9y"),
         "factor" => ("The factor's ID.", ID),
         "app_password" => ("The app password's ID.", ID),
@@ -64,8 +64,8 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "permission" | "workflow" => json!({"type": "string", "pattern": "^[A-Za-z0-9_-]{1,128}$"}),
         "account" => json!({"type": "string", "pattern": "^([0-9]{12}|[a-z][a-z0-9-]{1,39})$"}),
         "role" => json!({"type": "string", "pattern": r"^(?!\.{1,2}$)[A-Za-z0-9_.:-]{1,64}$"}),
-        "user_id" | "client_id" | "key" | "token" | "group" | "member" | "factor" | "device" | "webhook"
-        | "identity" | "import" | "app_password" => {
+        "user_id" | "client_id" | "key" | "token" | "factor" | "device" | "webhook" | "identity"
+        | "import" | "app_password" => {
             json!({"type": "string", "format": "uuid"})
         }
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),

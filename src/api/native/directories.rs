@@ -306,8 +306,8 @@ async fn set_user_manager(api: &Api, call: &Call, by: &Writer<WriteDirectories>,
 async fn set_group_manager(api: &Api, call: &Call, by: &Writer<WriteDirectories>, group: &str) -> Answer {
     let body: ManagedBy = call.json()?;
     let rows = api.app.rows_for(&by.request).await?;
-    let (group, directory) =
-        (group.parse().map_err(|_| bad_id())?, body.resolve(&rows, by.caller.account())?);
+    let group = super::resolve_group(&rows, by.caller.account(), group)?.ok_or_else(bad_id)?;
+    let directory = body.resolve(&rows, by.caller.account())?;
     hand_over(api, call, by, DirectoryCommand::SetGroupManager { group, directory }).await
 }
 

@@ -249,7 +249,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteGroups>) -> Answer {
 
 async fn show(_: &Api, _: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
     let Reader { signed, permit } = by;
-    let stored = group::find(permit.rows(), permit.account(), group_id(group)?)?.ok_or_else(bad_id)?;
+    let stored = find_group(permit.rows(), permit.account(), group)?;
     let body = GroupView::new(permit.rows(), permit.account(), &stored.value)?;
     Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
 }
@@ -261,7 +261,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -
         name: body.name.kept("name")?.as_deref().map(group::parse_name).transpose()?,
         description: body.description.as_deref().or("").map(Label::parse).transpose()?,
     };
-    let group = group_id(group)?;
+    let group = resolve_for_writing(api, by, group).await?;
     let action = Action::Group(GroupCommand::Update { group, changes });
     let command = signed_command(call, caller, request, Some(Resource::Group(group)), action)?;
     let done = api.app.execute(&command, request).await?;
@@ -276,7 +276,7 @@ async fn change(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -
 
 async fn remove(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
     let Writer { caller, request, .. } = by;
-    let group = group_id(group)?;
+    let group = resolve_for_writing(api, by, group).await?;
     let action = Action::Group(GroupCommand::Delete { group });
     let command = signed_command(call, caller, request, Some(Resource::Group(group)), action)?;
     Ok(reply::empty(api.app.execute(&command, request).await?.revision))
@@ -288,8 +288,7 @@ async fn list_members(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str
     let page = PageQuery { limit, cursor };
     let limit = page.limit()?;
     let after = page.after::<String>()?;
-    let group = group_id(group)?;
-    group::find(permit.rows(), permit.account(), group)?.ok_or_else(bad_id)?;
+    let group = find_group(permit.rows(), permit.account(), group)?.value.id;
     let after = after.map(|text| parse_principal(&text).ok_or_else(bad_id)).transpose()?;
     let members_of = if transitive == Some(true) { nested::all_members_of } else { group::members_of };
     let rows = members_of(permit.rows(), permit.account(), group, after.as_ref(), limit + 1)?;
@@ -303,8 +302,7 @@ async fn list_nested(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str)
     let MemberQuery { transitive, limit, cursor } = call.query()?;
     let page = PageQuery { limit, cursor };
     let (limit, after) = (page.limit()?, page.after::<GroupId>()?);
-    let group = group_id(group)?;
-    group::find(rows, account, group)?.ok_or_else(bad_id)?;
+    let group = find_group(rows, account, group)?.value.id;
     let ids: Vec<GroupId> = if transitive == Some(true) {
         nested::below(rows, account, group)?.ids().filter(|id| *id != group).collect()
     } else {
@@ -319,19 +317,21 @@ async fn list_nested(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str)
 }
 
 async fn nest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
-    let (group, member) = (group_id(group)?, group_id(member)?);
+    let group = resolve_for_writing(api, by, group).await?;
+    let member = resolve_for_writing(api, by, member).await?;
     change_members(api, call, by, GroupCommand::AddGroup { group, member }).await
 }
 
 async fn unnest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
-    let (group, member) = (group_id(group)?, group_id(member)?);
+    let group = resolve_for_writing(api, by, group).await?;
+    let member = resolve_for_writing(api, by, member).await?;
     change_members(api, call, by, GroupCommand::RemoveGroup { group, member }).await
 }
 
 async fn set_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
     let Writer { caller, request, .. } = by;
     let body: Members = call.json()?;
-    let group = group_id(group)?;
+    let group = resolve_for_writing(api, by, group).await?;
     // All members are resolved with the same rows.
     let rows = api.app.rows_for(request).await?;
     let members = body.members.iter().map(|member| {
@@ -369,7 +369,7 @@ async fn add(
     collection: &str,
     member: &str,
 ) -> Answer {
-    let group = group_id(group)?;
+    let group = resolve_for_writing(api, by, group).await?;
     let member = find_for_writing(api, call, &by.caller, collection, member).await?;
     change_members(api, call, by, GroupCommand::AddMember { group, member }).await
 }
@@ -382,7 +382,7 @@ async fn take_out(
     collection: &str,
     member: &str,
 ) -> Answer {
-    let group = group_id(group)?;
+    let group = resolve_for_writing(api, by, group).await?;
     let member = find_for_writing(api, call, &by.caller, collection, member).await?;
     change_members(api, call, by, GroupCommand::RemoveMember { group, member }).await
 }
@@ -397,7 +397,29 @@ async fn change_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, comman
     Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed }))
 }
 
-/// The group in a path; an invalid id counts as a group that does not exist.
-fn group_id(text: &str) -> Result<GroupId, Problem> {
-    text.parse().map_err(|_| bad_id())
+/// The ID of the group that a path names. A UUID is never a name, so no group can be named to pass for another.
+pub(in crate::api) fn resolve_group(
+    rows: &dyn Read,
+    account: AccountId,
+    text: &str,
+) -> Result<Option<GroupId>, Rejection> {
+    if let Ok(id) = text.parse() {
+        return Ok(Some(id));
+    }
+    let Ok(name) = group::parse_name(text) else { return Ok(None) };
+    Ok(group::find_named(rows, account, name.as_str())?.map(|row| row.value.id))
+}
+
+pub(super) fn find_group(rows: &dyn Read, account: AccountId, text: &str) -> Result<Stored<Group>, Problem> {
+    let id = resolve_group(rows, account, text)?.ok_or_else(bad_id)?;
+    group::find(rows, account, id)?.ok_or_else(bad_id)
+}
+
+/// This node may be behind, and a name may belong to another group by now, so the leader is asked for names.
+async fn resolve_for_writing(api: &Api, by: &Writer<WriteGroups>, text: &str) -> Result<GroupId, Problem> {
+    if let Ok(id) = text.parse() {
+        return Ok(id);
+    }
+    let rows = api.app.rows_for(&by.request).await?;
+    resolve_group(&rows, by.caller.account(), text)?.ok_or_else(bad_id)
 }

@@ -79,6 +79,7 @@ pub(super) use client_options::fetch_saml_metadata;
 pub(super) use client_view::client_json;
 use conclave_cluster::state::View;
 pub use config::config_schema;
+pub(super) use groups::resolve_group;
 pub(super) use openid::{openid_changes, openid_json, passkey_domain};
 use warp::http::Method;
 

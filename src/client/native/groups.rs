@@ -11,7 +11,7 @@ use super::{Account, Answer, Call, Changed, Page, Pages, Principal, PrincipalVie
 use crate::path::Target;
 use crate::wire;
 
-/// The groups of an account. Calls identify a group by its id; [`Groups::find`] returns the id for a name.
+/// The groups of an account. Calls identify a group by its ID or name.
 #[derive(Clone, Debug)]
 pub struct Groups(pub(super) Account);
 
