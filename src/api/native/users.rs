@@ -1,31 +1,29 @@
 //! Users of an account.
 
+pub(super) mod list;
+
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use utoipa::{IntoParams, ToSchema};
+use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::factors::named;
 use super::new_user::NewUser;
 use super::openid::language_of;
-use super::{Answer, Api, Call, Operation, PASSWORDS, location, references, route};
+use super::{Answer, Api, Call, Operation, PASSWORDS, location, route};
 use crate::api::call::bad_id;
 use crate::api::names::NamePatch;
-use crate::api::reply::{self, Page, PageQuery, time};
+use crate::api::reply::{self, time};
 use crate::api::signed::{OrOwn, Reader, ReaderOf, WriteUsers, Writer, expected, signed_command};
 use crate::app::passwords::WantedPassword;
-use crate::app::permit::{ReadGroups, ReadUsers};
-use crate::app::user_list::{Part, State, Wanted};
+use crate::app::permit::ReadUsers;
 use crate::app::users::NameChanges;
-use crate::app::{Caller, Done, Failure, Permit};
+use crate::app::{Caller, Done, Failure};
 use crate::auth::password::Password;
-use crate::domain::mail::approval;
 use crate::domain::openid::{email, legacy_id};
-use crate::domain::search::Search;
 use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{
-    AccountId, Action, Label, Principal, Read, Rejection, Resource, Stored, UserId, directory, factor,
-    language,
+    AccountId, Action, Label, Principal, Read, Rejection, Resource, UserId, directory, factor, language,
 };
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -44,13 +42,13 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(GET "/v1/accounts/{account}/users/{user}", ReaderOf<ReadUsers> => show)
             .read("getUser", "Shows a user")
             .gives_tagged::<UserView>(),
-        route!(GET "/v1/accounts/{account}/users", Reader<ReadUsers> => list)
+        route!(GET "/v1/accounts/{account}/users", Reader<ReadUsers> => list::list)
             .read("listUsers", "Lists the users")
             .about(
                 "With a filter, a page scans a limited number of users: it can be short or empty and still have a \
                  `next`. With `search`, `role` or `group`, users are ordered by username, then by email address.",
             )
-            .query::<UserQuery>()
+            .query::<list::UserQuery>()
             .lists::<UserView>(),
         route!(POST "/v1/accounts/{account}/users", Writer<WriteUsers> => create)
             .write("createUser", "Creates a user")
@@ -188,131 +186,6 @@ async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     let body = UserView::new(permit.rows(), permit.account(), &stored.value)?;
     Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
 }
-
-#[derive(Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-struct UserQuery {
-    /// Only users who have all these words in their username, email address, first or last name, ignoring case and accents. A
-    /// part of a name is enough. At most 200 characters.
-    search: Option<String>,
-    /// Only users to whom this role is assigned.
-    role: Option<String>,
-    /// Only direct members of this group, by its ID or name. Requires `iam:groups:read`.
-    group: Option<String>,
-    /// `none`: only users without an authenticator app, passkey or security key.
-    #[param(inline)]
-    second_factor: Option<FactorFilter>,
-    /// `waiting`: only disabled users who have never signed in, such as people who registered and wait for approval. Users from a
-    /// directory or an import do not wait.
-    #[param(inline)]
-    status: Option<StatusFilter>,
-    /// The page size: 1 to 200, by default 50.
-    #[param(value_type = Option<usize>)]
-    limit: Option<String>,
-    /// `next` from the previous page.
-    cursor: Option<String>,
-}
-
-#[derive(Clone, Copy, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-enum FactorFilter {
-    None,
-}
-
-#[derive(Clone, Copy, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-enum StatusFilter {
-    Waiting,
-}
-
-/// The filters for a list of users.
-#[derive(Clone, Copy)]
-struct UserFilter {
-    second_factor: Option<FactorFilter>,
-    status: Option<StatusFilter>,
-}
-
-impl UserFilter {
-    const fn is_all(self) -> bool {
-        self.second_factor.is_none() && self.status.is_none()
-    }
-
-    fn has(self, rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
-        if self.second_factor.is_some() && factor::has_any(rows, account, user.id)? {
-            return Ok(false);
-        }
-        if self.status.is_none() {
-            return Ok(true);
-        }
-        approval::is_held(rows, account, user)
-    }
-}
-
-async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
-    let Reader { signed, permit } = by;
-    let UserQuery { search, role, group, second_factor, status, limit, cursor } = call.query()?;
-    let page = PageQuery { limit, cursor };
-    let limit = page.limit()?;
-    if search.is_none() && role.is_none() && group.is_none() {
-        let page = page_of(permit, page.after()?, limit, UserFilter { second_factor, status })?;
-        return Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page));
-    }
-    if search.as_ref().is_some_and(|text| text.chars().count() > MAX_SEARCH) {
-        return Err(Rejection::invalid("search", "must have at most 200 characters").into());
-    }
-    if group.is_some() {
-        signed.caller.authorize::<ReadGroups>(&signed.now, &signed.rows)?;
-    }
-    let (rows, account) = (permit.rows(), permit.account());
-    let wanted = Wanted {
-        search: search.as_deref().map(Search::new),
-        role: role.map(|text| references::role(&text, "role")).transpose()?,
-        group: group.map(|text| references::group(rows, account, &text, "group")).transpose()?,
-        state: status.map(|StatusFilter::Waiting| State::Waiting),
-        lacks_factor: second_factor.is_some(),
-        ..Wanted::default()
-    };
-    let (reading, after, now) = (permit.clone(), page.after()?, api.app.now(rows));
-    let searching = tokio::task::spawn_blocking(move || wanted.part(&reading, after, limit, now));
-    let Part { users, next } =
-        searching.await.map_err(|_| Failure::Internal("searching users panicked"))??;
-    let items = users.iter().map(|row| UserView::new(rows, account, &row.value)).collect::<Result<_, _>>()?;
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: next.map(reply::cursor) }))
-}
-
-const MAX_SEARCH: usize = 200;
-
-/// The users after `after` that match the filters. With a filter, a page reads a limited number of users: otherwise one
-/// request could read all users to find a few.
-fn page_of(
-    permit: &Permit<ReadUsers>,
-    after: Option<UserId>,
-    limit: usize,
-    wanted: UserFilter,
-) -> Result<Page<UserView>, Rejection> {
-    let (rows, account) = (permit.rows(), permit.account());
-    let most = if wanted.is_all() { limit } else { LOOKED_AT };
-    let mut found = user::list(rows, account, after, most + 1)?;
-    let mut has_more = found.len() > most;
-    found.truncate(most);
-    let (mut items, mut last) = (Vec::new(), None);
-    for Stored { value: user, .. } in found {
-        let is_wanted = wanted.has(rows, account, &user)?;
-        if is_wanted && items.len() == limit {
-            has_more = true;
-            break;
-        }
-        last = Some(user.id);
-        if is_wanted {
-            items.push(UserView::new(rows, account, &user)?);
-        }
-    }
-    Ok(Page { items, next: last.filter(|_| has_more).map(reply::cursor) })
-}
-
-/// How many users a page with a filter reads.
-const LOOKED_AT: usize = 1_000;
 
 async fn create(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     let Writer { caller, request, .. } = by;

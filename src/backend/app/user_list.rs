@@ -16,20 +16,21 @@
 #[cfg(test)]
 mod tests;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use memchr::memmem;
 
 use super::Permit;
 use super::permit::ReadUsers;
+use crate::domain::group::nested;
 use crate::domain::mail::approval;
 use crate::domain::search::Search;
 use crate::domain::user::list::{Place, are_more_than, by_login, names_in, search};
 use crate::domain::user::{self, User, deletion};
 use crate::domain::{
     AccountId, Email, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId,
-    factor, group, lockout, membership,
+    effective, factor, group, lockout, membership,
 };
 
 /// The maximum number of users that are searched and sorted as a whole.
@@ -48,6 +49,8 @@ pub struct Wanted {
     pub search: Option<Search>,
     pub role: Option<RoleName>,
     pub group: Option<GroupId>,
+    /// Whether `role` and `group` also match users who have them through a group.
+    pub is_effective: bool,
     pub state: Option<State>,
     pub lacks_factor: bool,
     /// Users who have not signed in since then. For users who never did, the time of their creation counts.
@@ -310,7 +313,8 @@ impl Wanted {
         Ok((users, after))
     }
 
-    fn has(
+    /// Whether the user matches all filters.
+    pub fn has(
         &self,
         rows: &dyn Read,
         account: AccountId,
@@ -318,14 +322,9 @@ impl Wanted {
         now: Timestamp,
     ) -> Result<bool, Rejection> {
         let principal = Principal::User(user.id);
-        let has_role = |role| membership::is_member(rows, account, &principal, role);
         if !self.search.as_ref().is_none_or(|text| text.matches_user(user))
-            || !self.role.as_ref().is_none_or(has_role)
-        {
-            return Ok(false);
-        }
-        if let Some(id) = self.group
-            && !group::is_member(rows, account, id, &principal)
+            || !self.matches_role(rows, account, &principal)?
+            || !self.matches_group(rows, account, &principal)?
         {
             return Ok(false);
         }
@@ -340,6 +339,47 @@ impl Wanted {
         let last = lockout::find(rows, account, user.id)?.last_success;
         Ok(last.unwrap_or(user.created_at) < since)
     }
+
+    fn matches_role(&self, rows: &dyn Read, account: AccountId, user: &Principal) -> Result<bool, Rejection> {
+        match &self.role {
+            None => Ok(true),
+            Some(role) if self.is_effective => effective::has_role(rows, account, user, role),
+            Some(role) => Ok(membership::is_member(rows, account, user, role)),
+        }
+    }
+
+    fn matches_group(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        user: &Principal,
+    ) -> Result<bool, Rejection> {
+        match self.group {
+            None => Ok(true),
+            Some(id) if self.is_effective => Ok(nested::all_groups_of(rows, account, user)?.contains(id)),
+            Some(id) => Ok(group::is_member(rows, account, id, user)),
+        }
+    }
+}
+
+/// The first `most` users after `after` who have the text in a name, by ID.
+pub(super) fn search_ids(
+    rows: &dyn Read,
+    account: AccountId,
+    text: &Search,
+    after: Option<UserId>,
+    most: usize,
+) -> Result<Vec<UserId>, Rejection> {
+    let (filter, is_full) = (RowFilter::new(text), Cell::new(false));
+    let mut ids = Vec::new();
+    search(rows, account, &|row| !is_full.get() && filter.may_match(row), &mut |user| {
+        if after.is_none_or(|after| user.value.id > after) && text.matches_user(&user.value) {
+            ids.push(user.value.id);
+            is_full.set(ids.len() >= most);
+        }
+        Ok(())
+    })?;
+    Ok(ids)
 }
 
 /// Rules out users by their stored bytes.

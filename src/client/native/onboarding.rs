@@ -53,6 +53,8 @@ pub struct UserFilter {
     pub role: Option<String>,
     /// The ID or name of a group that the user is a direct member of.
     pub group: Option<String>,
+    /// Whether `role` and `group` also match users who have them through a group.
+    pub effective: bool,
 }
 
 #[derive(Serialize)]
@@ -92,9 +94,12 @@ impl Users {
 
     /// Lists the users that match. Pages before the last one can be incomplete or empty.
     pub fn search(&self, filter: &UserFilter) -> Pages<User> {
-        let UserFilter { search, role, group } = filter;
+        let UserFilter { search, role, group, effective } = filter;
         let target = self.0.below("users").query("search", search.as_ref()).query("role", role.as_ref());
-        Pages::new(&self.0, target.query("group", group.as_ref()))
+        Pages::new(
+            &self.0,
+            target.query("group", group.as_ref()).query("effective", effective.then_some(true)),
+        )
     }
 
     /// Shows the attributes of a user.

@@ -93,7 +93,7 @@ async fn people_who_wait_for_approval_are_found() {
     account.ask(&world, 2, "POST", "/users/joan/enable").await.is(200);
     let page = account.ask(&world, 0, "GET", "/users?status=waiting").await.is(200);
     assert!(page.items().is_empty(), "{}", page.json);
-    account.ask(&world, 1, "GET", "/users?status=active").await.is(400);
+    account.ask(&world, 1, "GET", "/users?status=asleep").await.is(400);
 }
 
 #[tokio::test]

@@ -124,6 +124,7 @@ impl Filters {
             role: self.role.as_deref().map(RoleName::parse).transpose()?,
             group: group.map_err(|_| Rejection::invalid("group", "the ID of a group"))?,
             state,
+            is_effective: false,
             lacks_factor: self.factor.is_some(),
             unused_since: days.map(|days| Timestamp(now.0.saturating_sub(days.saturating_mul(86_400_000)))),
         })
