@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::effective::{Grantor, Source};
 use crate::key::{self, NewSigningKey};
 use crate::openid::logout;
 use crate::operator::{self, Rights};
@@ -11,7 +12,7 @@ use crate::settings::{self, Registration, SettingsChanges};
 use crate::user::{self, NewUser, UserStatus};
 use crate::{
     AccountId, Context, Email, Lifetime, PasswordHash, Read, Rejection, Reply, RoleName, Stored, Timestamp,
-    UserId, address, level, mail, membership, self_service, sign_in, sign_up,
+    UserId, address, guard, level, mail, membership, self_service, sign_in, sign_up,
 };
 
 /// A tenant. An account with a root user is closed when that user is deleted.
@@ -234,9 +235,10 @@ pub(super) fn register(context: &mut Context<'_>, new: &NewUser) -> Result<Reply
         return Err(Rejection::invalid("email", rule));
     }
     let reply = user::create(context, new, false)?;
-    for role in &roles {
-        membership::add(context, &super::Principal::User(new.id), role)?;
-    }
+    guard::attribute(context, &Grantor::of(Source::Registration), |context| {
+        let user = super::Principal::User(new.id);
+        roles.iter().try_for_each(|role| membership::add(context, &user, role).map(drop))
+    })?;
     await_approval(context, new.id)?;
     Ok(reply)
 }

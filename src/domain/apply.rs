@@ -6,6 +6,7 @@
 //! effect one step, so this check decides.
 
 use crate::authority::{self, Caller};
+use crate::effective::Grantor;
 use crate::openid::revocation::ListedReview;
 use crate::rows::check_available;
 use crate::rule::WHOLE_COMMAND;
@@ -67,7 +68,8 @@ pub fn apply(
     let reply = if is_exempt {
         perform_command(&mut context, command)?
     } else {
-        guard::run(&mut context, |context| perform_command(context, command))?
+        let by = Grantor::of_caller(&context);
+        guard::run(&mut context, &by, |context| perform_command(context, command))?
     };
 
     if !matches!(action, Action::Restore(_)) || check_available(context.rows, account).is_ok() {

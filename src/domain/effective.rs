@@ -1,14 +1,29 @@
-//! Effective roles: those that a principal has directly, and those of its groups.
+//! Effective access: what a principal has directly, and through its groups.
 //!
 //! | question | asked by | answered by |
 //! |---|---|---|
 //! | which roles were assigned directly | clients that write back what they read | [`membership`] |
 //! | which roles apply everywhere | permissions, tokens, required MFA, access rules | [`roles_of`] |
 //! | which roles apply anywhere | the check that a caller outranks a principal | [`grants_of`] |
+//! | who has an application, a group or a role | auditors | [`users_of`] |
+//! | why, and who granted it | auditors | [`paths_to`], [`access_of`] |
 //!
 //! Roles on a type or a resource never reach tokens: the editor of one record is no `editor`.
 
+mod audience;
+pub(crate) mod grantor;
+mod path;
+mod user_access;
+
 use std::collections::BTreeSet;
+
+pub use audience::{Audience, Entitlement, Roster, count_users, users_of};
+pub use grantor::{Granted, Grantor, Source};
+pub use path::{Path, Step, paths_to};
+pub use user_access::{
+    ApplicationAccess, GroupAccess, MAX_LISTED_BINDINGS, Protocol, RoleAccess, UserAccess, access_of,
+    is_application, protocols_of,
+};
 
 use crate::authority::permission::is_administrative;
 use crate::binding::{self, Binding, Filter, Grantee, Target};

@@ -525,7 +525,7 @@ fn save(context: &mut Context<'_>, before: Option<&Group>, group: &Group) -> Res
     tables::GROUP.put(context.rows, context.account, group.id.uuid().as_bytes(), group)
 }
 
-fn member_key(group: GroupId, member: &Principal) -> Vec<u8> {
+pub(crate) fn member_key(group: GroupId, member: &Principal) -> Vec<u8> {
     [group.uuid().as_bytes().as_slice(), &member.key()].concat()
 }
 

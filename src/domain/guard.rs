@@ -7,6 +7,7 @@
 //! | administrative rights that no administrator gave in person | [`promotion::review`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
+//! | a new or removed grant | [`grantor::record`] |
 //! | fewer administrators in `default` | [`administrators::check`] |
 //!
 //! Nodes of earlier releases decide by lists of commands. So only the last guard, whose results equal theirs, runs below
@@ -19,13 +20,17 @@ pub(crate) use journal::{Change, Diff};
 
 use crate::authority::administrators;
 use crate::credential::{origin, promotion};
+use crate::effective::Grantor;
+use crate::effective::grantor::{self, Edges};
 use crate::openid::revocation::Review;
 use crate::{AccountId, Context, Rejection, audit, level};
 use journal::Journal;
 
 /// Runs `write`, and then the guards on what it has changed. Calls may be nested, if later steps of a command depend on the guards.
+/// `by` becomes the grantor of what it grants.
 pub(crate) fn run<T>(
     context: &mut Context<'_>,
+    by: &Grantor,
     write: impl FnOnce(&mut Context<'_>) -> Result<T, Rejection>,
 ) -> Result<T, Rejection> {
     let has_all_guards = context.level >= level::GUARDS;
@@ -57,8 +62,10 @@ pub(crate) fn run<T>(
     if has_all_guards {
         let review = Review::of(&diff, at)?;
         let records = members::find_unrecorded(&diff, revision)?;
+        let edges = Edges::of(&diff)?;
 
         review.store(context)?;
+        grantor::record(context, &edges, by)?;
         for record in records {
             audit::append_beside(context, record.action, record.target, &record.cause)?;
         }
@@ -80,5 +87,23 @@ pub(crate) fn keep_administrator<T>(
     let result = write(&mut Context { rows: &mut journal, ..*context })?;
 
     administrators::check(&journal.diff(), caller)?;
+    Ok(result)
+}
+
+/// Runs `write`, a part of a command whose grants have another grantor than the rest.
+pub(crate) fn attribute<T>(
+    context: &mut Context<'_>,
+    by: &Grantor,
+    write: impl FnOnce(&mut Context<'_>) -> Result<T, Rejection>,
+) -> Result<T, Rejection> {
+    if context.level < level::GRANTORS {
+        return write(context);
+    }
+
+    let mut journal = Journal::new(context.rows, context.account);
+    let result = write(&mut Context { rows: &mut journal, ..*context })?;
+
+    let edges = Edges::of(&journal.diff())?;
+    grantor::record(context, &edges, by)?;
     Ok(result)
 }

@@ -111,6 +111,8 @@ pub const SMS: u32 = 6;
 pub const GUARDS: u32 = 7;
 /// Imports that tell absent values from empty ones, and end access whatever else in a record is wrong.
 pub const IMPORT_DETAILS: u32 = 7;
+/// Who granted each membership, binding and entry of an access rule.
+pub const GRANTORS: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

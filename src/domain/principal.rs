@@ -28,11 +28,13 @@ pub struct Standing {
 impl Principal {
     /// The length of an encoded principal in a key, in bytes.
     pub(super) const KEY_BYTES: usize = 17;
+    /// The first of these bytes for a user.
+    pub(super) const USER_TAG: u8 = b'u';
 
     /// The encoding of the principal in a key, with a fixed length.
     pub(super) fn key(&self) -> Vec<u8> {
         let (tag, id) = match self {
-            Self::User(id) => (b'u', id.uuid()),
+            Self::User(id) => (Self::USER_TAG, id.uuid()),
             Self::Service(id) => (b's', id.uuid()),
             Self::Subject(id) => (b'n', id.uuid()),
         };
@@ -44,7 +46,7 @@ impl Principal {
         let (tag, id) = key.split_first()?;
         let id = uuid::Uuid::from_slice(id).ok()?;
         match tag {
-            b'u' => Some(Self::User(UserId::new(id))),
+            &Self::USER_TAG => Some(Self::User(UserId::new(id))),
             b's' => Some(Self::Service(ServiceId::new(id))),
             b'n' => Some(Self::Subject(SubjectId::new(id))),
             _ => None,

@@ -67,6 +67,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit::{self, Observation, Trail};
 use crate::authority::Caller;
 use crate::credential::promotion;
+use crate::effective::{Grantor, Source};
 use crate::factor::FactorKind;
 use crate::federation::restore::expire_saml_requests;
 use crate::guard;
@@ -437,7 +438,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     let is_known = mode.is_known;
     if let Some(terms) = &mode.terms {
         remove_stale_operators(context, terms)?;
-        guard::run(context, promotion::review_restored)?;
+        guard::run(context, &Grantor::of(Source::System), promotion::review_restored)?;
         if terms.is_foreign {
             skip_own_events(context)?;
         }

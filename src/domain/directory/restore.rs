@@ -15,10 +15,11 @@ use uuid::Uuid;
 
 use super::index::{self, last_id};
 use super::{exists, leavers, users};
+use crate::effective::{Grantor, Source};
 use crate::rows::{encode, from_bytes, tables};
 use crate::user::deletion::{self, Deletion};
 use crate::user::{self, User, UserStatus};
-use crate::{AccountId, Context, Read, Rejection, ServiceId, Timestamp, UserId};
+use crate::{AccountId, Context, Read, Rejection, ServiceId, Timestamp, UserId, guard};
 
 /// The encoded value of a row, if it exists.
 type Value = Option<Vec<u8>>;
@@ -132,9 +133,10 @@ pub(crate) fn conclude(context: &mut Context<'_>) -> Result<(), Rejection> {
             deleted.push(id);
         }
     }
-    for id in deleted {
-        user::delete(context, id)?;
-    }
+    // A restore runs outside the guards, which would remove the grantors of these users.
+    guard::attribute(context, &Grantor::of(Source::System), |context| {
+        deleted.into_iter().try_for_each(|id| user::delete(context, id).map(drop))
+    })?;
     super::ldap::note_work(context)?;
     index::note_work(context)
 }

@@ -12,6 +12,7 @@ use super::identity;
 use super::provider::{self, Provider};
 use crate::binding::{self, Grantee, Target};
 use crate::credential::origin;
+use crate::effective::{Grantor, Source};
 use crate::group::{self, GroupCommand, nested};
 use crate::openid::revocation::ListedReview;
 use crate::rows::tables;
@@ -62,8 +63,9 @@ pub(super) fn synchronize(
     // One review for all changes: a user who moves between two admitted groups keeps the sessions.
     let whole = Action::Transaction(commands.iter().cloned().map(Action::Group).collect());
     let review = ListedReview::begin(context, &whole)?;
+    let by = Grantor::of(Source::Provider(provider.id.clone()));
     // The guards run now, because the rest of the sign-in depends on the credentials that they leave.
-    guard::run(context, |context| {
+    guard::run(context, &by, |context| {
         for command in &commands {
             let reply = command.apply(context)?;
             let (name, target) = command.audit(&reply);

@@ -168,7 +168,7 @@ fn neighbors<V: Serialize + DeserializeOwned>(
     found.iter().map(|(key, _)| id(key).ok_or(Rejection::Damaged)).collect()
 }
 
-fn key(first: GroupId, second: GroupId) -> Vec<u8> {
+pub(crate) fn key(first: GroupId, second: GroupId) -> Vec<u8> {
     [*first.uuid().as_bytes(), *second.uuid().as_bytes()].concat()
 }
 

@@ -4,6 +4,7 @@ use super::grants::Grants;
 use super::report::{DetailedOutcome, Line, Part, Position, Reason};
 use super::{Author, DetailedRecord, Entry, Import, MAX_RECORDS, Plan, may_run};
 use crate::authority::{Caller, Me};
+use crate::effective::{Grantor, Source};
 use crate::guard;
 use crate::level;
 use crate::openid::revocation::ListedReview;
@@ -66,7 +67,11 @@ pub(super) fn run(
     };
 
     let context = &mut Context { rows: context.rows, caller: &caller, ..*context };
-    if context.level < level::GUARDS { import_records(context) } else { guard::run(context, import_records) }
+    if context.level < level::GUARDS {
+        return import_records(context);
+    }
+
+    guard::run(context, &Grantor::by(author.principal, Source::Import), import_records)
 }
 
 impl Step<'_> {

@@ -15,11 +15,12 @@ use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, is_configured, must_be_configured, must_have_address, password};
 use crate::authority::{self, Caller};
 use crate::credential::origin::{self, Chosen};
+use crate::effective::{Grantor, Source};
 use crate::rows::tables;
 use crate::user::{self, NewUser};
 use crate::{
     AccountId, Context, Email, GroupId, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp,
-    account, directory, group, level, openid, role,
+    UserId, account, directory, group, guard, level, openid, role,
 };
 
 /// A person who was invited, or who wants to register.
@@ -305,6 +306,16 @@ pub(super) fn withdraw(context: &mut Context<'_>, id: ItemId) -> Result<Reply, R
     Ok(Reply::Done)
 }
 
+fn join_groups(context: &mut Context<'_>, user: UserId, invitation: ItemId) -> Result<(), Rejection> {
+    for group in groups_of(context.rows, context.account, invitation)? {
+        // A directory may have taken the group over since.
+        if directory::groups::manager_of(context.rows, context.account, group)?.is_none() {
+            group::add_member(context, group, &Principal::User(user))?;
+        }
+    }
+    Ok(())
+}
+
 /// Creates the user. A user who was not invited may have to wait for the approval of an administrator.
 pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Result<Reply, Rejection> {
     link::must_be_open(context)?;
@@ -317,13 +328,14 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
         Some(_) => roles,
         None => account::roles_of_registered(context, Some(&email))?,
     };
-    user::create(context, &NewUser { email: Some(email.clone()), roles, ..new.clone() }, false)?;
-    for group in groups_of(context.rows, context.account, accepted)? {
-        // A directory may have taken the group over since.
-        if directory::groups::manager_of(context.rows, context.account, group)?.is_none() {
-            group::add_member(context, group, &Principal::User(new.id))?;
-        }
-    }
+    let grantor = match &by {
+        Some(inviter) => Grantor::by(*inviter, Source::Invitation),
+        None => Grantor::of(Source::Registration),
+    };
+    guard::attribute(context, &grantor, |context| {
+        user::create(context, &NewUser { email: Some(email.clone()), roles, ..new.clone() }, false)?;
+        join_groups(context, new.id, accepted)
+    })?;
     if by.is_none() {
         account::await_approval(context, new.id)?;
     }

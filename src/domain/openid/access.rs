@@ -38,7 +38,7 @@ pub struct AccessChanges {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Match {
     Everyone,
-    User,
+    User(UserId),
     Group(GroupId),
     Role(RoleName),
 }
@@ -62,8 +62,8 @@ impl Access {
         if self.everyone {
             return Ok(Some(Match::Everyone));
         }
-        if self.users.iter().any(|user| Principal::User(*user) == *who) {
-            return Ok(Some(Match::User));
+        if let Some(user) = self.users.iter().find(|user| Principal::User(**user) == *who) {
+            return Ok(Some(Match::User(*user)));
         }
         if !self.groups.is_empty() {
             let groups = nested::all_groups_of(rows, account, who)?;
@@ -72,6 +72,15 @@ impl Access {
             }
         }
         Ok(effective::any_of(rows, account, who, &self.roles)?.cloned().map(Match::Role))
+    }
+
+    /// All entries, in the order in which they are tried.
+    pub fn entries(&self) -> impl Iterator<Item = Match> + '_ {
+        let everyone = self.everyone.then_some(Match::Everyone);
+        let users = self.users.iter().copied().map(Match::User);
+        let groups = self.groups.iter().copied().map(Match::Group);
+        let roles = self.roles.iter().cloned().map(Match::Role);
+        everyone.into_iter().chain(users).chain(groups).chain(roles)
     }
 
     /// The rule of a client that has none.

@@ -17,6 +17,7 @@ use super::terms::{CopiedRows, RestoreOptions, Terms, copy_provider};
 use super::{below, is_needed, is_of_trail};
 use crate::account::{self, Account, Owner};
 use crate::directory::restore::Sides;
+use crate::effective::grantor;
 use crate::factor::{Factor, FactorKind};
 use crate::federation::Provider;
 use crate::holder::KeyHolder;
@@ -102,7 +103,7 @@ tags! {
     ACCOUNT, HOLDER, SETTINGS, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
     API_KEY_HASH, APP_PASSWORD, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
     OPENID_CLIENT, CLIENT_SECRET, CLIENT_SAML, MAIL, PROVIDER_STATE, IDENTITY, IDENTITY_OWNER, MANAGED_GROUP, HASH_KEY,
-    LDAP_PASSWORD_VERSION
+    LDAP_PASSWORD_VERSION, GRANTED
 }
 
 /// The position of a table in the merge. Nodes of two releases must agree on it.
@@ -385,6 +386,8 @@ impl Merge<'_> {
                     known => current_if(known.is_some()),
                 }
             }
+            // The merge leaves out some memberships of the backup.
+            GRANTED if grantor::has_lost_member(self.now, self.account, rest) => None,
             // A replaced certificate must not be trusted again.
             CLIENT_SAML => row.combined(|known: Saml, saved| saved.with_certificates_of(known))?,
             SUBJECT => match decode(saved.as_deref())? {

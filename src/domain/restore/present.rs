@@ -11,6 +11,7 @@ use crate::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
 use crate::binding::Validity;
 use crate::credential::origin::Authors;
 use crate::directory::Directory;
+use crate::effective::Granted;
 use crate::factor::{Factor, FactorKind, FailedAttempts, TOTP_STEP, Totp};
 use crate::federation::{Identity, Provider};
 use crate::group::Group;
@@ -211,6 +212,7 @@ has_times! {
     Role { created_at, updated_at } but { name, description, permissions };
     Directory { created_at, updated_at } but { id, name, provider, trusted_domains, passwords };
     Membership { since } but {};
+    Granted { at } but { by };
     Validity { created_at, expires_at } but {};
     Group { created_at, updated_at } but { id, name, description };
     Key { created_at, signs_from } but { id, algorithm, public, private };

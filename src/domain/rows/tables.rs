@@ -16,6 +16,7 @@ use crate::directory::groups::ManagedGroup;
 use crate::directory::ldap::sync::SyncRun;
 use crate::directory::leavers::Leaver;
 use crate::directory::users::ManagedUser;
+use crate::effective::Granted;
 use crate::factor::{Factor, FailedAttempts, RememberedDevice, TrustedEmail};
 use crate::federation::failure::LastFailure;
 use crate::federation::provider::ProviderState;
@@ -310,6 +311,8 @@ tables! {
     MEMBER_GROUP: () = 0x83, since GROUPS, restore FromBackup, times none;
     /// By group id: the groups that have taken a name which LDAP cannot tell from that of another group.
     GROUP_NAMESAKE: () = 0x8f, since GUARDS, restore FromBackup, times none;
+    /// By the tag of the table that has the grant, then its key there.
+    GRANTED: Granted = 0x88, since GUARDS, restore FromBackup, times shift;
     /// By webhook id.
     WEBHOOK: Webhook = 0x84, since CONSOLE, restore KeepCurrent, times shift;
     /// By webhook id.

@@ -295,6 +295,7 @@ fn access_lines(text: &mut String) {
     variants_of("SmsProtocol", &sms::protocols(), text);
     variants_of("BindingCommand", &access::binding_commands(), text);
     variants_of("Grantee", &access::grantees(), text);
+    variants_of("GrantSource", &access::grant_sources(), text);
     variants_of("DelegationCommand", &access::delegation_commands(), text);
     variants_of("StatusListCommand", &status_lists::commands(), text);
     variants_of("StatusIssuer", &status_lists::ISSUERS, text);
@@ -436,6 +437,7 @@ fn rows(text: &mut String) {
         GROUP(b"id") = stored::stored_group();
         GROUP_NAME(b"name") = sample::group();
         GROUP_NAMESAKE(b"key") = ();
+        GRANTED(b"key") = access::granted();
         GROUP_MEMBER(b"key") = Membership { since: sample::at() };
         MEMBER_GROUP(b"key") = ();
         WEBHOOK(b"id") = webhooks::stored_webhook();

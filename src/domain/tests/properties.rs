@@ -3,7 +3,7 @@
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
-//! [`guards`], [`offboarding`].
+//! [`guards`], [`offboarding`], [`effective`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
@@ -11,6 +11,7 @@ mod access;
 mod configuration;
 mod console;
 mod directories;
+mod effective;
 mod escalation;
 mod events;
 mod files;

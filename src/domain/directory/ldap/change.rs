@@ -6,10 +6,11 @@ use super::groups::{self, GroupEntry};
 use super::users::{self, UserEntry};
 use crate::authority::{Caller, administrators};
 use crate::directory::{self, Directory};
+use crate::effective::{self, Grantor};
 use crate::federation::Provider;
 use crate::import::attempt;
 use crate::rows::overlay::{Changes, Overlay};
-use crate::{AccountId, Context, GroupId, Origin, Read, Rejection, Timestamp, UserId, level};
+use crate::{AccountId, Context, GroupId, Origin, Read, Rejection, Timestamp, UserId, guard, level};
 
 /// New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -122,7 +123,10 @@ impl Change {
             Self::MissingUser(user) => users::disable_missing(context, source, *user),
             Self::Group { new_id, entry } => groups::store(context, source, *new_id, entry),
             Self::RetireGroup(group) => groups::retire(context, source, *group),
-            Self::AddMembers { group, users } => groups::add_members(context, source, *group, users),
+            Self::AddMembers { group, users } => {
+                let by = Grantor::of(effective::Source::Directory(source.directory.id));
+                guard::attribute(context, &by, |context| groups::add_members(context, source, *group, users))
+            }
             Self::RemoveMembers { group, users } => groups::remove_members(context, source, *group, users),
         }
     }

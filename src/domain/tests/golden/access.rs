@@ -1,8 +1,10 @@
 //! Samples of bindings, delegation, attributes and the options of clients.
 
-use super::samples::{at, email, group, label, name, user};
+use super::samples::{at, email, group, label, name, user, uuid};
 use crate::binding::{BindingCommand, BindingKey, Grantee, Target, Validity};
 use crate::delegation::{DelegationCommand, Manages};
+use crate::effective::{self, Granted, Grantor};
+use crate::federation::ProviderId;
 use crate::openid::access::{Access, AccessChanges};
 use crate::openid::api_access::{ApiAccess, ApiSession};
 use crate::openid::assurance::Assurance;
@@ -14,7 +16,7 @@ use crate::openid::options::{ClientOption, Integration, SharedGroups};
 use crate::openid::proxy::{Proxy, ProxyChanges};
 use crate::user::attributes::Attributes;
 use crate::user::{PasswordlessUser, UserCommand};
-use crate::{Action, Lifetime, Permission, Principal, RoleName};
+use crate::{Action, Lifetime, Permission, Principal, RoleName, ServiceId};
 
 pub(super) fn actions() -> Vec<Action> {
     let bindings = binding_commands().into_iter().map(Action::Binding);
@@ -24,6 +26,23 @@ pub(super) fn actions() -> Vec<Action> {
 
 pub(super) fn grantees() -> Vec<Grantee> {
     vec![Grantee::Principal(Principal::User(user())), Grantee::Group(group())]
+}
+
+pub(super) fn granted() -> Granted {
+    Granted { by: Grantor::by(Principal::User(user()), effective::Source::Direct), at: at() }
+}
+
+pub(super) fn grant_sources() -> Vec<effective::Source> {
+    vec![
+        effective::Source::Direct,
+        effective::Source::Invitation,
+        effective::Source::Import,
+        effective::Source::Directory(ServiceId::new(uuid(1))),
+        effective::Source::Provider(ProviderId::parse("sso").unwrap()),
+        effective::Source::Registration,
+        effective::Source::AccountKey,
+        effective::Source::System,
+    ]
 }
 
 pub(super) fn binding_key() -> BindingKey {

@@ -16,8 +16,11 @@ mod people;
 mod samples;
 mod writers;
 
+use std::collections::BTreeSet;
+
 use proptest::prelude::*;
-use proptest::test_runner::Config;
+use proptest::strategy::ValueTree;
+use proptest::test_runner::{Config, TestRunner};
 
 use company::Company;
 use moves::{Move, history};
@@ -96,6 +99,26 @@ proptest! {
     #[test]
     fn after_a_recovery_nothing_of_the_intruder_signs_in(moves in history(moves::TAKEOVERS)) {
         play(&moves, oracles::check_recoveries)?;
+    }
+}
+
+/// Every writer of the company names its grantor, and the views of effective access stay true.
+#[test]
+fn effective_access_knows_every_writer() {
+    let mut runner = TestRunner::deterministic();
+    let mut sources = BTreeSet::new();
+
+    for _ in 0..super::config().cases {
+        let mut company = Company::new();
+        for one in &history(moves::PROMOTIONS).new_tree(&mut runner).unwrap().current() {
+            company.make(one);
+            let found = super::effective::check(&company.world.rows, company::acme(), company.world.at);
+            sources.extend(found.iter().map(|source| format!("{source:?}")));
+        }
+    }
+
+    for source in ["Direct", "Invitation", "Directory", "Provider"] {
+        assert!(sources.iter().any(|one| one.starts_with(source)), "no {source} in {sources:?}");
     }
 }
 
