@@ -13,6 +13,7 @@
 mod audience;
 pub(crate) mod grantor;
 mod path;
+pub mod preview;
 mod user_access;
 
 use std::collections::BTreeSet;

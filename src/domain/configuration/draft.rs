@@ -3,6 +3,7 @@
 use super::MAX_ACTIONS;
 use crate::apply::dispatch;
 use crate::authority::{self, Caller};
+use crate::effective::preview::{self, Preview};
 use crate::rows::overlay::{Changes, Overlay};
 use crate::{AccountId, Action, Command, Context, Origin, Read, Rejection, Reply, Timestamp, level};
 
@@ -46,6 +47,17 @@ impl Draft {
             }
         }
         Ok((draft, denial))
+    }
+
+    /// Who gains and who loses what by the changes. It stops once `has_time` returns `false`.
+    pub fn preview(
+        &self,
+        base: &dyn Read,
+        account: AccountId,
+        at: Timestamp,
+        has_time: &dyn Fn() -> bool,
+    ) -> Result<Preview, Rejection> {
+        preview::of_changes(base, &self.changes, account, at, has_time)
     }
 
     /// Adds a draft that was made on the rows of this one.

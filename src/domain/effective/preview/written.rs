@@ -1,0 +1,164 @@
+//! What a change has written to the tables that decide access.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use uuid::Uuid;
+
+use super::Sides;
+use crate::binding::{BindingKey, Grantee};
+use crate::openid::access::{self, Access};
+use crate::openid::client::{self, ClientId};
+use crate::rows::overlay::Changes;
+use crate::rows::{Table, tables};
+use crate::{
+    AccountId, GroupId, Label, Permission, Principal, Read, Rejection, RoleName, effective, group,
+    membership, role,
+};
+
+#[derive(Default)]
+pub(super) struct Written {
+    /// Those who got or lost a group, a role or a binding of their own.
+    pub(super) principals: BTreeSet<Principal>,
+    /// The groups that got or lost an outer group or a binding.
+    pub(super) groups: BTreeSet<GroupId>,
+    /// The removed nestings: the outer group, then the inner one.
+    pub(super) unnested: Vec<(GroupId, GroupId)>,
+    /// The roles that are changed, each with its added and removed permissions.
+    pub(super) roles: BTreeMap<RoleName, BTreeSet<Permission>>,
+    /// All applications, changed or not.
+    pub(super) applications: Vec<Application>,
+}
+
+/// An application with its rule on both sides. Where it is disabled or does not exist, the rule admits nobody.
+pub(super) struct Application {
+    pub(super) id: ClientId,
+    pub(super) name: Label,
+    pub(super) before: Access,
+    pub(super) after: Access,
+    /// The entries that only `before` has.
+    pub(super) removed: Access,
+    /// The entries that only `after` has.
+    pub(super) added: Access,
+}
+
+impl Written {
+    pub(super) fn read(sides: Sides<'_>, changes: &Changes) -> Result<Self, Rejection> {
+        let mut written = Self { applications: list_applications(sides)?, ..Self::default() };
+
+        for key in changed_keys(sides, changes, &tables::MEMBERSHIP) {
+            written.principals.insert(membership::parse_key(&key)?.0);
+        }
+        for key in changed_keys(sides, changes, &tables::GROUP_MEMBER) {
+            written.principals.insert(group::parse_member_key(&key)?.1);
+        }
+        for key in changed_keys(sides, changes, &tables::BINDING) {
+            match BindingKey::from_bytes(&key).ok_or(Rejection::Damaged)?.grantee {
+                Grantee::Principal(principal) => written.principals.insert(principal),
+                Grantee::Group(group) => written.groups.insert(group),
+            };
+        }
+
+        for key in changed_keys(sides, changes, &tables::GROUP_CHILD) {
+            let (outer, inner) = parse_nesting(&key).ok_or(Rejection::Damaged)?;
+            written.groups.insert(inner);
+            if !tables::GROUP_CHILD.has(sides.after, sides.account, &key) {
+                written.unnested.push((outer, inner));
+            }
+        }
+
+        for key in changed_keys(sides, changes, &tables::ROLE_MANAGES) {
+            written.roles.entry(role::name_in(&key, 0)?).or_default();
+        }
+        for key in changed_keys(sides, changes, &tables::ROLE) {
+            let name = role::name_in(&key, 0)?;
+            let before = permissions_of(sides.before, sides.account, &name)?;
+            let after = permissions_of(sides.after, sides.account, &name)?;
+            if before != after {
+                written.roles.insert(name, &before ^ &after);
+            }
+        }
+        Ok(written)
+    }
+}
+
+/// The permissions that a role lists; none if it does not exist.
+pub(super) fn permissions_of(
+    rows: &dyn Read,
+    account: AccountId,
+    name: &RoleName,
+) -> Result<BTreeSet<Permission>, Rejection> {
+    Ok(role::find(rows, account, name)?.map(|row| row.value.permissions).unwrap_or_default())
+}
+
+/// The keys, without account and table, of the rows that have another value than before.
+fn changed_keys<V: Serialize + DeserializeOwned>(
+    sides: Sides<'_>,
+    changes: &Changes,
+    table: &Table<V>,
+) -> Vec<Vec<u8>> {
+    let prefix = table.key(sides.account, &[]);
+    changes
+        .below(&prefix)
+        .filter(|(key, value)| sides.before.get(key).map(|row| row.value) != *value)
+        .filter_map(|(key, _)| key.get(prefix.len()..).map(<[u8]>::to_vec))
+        .collect()
+}
+
+fn parse_nesting(key: &[u8]) -> Option<(GroupId, GroupId)> {
+    let (outer, inner) = key.split_first_chunk()?;
+    Some((GroupId::new(Uuid::from_bytes(*outer)), GroupId::new(Uuid::from_slice(inner).ok()?)))
+}
+
+fn list_applications(sides: Sides<'_>) -> Result<Vec<Application>, Rejection> {
+    let mut names = BTreeMap::new();
+    let mut rules_before = list_rules(sides.before, sides.account, &mut names)?;
+    let mut rules_after = list_rules(sides.after, sides.account, &mut names)?;
+
+    let applications = names.into_iter().map(|(id, name)| {
+        let before = rules_before.remove(&id).unwrap_or_default();
+        let after = rules_after.remove(&id).unwrap_or_default();
+        Application {
+            id,
+            name,
+            removed: only_in(&before, &after),
+            added: only_in(&after, &before),
+            before,
+            after,
+        }
+    });
+    Ok(applications.collect())
+}
+
+/// The rules of the enabled applications. Their names go into `names`.
+fn list_rules(
+    rows: &dyn Read,
+    account: AccountId,
+    names: &mut BTreeMap<ClientId, Label>,
+) -> Result<BTreeMap<ClientId, Access>, Rejection> {
+    let mut rules = BTreeMap::new();
+    for client in client::list(rows, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
+        if client.is_enabled && effective::is_application(rows, account, &client)? {
+            let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
+            rules.insert(client.id.clone(), rule);
+            names.insert(client.id, client.name);
+        }
+    }
+    Ok(rules)
+}
+
+/// The entries of `rule` that `other` lacks.
+fn only_in(rule: &Access, other: &Access) -> Access {
+    fn without<T: Clone + PartialEq>(list: &[T], other: &[T]) -> Vec<T> {
+        list.iter().filter(|one| !other.contains(one)).cloned().collect()
+    }
+
+    Access {
+        everyone: rule.everyone && !other.everyone,
+        groups: without(&rule.groups, &other.groups),
+        roles: without(&rule.roles, &other.roles),
+        users: without(&rule.users, &other.users),
+        ..Access::default()
+    }
+}
