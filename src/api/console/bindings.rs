@@ -2,15 +2,13 @@
 
 mod form;
 
-use std::collections::BTreeSet;
-
 use super::groups::{GroupLink, links};
 use super::members::{Names, Somebody};
 use super::page::{Page, page};
 use super::time::Moment;
 use crate::api::Route;
 use crate::domain::authority::permission;
-use crate::domain::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
+use crate::domain::binding::{self, Binding, Filter, Grantee, Target};
 use crate::domain::effective::Grant;
 use crate::domain::group::nested;
 use crate::domain::{GroupId, Permission, RoleName, membership, role};
@@ -156,11 +154,6 @@ pub(super) fn grants_of_group(page: &Page<'_>, group: GroupId) -> Result<Vec<Gra
 /// The first bindings of a role to groups and on resources. Its direct members are not among them.
 pub(super) fn of_role(page: &Page<'_>, role: &RoleName) -> Result<Vec<Binding>, Problem> {
     Ok(binding::bound(page.view, page.account, &Filter::of_role(role.clone()), None, MAX_GRANTEES + 1)?)
-}
-
-/// The names of the roles in these bindings, each once.
-pub(super) fn role_names<'k>(keys: impl Iterator<Item = &'k BindingKey>) -> Vec<String> {
-    keys.map(|key| key.role.to_string()).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 fn summary(page: &Page<'_>, name: &RoleName) -> Result<String, Problem> {

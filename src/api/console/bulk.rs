@@ -1,7 +1,9 @@
 //! Changes many users at once: a preview, then pages that each make a part of the change, and the undo. Each page contains all
 //! the data that the next one needs.
 
+mod example;
 mod export;
+mod keepers;
 mod messages;
 
 use askama::Template;
@@ -13,17 +15,21 @@ use super::frame::{Frame, Section, Undo};
 use super::members::{FieldInput, called, find_role};
 use super::page::{Page, page};
 use super::picker::{self, MAX_PICKS, Pick, Texts, find_group};
+use super::preview::AccessPreview;
 use super::signed_in::SIGN_IN_FIRST;
 use super::users::{Filters, with};
 use crate::api::openid::redirect;
 use crate::api::{Answer, Route};
+use crate::app::Failure;
 use crate::app::console::bulk::{Change, Changed, Preview, Run, Whom};
 use crate::app::permit::ReadUsers;
 use crate::domain::audit::{self, Trail};
 use crate::domain::authority::permission;
-use crate::domain::{Rejection, UserId, mail, user};
+use crate::domain::{Action, Rejection, UserId, mail, user};
 use crate::http::problem::Problem;
 use crate::http::{form, query};
+use example::api_request;
+use keepers::{KEEPER, KeepersPanel};
 use messages::{kind, question, refusal, result, text_of, warning, why_not};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -52,6 +58,11 @@ struct Question {
     more: usize,
     left_out: Vec<String>,
     is_partial: bool,
+    /// Who gains and loses what by a change of roles or groups, or why that is unknown.
+    access: Option<Result<AccessPreview, String>>,
+    keepers: Option<KeepersPanel>,
+    /// The equivalent API request.
+    same: String,
 }
 
 struct Choice {
@@ -88,6 +99,8 @@ struct Progress {
     /// The fields that the next part needs, if there is one.
     next: Option<Vec<(&'static str, String)>>,
     undo: Option<Undo>,
+    keepers: Option<KeepersPanel>,
+    same: String,
 }
 
 /// A form of these pages, without its list of users.
@@ -123,6 +136,8 @@ struct BulkCommand {
     skipped: usize,
     #[serde(default)]
     refused: usize,
+    #[serde(default)]
+    keepers: usize,
 }
 
 /// How long a page works before it responds.
@@ -275,8 +290,13 @@ async fn preview(page: &Page<'_>) -> Answer {
         hidden.push(("total", found.count.to_string()));
     }
     let title = question(&change, found.count, found.is_partial);
+    let frame = Frame::new(page, Section::Users, title)?;
+    let access = preview_access(page, found.actions, found.is_partial).await?;
     let template = Question {
-        frame: Frame::new(page, Section::Users, title)?,
+        same: api_request(&frame, &command.what, Some(&change)),
+        frame,
+        access,
+        keepers: KeepersPanel::new(page, &change, &found.keepers)?,
         hidden,
         choice: None,
         button: OFFERS
@@ -290,6 +310,26 @@ async fn preview(page: &Page<'_>) -> Answer {
         is_partial: found.is_partial,
     };
     page.show(&template)
+}
+
+/// `is_partial` says that the change has more actions than these.
+async fn preview_access(
+    page: &Page<'_>,
+    actions: Vec<Action>,
+    is_partial: bool,
+) -> Result<Option<Result<AccessPreview, String>>, Problem> {
+    if actions.is_empty() {
+        return Ok(None);
+    }
+
+    match page.app.preview_access(page.caller, page.view, actions).await {
+        Ok(mut preview) => {
+            preview.is_complete &= !is_partial;
+            Ok(Some(Ok(AccessPreview::new(page, &preview)?)))
+        }
+        Err(Failure::Rejected(rejection)) => Ok(Some(Err(refusal(&rejection)))),
+        Err(failure) => Err(page.problem(failure)),
+    }
 }
 
 /// Asks for the role or the group.
@@ -307,8 +347,12 @@ fn ask_which(
     } else {
         ("Choose a role", &picker::ROLE, picker::roles(page)?)
     };
+    let frame = Frame::new(page, Section::Users, title)?;
     let template = Question {
-        frame: Frame::new(page, Section::Users, title)?,
+        same: api_request(&frame, &command.what, None),
+        frame,
+        access: None,
+        keepers: None,
         hidden,
         choice: Some(Choice { texts, is_complete: (1..MAX_PICKS).contains(&picks.len()), picks, input }),
         button: "Continue",
@@ -324,6 +368,7 @@ fn ask_which(
 async fn run(page: &Page<'_>) -> Answer {
     let (users, rest) = query::split_off(page.call.form_text()?, "user");
     let (earlier, rest) = query::split_off(&rest, "why");
+    let (kept, rest) = query::split_off(&rest, KEEPER);
     let (command, filters): (BulkCommand, Filters) =
         (form::parse(rest.as_bytes())?, form::parse(rest.as_bytes())?);
     let change = command.change(page)?.map_err(|input| Problem::not_found(input.sentence()))?;
@@ -331,7 +376,8 @@ async fn run(page: &Page<'_>) -> Answer {
         Some(whom) => whom,
         None => command.whom(page, &filters, &users)?,
     };
-    let mut run = Run { may_undo: command.may_undo, ..Run::new(change, whom) };
+    let keepers = keepers::from_fields(&kept, command.keepers);
+    let mut run = Run { may_undo: command.may_undo, keepers, ..Run::new(change, whom) };
     let until = Instant::now() + WORK_TIMEOUT;
     let changed = if command.stop {
         // The previous part may still be running. It ends within this time, and "Undo" includes it.
@@ -383,11 +429,15 @@ impl Progress {
                 [("total", command.total), ("done", done), ("skipped", skipped), ("refused", refused)];
             fields.extend(counts.map(|(name, count)| (name, count.to_string())));
             fields.extend(named.iter().map(|refusal| ("why", refusal.clone())));
+            fields.extend(keepers::to_fields(&run.keepers));
             fields
         });
         let title = if is_over { result(&run.change, done) } else { kind(&run.change) };
+        let frame = Frame::new(page, Section::Users, title)?;
         Ok(Self {
-            frame: Frame::new(page, Section::Users, title)?,
+            same: api_request(&frame, &command.what, Some(&run.change)),
+            frame,
+            keepers: KeepersPanel::new(page, &run.change, &run.keepers)?,
             count: text_of(done, command.total),
             is_stopped: command.stop,
             skipped,

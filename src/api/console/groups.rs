@@ -16,6 +16,7 @@ use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
 use super::page::{Page, page};
+use super::preview::Question;
 use super::roles::{COUNTED, counted};
 use super::time::Moment;
 use super::undo::Reversible;
@@ -223,7 +224,8 @@ async fn change_member(page: &Page<'_>, is_added: bool) -> Answer {
     let path = page_of(page, group);
     let fields = vec![("members".to_owned(), member.to_string())];
     let undo = Undo { action: format!("{path}/{verb}"), fields };
-    Reversible { action, message, opposite, undo, resource: None }.execute(page, &path).await
+    let question = Question::about_member(Section::Groups, path, (&name, &who), is_added);
+    Reversible { action, message, opposite, undo, resource: None }.confirm_and_execute(page, question).await
 }
 
 async fn add_role(page: &Page<'_>) -> Answer {

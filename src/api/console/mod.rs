@@ -34,6 +34,7 @@ mod overview;
 mod own_names;
 mod page;
 mod picker;
+mod preview;
 mod providers;
 mod roles;
 mod saml_keys;

@@ -11,23 +11,21 @@ use super::bindings::{self, Grantees};
 use super::forms::{Change, by_api};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
-use super::members::{
-    BATCH, Cursor, FieldInput, MemberInput, Members, Names, Somebody, find, find_role, quoted,
-};
+use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
 use super::numbers::grouped;
 use super::page::{Page, page};
+use super::preview::{AccessPreview, Question};
 use super::undo::{Irreversible, Reversible};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
-use crate::app::console::effect::{Difference, Effect, of_role};
 use crate::app::permit::ReadRoles;
 use crate::domain::authority::permission;
 use crate::domain::mail::invitation;
 use crate::domain::openid::options;
 use crate::domain::role::Role;
 use crate::domain::{
-    Action, Permission, Principal, Rejection, Resource, RoleName, Stored, binding, delegation, level,
-    membership, settings, sign_in,
+    Action, Permission, Principal, Resource, RoleName, Stored, binding, delegation, level, membership,
+    settings, sign_in,
 };
 use crate::http::problem::Problem;
 use manages::ManagesPanel;
@@ -81,29 +79,10 @@ struct RolePage {
     may_check: bool,
 }
 
-/// The effect of a change on the members of a role, as text.
-pub(super) struct RolePreview {
-    pub(super) members: String,
-    pub(super) lines: Vec<Line>,
-    /// What happens to the settings and invitations that refer to a role that is deleted.
-    pub(super) references: Vec<String>,
-}
-
-/// A line such as "3 lose `orders:read`: Ann, Ben, Olu".
-pub(super) struct Line {
-    pub(super) count: String,
-    pub(super) permission: Permission,
-    pub(super) names: Vec<Somebody>,
-    /// The number of members who are not named.
-    pub(super) more: usize,
-}
-
 /// The maximum number of permissions in a row of the list.
 const SHOWN: usize = 3;
 /// The maximum number of members that are counted for the list.
 pub(super) const COUNTED: usize = 100;
-/// The maximum number of names of members who lose or gain a permission.
-const NAMED: usize = 5;
 
 impl RoleRow {
     fn new(permit: &Permit<ReadRoles>, role: &Role) -> Result<Self, Problem> {
@@ -125,30 +104,6 @@ impl RoleRow {
 /// The number of rows as text, from at most [`COUNTED`] + 1 rows that were read.
 pub(super) fn counted(found: usize) -> String {
     if found > COUNTED { format!("{COUNTED}+") } else { found.to_string() }
-}
-
-impl RolePreview {
-    pub(super) fn new(page: &Page<'_>, effect: &Effect) -> Result<Self, Problem> {
-        let names = Names::new(page)?;
-        let line = |difference: &Difference, [one, several]: [&str; 2]| -> Result<Line, Problem> {
-            let count = difference.who.len();
-            let named =
-                difference.who.iter().take(NAMED).map(|who| names.of(who)).collect::<Result<_, _>>()?;
-            Ok(Line {
-                count: format!("{} {}", separated(count), if count == 1 { one } else { several }),
-                permission: difference.permission.clone(),
-                names: named,
-                more: count.saturating_sub(NAMED),
-            })
-        };
-        let lost = effect.lost.iter().map(|lost| line(lost, ["loses", "lose"]));
-        let gained = effect.gained.iter().map(|gained| line(gained, ["gains", "gain"]));
-        Ok(Self {
-            members: have_it(effect),
-            lines: lost.chain(gained).collect::<Result<_, _>>()?,
-            references: Vec::new(),
-        })
-    }
 }
 
 /// The places that refer to a role, each with the effect of deleting it.
@@ -190,22 +145,6 @@ fn references(page: &Page<'_>, role: &RoleName) -> Result<Vec<String>, Problem> 
     Ok(references)
 }
 
-fn have_it(effect: &Effect) -> String {
-    let members = separated(effect.members);
-    let message = match (effect.members, effect.services) {
-        _ if effect.is_cut => format!("More than {members} members have this role."),
-        (0, _) => "The role has no members.".to_owned(),
-        (1, 0) => "1 user has this role.".to_owned(),
-        (1, _) => "1 service account has this role.".to_owned(),
-        (_, 0) => format!("{members} users have this role."),
-        _ => format!("{members} users and service accounts have this role."),
-    };
-    if effect.asked == effect.members {
-        return message;
-    }
-    format!("{message} The preview covers {} of them.", separated(effect.asked))
-}
-
 /// A number with separators.
 fn separated(number: usize) -> String {
     grouped(number as u64)
@@ -214,23 +153,6 @@ fn separated(number: usize) -> String {
 /// The role in the path. For an unknown name, the error contains the most similar one.
 fn existing(permit: &Permit<ReadRoles>, name: &str) -> Result<Stored<Role>, Problem> {
     find_role(permit.rows(), permit.account(), name)?.map_err(|input| Problem::not_found(input.sentence()))
-}
-
-/// The effect of a change on the members of a role. The inner error is the rule that will reject the change.
-async fn effect_of(
-    page: &Page<'_>,
-    permit: Permit<ReadRoles>,
-    role: &RoleName,
-    action: Action,
-) -> Result<Result<Effect, Rejection>, Problem> {
-    let command = page.caller.command(&page.call.request_once(), Vec::new(), action);
-    let (now, role) = (page.now(), role.clone());
-    // The role may have many members.
-    let found = tokio::task::spawn_blocking(move || of_role(&permit, &role, &command, now)).await;
-    found.map_err(|error| {
-        tracing::error!(%error, "the preview of a role change failed");
-        Problem::internal()
-    })
 }
 
 async fn list(page: &Page<'_>) -> Answer {
@@ -310,23 +232,21 @@ async fn change_member(page: &Page<'_>, name: &str, principal: Principal, is_add
     let fields = vec![("members".to_owned(), principal.to_string())];
     let undo = Undo { action: format!("{path}/{verb}"), fields };
     let resource = Some(Resource::shown_with_roles(page.view, principal)?);
-    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
+    let question = Question::about_role(Section::Roles, path, (&role, &who), is_added);
+    Reversible { action, message, opposite, undo, resource }.confirm_and_execute(page, question).await
 }
 
 async fn ask_to_delete(page: &Page<'_>, name: &str) -> Answer {
     let permit = page.permit::<ReadRoles>()?;
     let Stored { revision, value: Role { name: role, .. } } = existing(&permit, name)?;
     let action = Action::DeleteRole { role: role.clone() };
-    let effect = effect_of(page, permit, &role, action).await??;
+    let preview = AccessPreview::attempt(page, &action).await??;
     let frame = Frame::new(page, Section::Roles, format!("Delete the role {role}?"))?;
     let same = by_api(&frame, "DELETE", &format!("roles/{role}"));
     let template = Irreversible {
         frame,
         text: "The role is removed from all its members at once.".to_owned(),
-        preview: Some(RolePreview {
-            references: references(page, &role)?,
-            ..RolePreview::new(page, &effect)?
-        }),
+        preview: Some(preview.with_notes(references(page, &role)?)),
         fields: vec![("revision", revision.to_string())],
         button: "Delete role",
         back: page_of(page, &role),
@@ -343,25 +263,4 @@ async fn delete(page: &Page<'_>, name: &str) -> Answer {
         .await?;
     let roles = format!("/console/{}/roles", page.account);
     page.done(&roles, &format!("The role {role} was deleted."), None)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers_are_said_as_people_read_them() {
-        let effect = |members, services| Effect {
-            members,
-            services,
-            is_cut: false,
-            asked: members,
-            lost: Vec::new(),
-            gained: Vec::new(),
-        };
-        assert_eq!(have_it(&effect(37, 0)), "37 users have this role.");
-        assert_eq!(have_it(&effect(37, 2)), "37 users and service accounts have this role.");
-        let many = Effect { asked: 100, ..effect(2_000, 0) };
-        assert!(have_it(&many).ends_with("covers 100 of them."));
-    }
 }

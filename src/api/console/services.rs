@@ -13,6 +13,7 @@ use super::groups::groups_of;
 use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::{FieldInput, find_role, page_of, quoted};
 use super::page::{Page, page};
+use super::preview::Question;
 use super::roles::held::HeldRoles;
 use super::time::Moment;
 use super::undo::Reversible;
@@ -283,5 +284,6 @@ async fn change_role(page: &Page<'_>, is_added: bool) -> Answer {
     };
     let undo = Undo { action: format!("{path}/{verb}"), fields: vec![("role".to_owned(), role.to_string())] };
     let resource = Some(Resource::shown_with_roles(page.view, principal)?);
-    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
+    let question = Question::about_role(Section::Services, path, (&role, &name), is_added);
+    Reversible { action, message, opposite, undo, resource }.confirm_and_execute(page, question).await
 }

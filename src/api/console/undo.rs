@@ -5,7 +5,7 @@ use conclave_cluster::state::View;
 
 use super::frame::{Frame, Undo};
 use super::page::Page;
-use super::roles::RolePreview;
+use super::preview::{AccessPreview, Question, ask_if_access_changes, confirmed};
 use crate::api::Answer;
 use crate::api::call::Call;
 use crate::domain::{Action, Reply, Resource};
@@ -32,8 +32,8 @@ pub(super) struct Irreversible {
     pub(super) frame: Frame,
     /// The effect of the change.
     pub(super) text: String,
-    /// The permissions that the members of a role lose.
-    pub(super) preview: Option<RolePreview>,
+    /// Who loses what.
+    pub(super) preview: Option<AccessPreview>,
     pub(super) fields: Vec<(&'static str, String)>,
     pub(super) button: &'static str,
     /// The address of "Cancel".
@@ -48,6 +48,17 @@ const REVISION: &str = "revision";
 const MAX_UNDO: usize = 1_000;
 
 impl Reversible {
+    /// Like [`Reversible::execute`], but asks first if the change affects somebody's access. "Undo" does not ask.
+    pub(super) async fn confirm_and_execute(mut self, page: &Page<'_>, question: Question) -> Answer {
+        let to = question.back.clone();
+        if let Some(confirmation) = ask_if_access_changes(page, &self.action, question).await? {
+            return Ok(confirmation);
+        }
+
+        self.undo.fields.push(confirmed());
+        self.execute(page, &to).await
+    }
+
     /// Makes the change, and redirects to a page that shows the result. "Undo" is offered if the user may run it.
     pub(super) async fn execute(self, page: &Page<'_>, to: &str) -> Answer {
         let Self { action, message, opposite, undo, resource } = self;

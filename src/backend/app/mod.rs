@@ -7,6 +7,7 @@
 //! Five APIs offer the same use cases in different formats. Their common steps (hash, propose, sign) belong to none of the
 //! APIs, and are no domain rules either, because rules are pure.
 
+pub mod access_preview;
 pub mod accounts;
 pub mod admit;
 pub mod backups;

@@ -10,6 +10,7 @@ use crate::api::console::groups::GroupLink;
 use crate::api::console::members::{Names, find_role, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Pick};
+use crate::api::console::preview::{Question, ask_if_access_changes, confirmed};
 use crate::api::console::undo::offered;
 use crate::api::{Answer, reply};
 use crate::app::Done;
@@ -91,10 +92,17 @@ impl Owner {
         matches!(self.grantee, Grantee::Group(_))
     }
 
+    fn question(&self, key: &BindingKey, is_bound: bool) -> Question {
+        Question::about_role(self.section, self.path.clone(), (&key.role, &quoted(&self.name)), is_bound)
+    }
+
     /// The form that returns a binding to its state before a change; `before` is `None` if it did not exist.
     fn undo(&self, page: &Page<'_>, done: &Done, key: &BindingKey, before: Option<&Binding>) -> Option<Undo> {
-        let mut fields =
-            vec![("role".to_owned(), key.role.to_string()), ("on".to_owned(), key.on.to_string())];
+        let mut fields = vec![
+            ("role".to_owned(), key.role.to_string()),
+            ("on".to_owned(), key.on.to_string()),
+            confirmed(),
+        ];
         let (verb, opposite) = match before {
             None => ("unbind", key.clone().delete()),
             // The form would reject the date, or trim the resource to another one.
@@ -167,7 +175,12 @@ pub(super) async fn bind(page: &Page<'_>) -> Answer {
     let mut form = BindingForm::new(page, page.form()?)?;
     let Some((key, end)) = form.validate(page)? else { return page.invalid(&form) };
     let before = binding::find(&page.rows_for(&request), page.account, &key)?;
-    let done = match page.submit(&request, key.clone().create(end)?).await {
+    let action = key.clone().create(end)?;
+    if let Some(confirmation) = ask_if_access_changes(page, &action, form.owner.question(&key, true)).await? {
+        return Ok(confirmation);
+    }
+
+    let done = match page.submit(&request, action).await {
         Ok(done) => done,
         Err(failure) => {
             let Some(errors) = Errors::of(&failure, &FIELDS) else { return Err(page.problem(failure)) };
@@ -192,7 +205,12 @@ pub(super) async fn unbind(page: &Page<'_>) -> Answer {
     let Some(before) = binding::find(&page.rows()?, page.account, &key)? else {
         return page.done(&owner.path, "No changes were needed.", None);
     };
-    let done = page.execute(key.clone().delete()).await?;
+    let action = key.clone().delete();
+    if let Some(confirmation) = ask_if_access_changes(page, &action, owner.question(&key, false)).await? {
+        return Ok(confirmation);
+    }
+
+    let done = page.execute(action).await?;
     let message = format!("{} was removed from {}.", described(&key), quoted(&owner.name));
     page.done(&owner.path, &message, owner.undo(page, &done, &key, Some(&before)))
 }

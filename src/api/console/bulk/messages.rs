@@ -71,10 +71,10 @@ pub(super) fn warning(change: &Change, lasting: usize) -> String {
         Change::Restore => {
             "They get back the status, roles and groups that they had, and must sign in again."
         }
-        Change::Assign(_) => "They get the permissions of the role at once.",
-        Change::Unassign(_) => "They lose the permissions that no other role grants them, at once.",
-        Change::Join(_) => "They become members of the group. Their roles do not change.",
-        Change::Leave(_) => "They are no longer members of the group. Their roles do not change.",
+        Change::Assign(_) => "They get the role at once.",
+        Change::Unassign(_) => "Their direct assignment of the role is removed at once.",
+        Change::Join(_) => "They become members of the group at once.",
+        Change::Leave(_) => "Their direct membership in the group ends at once.",
         Change::EndSessions => {
             "All their sessions are revoked, and they must sign in again. This cannot be undone."
         }
@@ -99,6 +99,7 @@ pub(super) fn why_not(why: &Why, count: usize) -> String {
         Why::Yourself => "you cannot change yourself here".to_owned(),
         Why::Root => "the root user cannot be changed here".to_owned(),
         Why::AlreadySo => "no change needed".to_owned(),
+        Why::Inherited => "not assigned directly, but through a group".to_owned(),
         Why::Deleted => "deleted, use \"Restore\" instead".to_owned(),
         Why::ChangedSince => "changed again in the meantime".to_owned(),
         Why::NoMail => "disabled, or without an email address".to_owned(),

@@ -4,15 +4,19 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::{existing, page_of, related};
+use super::{existing, page_of};
 use crate::api::Answer;
-use crate::api::console::forms::{Change, Errors, ask_first, by_api, undo_of};
+use crate::api::console::forms::{Change, Errors, by_api, undo_of};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::quoted;
 use crate::api::console::page::{Page, Saved};
+use crate::api::console::preview::AccessPreview;
+use crate::api::console::undo::Irreversible;
 use crate::app::permit::ReadGroups;
 use crate::app::{Done, Failure};
+use crate::domain::authority::permission;
 use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup};
+use crate::domain::openid::options;
 use crate::domain::{Action, GroupId, Label, Rejection, Reply, Resource, Stored, directory};
 use crate::http::problem::Problem;
 
@@ -161,12 +165,33 @@ pub(super) async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let question = format!("Delete the group {}?", quoted(stored.value.name.as_str()));
     let frame = Frame::new(page, Section::Groups, question)?;
     let group = stored.value.id;
-    let losses = related::losses(page, group)?;
-    let text = format!(
-        "Its members are not deleted. {losses} Applications that look up the group will no longer find it."
-    );
-    let same = by_api(&frame, "DELETE", &format!("groups/{group}"));
-    ask_first(page, frame, text, "Delete group", page_of(page, group), same)
+    let preview = AccessPreview::of(page, &Action::Group(GroupCommand::Delete { group })).await?;
+    let notes = describe_references(page, group)?;
+
+    page.show(&Irreversible {
+        same: by_api(&frame, "DELETE", &format!("groups/{group}")),
+        frame,
+        text: "Its members are not deleted. Applications that look up the group will no longer find it."
+            .to_owned(),
+        preview: preview.map(|preview| preview.with_notes(notes)),
+        fields: Vec::new(),
+        button: "Delete group",
+        back: page_of(page, group),
+    })
+}
+
+/// An application can depend on a group through a claim, which gives nobody access.
+fn describe_references(page: &Page<'_>, group: GroupId) -> Result<Vec<String>, Problem> {
+    if !page.holds(permission::READ_CLIENTS)? {
+        return Ok(Vec::new());
+    }
+
+    let effect = "in an access rule or a claim. The group is removed there.";
+    Ok(match options::clients_naming(page.view, page.account, |one| one == group)?.len() {
+        0 => Vec::new(),
+        1 => vec![format!("1 application names it {effect}")],
+        count => vec![format!("{count} applications name it {effect}")],
+    })
 }
 
 pub(super) async fn delete(page: &Page<'_>) -> Answer {

@@ -4,11 +4,11 @@ use serde::Deserialize;
 
 use super::{InvalidInput, existing, page_of, show_group};
 use crate::api::Answer;
-use crate::api::console::bindings::{grants_of_group, role_names};
-use crate::api::console::frame::Undo;
+use crate::api::console::frame::{Section, Undo};
 use crate::api::console::members::{FieldInput, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Picker, Texts, find_group};
+use crate::api::console::preview::Question;
 use crate::api::console::undo::Reversible;
 use crate::domain::authority::permission;
 use crate::domain::group::{self, GroupCommand, nested};
@@ -44,8 +44,6 @@ const CHILD: Texts = Texts {
     hint: "Its members get the roles of this group, and access to its applications.",
     ..picker::GROUP
 };
-/// The most roles or applications that a sentence names.
-const NAMED: usize = 10;
 
 impl GroupLink {
     pub(in crate::api::console) fn new(page: &Page<'_>, id: GroupId) -> Result<Self, Problem> {
@@ -103,30 +101,6 @@ pub(super) fn applications(
     Ok(Some(list))
 }
 
-/// What the members lose if the group is deleted, in sentences.
-pub(super) fn losses(page: &Page<'_>, group: GroupId) -> Result<String, Problem> {
-    if !group::gives_rights(page.view, page.account, group)? {
-        return Ok("They lose no role, and no access rule names the group.".to_owned());
-    }
-    let mut sentences = vec!["They lose everything that they have only through this group.".to_owned()];
-    if page.holds(permission::READ_ROLES)? {
-        let grants = grants_of_group(page, group)?;
-        sentences.extend(listed("Roles", &role_names(grants.iter().map(|grant| &grant.binding.key))));
-    }
-    let names: Vec<String> =
-        applications(page, group)?.iter().flatten().map(|(_, name)| quoted(name)).collect();
-    sentences.extend(listed("Access or claims in applications", &names));
-    Ok(sentences.join(" "))
-}
-
-fn listed(label: &str, names: &[String]) -> Option<String> {
-    let first = names.chunks(NAMED).next()?.join(", ");
-    Some(match names.len().saturating_sub(NAMED) {
-        0 => format!("{label}: {first}."),
-        more => format!("{label}: {first} and {more} more."),
-    })
-}
-
 pub(super) async fn change_child(page: &Page<'_>, is_added: bool) -> Answer {
     let parent = existing(&page.current_permit()?, page.call)?.value;
     let OneGroup { group: text } = page.form()?;
@@ -155,5 +129,7 @@ pub(super) async fn change_child(page: &Page<'_>, is_added: bool) -> Answer {
     let path = page_of(page, group);
     let undo =
         Undo { action: format!("{path}/{verb}"), fields: vec![("group".to_owned(), member.to_string())] };
-    Reversible { action, message, opposite, undo, resource: None }.execute(page, &path).await
+    let question =
+        Question::about_member(Section::Groups, path, (&outer, &format!("the group {inner}")), is_added);
+    Reversible { action, message, opposite, undo, resource: None }.confirm_and_execute(page, question).await
 }

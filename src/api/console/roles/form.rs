@@ -1,4 +1,4 @@
-//! The form of a role. Before it saves, it shows who gains or loses which permission, and which permission may be misspelled.
+//! The form of a role. Before it saves, it shows who gains or loses what, and which permission may be misspelled.
 
 use std::collections::BTreeSet;
 
@@ -6,12 +6,13 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::{RolePreview, effect_of, existing, manages, page_of};
+use super::{existing, manages, page_of};
 use crate::api::Answer;
 use crate::api::console::forms::{Change, Errors, undo_of};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::quoted;
 use crate::api::console::page::{Page, Saved};
+use crate::api::console::preview::AccessPreview;
 use crate::api::console::time::Moment;
 use crate::api::console::undo::offered;
 use crate::api::permissions::{misspelt, nearest};
@@ -36,7 +37,7 @@ struct RoleForm {
     input: RoleInput,
     errors: Errors,
     theirs: Option<Theirs>,
-    preview: Option<RolePreview>,
+    preview: Option<AccessPreview>,
     /// Permissions that no role contains yet, each with a similar known one.
     doubts: Vec<(Permission, String)>,
     /// The known permissions, to copy from.
@@ -62,7 +63,7 @@ struct RoleInput {
     manages_groups: String,
     /// The revision of the edited role.
     revision: u64,
-    /// The permissions whose effect the form has already shown.
+    /// The values whose effect the form has already shown.
     #[serde(rename = "told")]
     confirmed: String,
 }
@@ -164,6 +165,16 @@ impl RoleForm {
 }
 
 impl RoleInput {
+    /// The values that a preview depends on. It is never empty, as the field of a form without a preview is.
+    fn summarize(&self, content: &RoleContent, before: &RoleContent) -> String {
+        let permissions = joined(&content.permissions, " ");
+        if content.manages == before.manages && !permissions.is_empty() {
+            permissions
+        } else {
+            format!("{permissions};{}", self.manages)
+        }
+    }
+
     fn of_template(page: &Page<'_>, template: delegation::Template) -> Result<Self, Problem> {
         let [manages, ..] = manages::texts(page, template.manages().as_ref())?;
         Ok(Self {
@@ -359,30 +370,29 @@ pub(super) async fn update(page: &Page<'_>, name: &str) -> Answer {
         return page.invalid(&RoleForm { errors, ..form });
     }
     let before = RoleContent::of(permit.rows(), page.account, &stored.value)?;
-    let changes = content.changes(&before);
-    if changes == RoleChanges::default() && content.manages == before.manages {
+    if content.changes(&before) == RoleChanges::default() && content.manages == before.manages {
         return page.done(&page_of(page, &role), "Nothing was changed.", None);
     }
-    let all = joined(&content.permissions, " ");
-    let is_confirmed = form.input.confirmed == all || (changes.add.is_empty() && changes.remove.is_empty());
-    if !is_confirmed {
-        let action = Action::UpdateRole { role: role.clone(), changes };
+
+    let action = content.action(&role, &before);
+    let shown = form.input.summarize(&content, &before);
+    if form.input.confirmed != shown {
         form.doubts = doubts(&permit, &content.permissions, &stored.value.permissions)?;
-        let effect = match effect_of(page, permit, &role, action).await? {
-            Ok(effect) => effect,
+        let preview = match AccessPreview::attempt(page, &action).await? {
+            Ok(preview) => preview,
             Err(rejection) => {
                 let failure = Failure::from(rejection);
                 let errors = errors_of(&failure, &content.permissions).ok_or(failure)?;
                 return page.invalid(&RoleForm { errors, ..form });
             }
         };
-        if effect.members > 0 || !form.doubts.is_empty() {
-            form.preview = Some(RolePreview::new(page, &effect)?);
-            form.input.confirmed = all;
+        if !preview.is_empty() || !form.doubts.is_empty() {
+            form.preview = Some(preview);
+            form.input.confirmed = shown;
             return page.show(&form);
         }
     }
-    let action = content.action(&role, &before);
+
     let saved = match page.save(Resource::Role(role.clone()), stored.revision, action).await? {
         Saved::Done(saved) => saved,
         Saved::Conflict(rows) => return form.show_conflict(page, &page.permit_at(&rows)?, name, &content),

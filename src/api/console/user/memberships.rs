@@ -3,11 +3,12 @@
 use super::{About, InvalidInput, page_of, show_user, user_in};
 use crate::api::Answer;
 use crate::api::call::{Call, bad_id};
-use crate::api::console::frame::Undo;
-use crate::api::console::groups::groups_of;
-use crate::api::console::members::{FieldInput, find_role, quoted};
+use crate::api::console::frame::{Section, Undo};
+use crate::api::console::groups::{GroupLink, groups_of};
+use crate::api::console::members::{FieldInput, Names, find_role, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Picker, find_group};
+use crate::api::console::preview::Question;
 use crate::api::console::undo::Reversible;
 use crate::domain::authority::permission;
 use crate::domain::group::GroupCommand;
@@ -60,6 +61,11 @@ fn field(call: &Call, name: &str) -> Result<String, Problem> {
     Ok(given.into_iter().next().unwrap_or_default().trim().to_owned())
 }
 
+/// The user's name, for a question.
+fn name_of(page: &Page<'_>, user: UserId) -> Result<String, Problem> {
+    Ok(quoted(&Names::new(page)?.of(&Principal::User(user))?.name))
+}
+
 pub(super) async fn add_role(page: &Page<'_>) -> Answer {
     let user = user_in(page.call)?;
     match find_role(page.view, page.account, &field(page.call, "role")?)? {
@@ -86,7 +92,8 @@ async fn set_role(page: &Page<'_>, user: UserId, (role, is_given): (RoleName, bo
     let path = page_of(page, user);
     let undo = Undo { action: format!("{path}/{verb}"), fields: vec![("role".to_owned(), role.to_string())] };
     let resource = Some(Resource::shown_with_roles(page.view, principal)?);
-    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
+    let question = Question::about_role(Section::Users, path, (&role, &name_of(page, user)?), is_given);
+    Reversible { action, message, opposite, undo, resource }.confirm_and_execute(page, question).await
 }
 
 pub(super) async fn same_roles(page: &Page<'_>) -> Answer {
@@ -126,7 +133,9 @@ async fn replace_roles(page: &Page<'_>, roles: Vec<RoleName>, message: String) -
     let action = Action::SetRoles { principal, roles };
     let opposite = Action::SetRoles { principal, roles: before };
     let resource = Some(Resource::shown_with_roles(page.view, principal)?);
-    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
+    let title = format!("Replace the roles of {}?", name_of(page, user)?);
+    let question = Question { section: Section::Users, title, button: "Replace roles", back: path };
+    Reversible { action, message, opposite, undo, resource }.confirm_and_execute(page, question).await
 }
 
 pub(super) async fn add_group(page: &Page<'_>) -> Answer {
@@ -154,5 +163,7 @@ async fn set_group(page: &Page<'_>, group: GroupId, is_joined: bool) -> Answer {
     let (path, message) = (page_of(page, user), message.to_owned());
     let fields = vec![("group".to_owned(), group.to_string())];
     let undo = Undo { action: format!("{path}/{verb}"), fields };
-    Reversible { action, message, opposite, undo, resource: None }.execute(page, &path).await
+    let name = quoted(&GroupLink::new(page, group)?.name);
+    let question = Question::about_member(Section::Users, path, (&name, &name_of(page, user)?), is_joined);
+    Reversible { action, message, opposite, undo, resource: None }.confirm_and_execute(page, question).await
 }

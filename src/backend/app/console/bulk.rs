@@ -26,8 +26,8 @@ use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::list::changed_at;
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{
-    AccountId, Action, Actor, MAX_TRANSACTION, PasswordHash, Rejection, Resource, RoleName, SessionId,
-    Timestamp, UserId, level, mail,
+    AccountId, Action, Actor, GroupId, MAX_TRANSACTION, PasswordHash, Rejection, Resource, RoleName,
+    SessionId, Timestamp, UserId, level, mail,
 };
 use crate::replica::Consistency;
 pub use judge::restoring;
@@ -77,6 +77,8 @@ pub enum Why {
     Yourself,
     Root,
     AlreadySo,
+    /// The user has the role, or is in the group, only through another group.
+    Inherited,
     /// The user is deleted. Only restoring may bring them back.
     Deleted,
     /// The user was changed after the earlier change.
@@ -100,6 +102,18 @@ pub struct Preview {
     pub skipped: BTreeMap<Why, usize>,
     /// Whether there are more users, who were not checked in time.
     pub is_partial: bool,
+    /// The actions of a change of roles or groups, to preview the access that they give and remove.
+    pub actions: Vec<Action>,
+    /// The skipped users who inherit what is removed.
+    pub keepers: Keepers,
+}
+
+/// The users who still have a removed role, or are still in a group that they left, through another group.
+#[derive(Debug, Default)]
+pub struct Keepers {
+    /// The first of them, each with a group of its own that is the reason.
+    pub first: Vec<(UserId, GroupId)>,
+    pub count: usize,
 }
 
 /// A change in progress.
@@ -113,6 +127,7 @@ pub struct Run {
     pub refused: Vec<(UserId, Rejection)>,
     /// Whether the caller may undo the change for at least one user.
     pub may_undo: bool,
+    pub keepers: Keepers,
 }
 
 /// The maximum number of users that a preview lists.
@@ -134,9 +149,26 @@ impl Change {
         }
     }
 
+    /// Whether the change is about a role or a group.
+    pub const fn is_about_access(&self) -> bool {
+        matches!(self, Self::Assign(_) | Self::Unassign(_) | Self::Join(_) | Self::Leave(_))
+    }
+
     /// The maximum number of users in one transaction. Restoring a user may take two actions.
     fn at_once(&self) -> usize {
         if matches!(self, Self::Restore | Self::NewPassword) { MAX_TRANSACTION / 2 } else { MAX_TRANSACTION }
+    }
+}
+
+impl Keepers {
+    /// The most users in `first`.
+    pub const MAX_NAMED: usize = 50;
+
+    fn add(&mut self, user: UserId, group: GroupId) {
+        self.count = self.count.saturating_add(1);
+        if self.first.len() < Self::MAX_NAMED {
+            self.first.push((user, group));
+        }
     }
 }
 
@@ -202,8 +234,14 @@ impl Preview {
             whom = others;
             for user in users {
                 if let Some(why) = judge.why_not(change, &user)? {
+                    if let Some(group) = judge.inherits_from(change, user.id)? {
+                        preview.keepers.add(user.id, group);
+                    }
                     *preview.skipped.entry(why).or_default() += 1;
                     continue;
+                }
+                if change.is_about_access() {
+                    preview.actions.push(judge.action(change, user.id, &no_password())?);
                 }
                 preview.count += 1;
                 preview.lasting += usize::from(!judge.may_undo(change, user.id)?);
@@ -221,7 +259,7 @@ impl Run {
     /// A change that has not started yet.
     pub fn new(change: Change, whom: Whom) -> Self {
         let (skipped, refused) = (BTreeMap::new(), Vec::new());
-        Self { change, whom, done: 0, skipped, refused, may_undo: false }
+        Self { change, whom, done: 0, skipped, refused, may_undo: false, keepers: Keepers::default() }
     }
 }
 
@@ -268,11 +306,13 @@ impl App {
             no_password()
         };
         let (mut actions, mut logins) = (Vec::new(), Vec::new());
+        let mut keepers = Vec::new();
         let judge = Judge::new(&permit, caller, now)?;
         for user in &users {
+            keepers.extend(judge.inherits_from(&run.change, user.id)?.map(|group| (user.id, group)));
             let why_not = judge.why_not(&run.change, user)?;
             // If a response was lost, an earlier step may already have made the change.
-            if !run.may_undo && matches!(why_not, None | Some(Why::AlreadySo)) {
+            if !run.may_undo && matches!(why_not, None | Some(Why::AlreadySo | Why::Inherited)) {
                 run.may_undo = judge.may_undo(&run.change, user.id)?;
             }
             if let Some(why) = why_not {
@@ -298,6 +338,9 @@ impl App {
         run.refused.extend(refused);
         for why in skipped {
             *run.skipped.entry(why).or_default() += 1;
+        }
+        for (user, group) in keepers {
+            run.keepers.add(user, group);
         }
         run.whom = others;
         Ok(())

@@ -4,7 +4,6 @@ pub mod access;
 pub mod bulk;
 pub mod cluster;
 pub mod cluster_health;
-pub mod effect;
 pub mod export;
 mod idle;
 

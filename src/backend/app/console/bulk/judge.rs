@@ -7,13 +7,13 @@ use crate::app::permit::ReadUsers;
 use crate::app::{Caller, Permit};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::directory::{self, DirectoryCommand};
-use crate::domain::group::{self, GroupCommand};
+use crate::domain::group::{self, GroupCommand, nested};
 use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::user::list::was_disabled;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{
-    AccountId, Action, PasswordHash, Principal, Read, Rejection, Timestamp, UserId, authority, membership,
-    session,
+    AccountId, Action, GroupId, PasswordHash, Principal, Read, Rejection, Timestamp, UserId, authority,
+    binding, membership, session,
 };
 
 /// The caller, with the rows of one revision.
@@ -72,6 +72,21 @@ impl<'r> Judge<'r> {
         Ok(authority::may(self.rows, self.account, &self.by, &action).is_ok())
     }
 
+    /// A group of the user through which it keeps the role or the group that the change removes.
+    pub(super) fn inherits_from(&self, change: &Change, user: UserId) -> Result<Option<GroupId>, Rejection> {
+        let (rows, account) = (self.rows, self.account);
+        let sources = if let Change::Unassign(role) = change {
+            binding::groups_with(rows, account, role)?
+        } else if let Change::Leave(group) = change {
+            nested::children_of(rows, account, group.id)?
+        } else {
+            return Ok(None);
+        };
+
+        let groups = nested::all_groups_of(rows, account, &Principal::User(user))?;
+        Ok(sources.into_iter().find_map(|source| groups.path(source).first().copied()))
+    }
+
     /// Why the user is skipped, if so.
     pub(super) fn why_not(&self, change: &Change, user: &User) -> Result<Option<Why>, Rejection> {
         let (rows, account, principal) = (self.rows, self.account, Principal::User(user.id));
@@ -105,7 +120,8 @@ impl<'r> Judge<'r> {
             Change::Restore => deletion::find(rows, account, user.id)?.is_none(),
         };
         if is_so {
-            return Ok(Some(Why::AlreadySo));
+            let is_inherited = self.inherits_from(change, user.id)?.is_some();
+            return Ok(Some(if is_inherited { Why::Inherited } else { Why::AlreadySo }));
         }
         if matches!(change, Change::Enable)
             && directory::users::disabled_by(rows, account, user.id)?.is_some()

@@ -1,0 +1,58 @@
+//! Previews who gains and who loses what by a change, as far as the caller may read it.
+
+use std::time::{Duration, Instant};
+
+use conclave_cluster::state::View;
+
+use super::{App, Caller, Failure};
+use crate::domain::authority::{self, permission};
+use crate::domain::effective::preview::{self, Preview, Privilege};
+use crate::domain::{Action, Rejection};
+
+/// How long a preview compares users. After that it is incomplete, and says so.
+const TIME_LIMIT: Duration = Duration::from_secs(2);
+
+impl App {
+    /// Runs actions on a copy of `rows`, even those that the caller may not run, and compares the result.
+    ///
+    /// # Errors
+    /// The rule that rejects an action.
+    pub async fn preview_access(
+        &self,
+        caller: &Caller,
+        rows: &View,
+        actions: Vec<Action>,
+    ) -> Result<Preview, Failure> {
+        let now = self.now(rows);
+        let account = caller.account();
+        let by = authority::caller(rows, account, &caller.actor(), now)?;
+
+        let copy = rows.clone();
+        let compare = move || preview::of_actions(&copy, (account, &by), now, &actions, &start_timer());
+        let compared = tokio::task::spawn_blocking(compare).await;
+        let preview = compared.map_err(|_| Failure::Internal("the preview of a change panicked"))??;
+
+        Ok(keep_readable(preview, caller, rows)?)
+    }
+}
+
+/// Returns a function that says whether a preview may go on.
+pub fn start_timer() -> impl Fn() -> bool {
+    let started = Instant::now();
+    move || started.elapsed() < TIME_LIMIT
+}
+
+/// Removes the applications, or the roles with all that follows from them, if the caller may not read these.
+pub fn keep_readable(mut preview: Preview, caller: &Caller, rows: &View) -> Result<Preview, Rejection> {
+    let reads_applications = caller.holds(rows, permission::READ_CLIENTS)?;
+    let reads_roles = caller.holds(rows, permission::READ_ROLES)?;
+
+    preview.differences.retain(|privilege, _| match privilege {
+        Privilege::Application { .. } => reads_applications,
+        Privilege::Administration
+        | Privilege::Role { .. }
+        | Privilege::Permission(_)
+        | Privilege::ResourcePermission(_) => reads_roles,
+    });
+    Ok(preview)
+}
