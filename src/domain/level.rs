@@ -113,6 +113,8 @@ pub const GUARDS: u32 = 7;
 pub const IMPORT_DETAILS: u32 = 7;
 /// Who granted each membership, binding and entry of an access rule.
 pub const GRANTORS: u32 = 7;
+/// Limits for the SSO session, each user's failed sign-ins, and exact causes in approvals and notices.
+pub const SIGN_IN_DETAILS: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

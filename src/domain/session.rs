@@ -3,6 +3,7 @@
 //! A token is valid while its session is live: open, not expired, and with the current epoch of its principal. So ending one
 //! session changes one row, and so does ending all sessions of a principal.
 
+pub mod limits;
 mod opening;
 mod refresh;
 
@@ -370,7 +371,7 @@ pub(crate) fn judge(
     let (Some(open), Some(standing)) = (open, standing) else { return Ok(Err(Lapse::Ended)) };
 
     let is_open = session.ended_at.is_none()
-        && now < session.expires_at
+        && now < limits::expiry_of(rows, account, session)?
         && session.epoch == standing.epoch
         && open.was_open_since(session.opened_at);
     let lapse = if !is_open {
@@ -383,7 +384,7 @@ pub(crate) fn judge(
     Ok(lapse.map_or(Ok(standing), Err))
 }
 
-/// The live sessions of a principal at `now`.
+/// The live sessions of a principal at `now`, each with the expiry that the account's [`limits`] leave it.
 pub fn list(
     rows: &dyn Read,
     account: AccountId,
@@ -393,7 +394,7 @@ pub fn list(
     let mut sessions = Vec::new();
     for session in stored(rows, account, principal)? {
         if judge(rows, account, &session, now)?.is_ok() {
-            sessions.push(session);
+            sessions.push(Session { expires_at: limits::expiry_of(rows, account, &session)?, ..session });
         }
     }
     Ok(sessions)

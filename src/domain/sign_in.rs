@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
 use crate::rows::tables;
+use crate::session::limits;
 use crate::settings::{self, Registration};
 use crate::user::User;
 use crate::{
@@ -99,6 +100,9 @@ pub enum SignInSetting {
     UsersChangeEmail(bool),
     /// A user who has a passkey needs a second factor after the password.
     PasskeysEnableMfa(bool),
+    /// See [`limits`].
+    SessionLifetime(Lifetime),
+    KeepSignedInDays(u8),
 }
 
 impl SignInSetting {
@@ -116,6 +120,7 @@ impl SignInSetting {
             | Self::UsersLeave(_) => level::FACTORS,
             Self::UsersChangeNames(_) | Self::UsersChangeEmail(_) => level::ADDRESSES,
             Self::PasskeysEnableMfa(_) => level::GUARDS,
+            Self::SessionLifetime(_) | Self::KeepSignedInDays(_) => level::SIGN_IN_DETAILS,
         }
     }
 }
@@ -234,6 +239,7 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
     let mut own = self_service::of(context.rows, context.account)?;
     let enabled_mfa = passkeys_enable_mfa(context.rows, context.account);
     let mut enables_mfa = enabled_mfa;
+    let mut session_limits = limits::of(context.rows, context.account)?;
     for change in changes {
         match change.clone() {
             SignInSetting::Demand { roles, grace } => {
@@ -264,6 +270,8 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
             SignInSetting::UsersChangeNames(may) => own.changes_names = may,
             SignInSetting::UsersChangeEmail(may) => own.changes_email = may,
             SignInSetting::PasskeysEnableMfa(does) => enables_mfa = does,
+            SignInSetting::SessionLifetime(lifetime) => session_limits.lifetime = lifetime,
+            SignInSetting::KeepSignedInDays(days) => session_limits.kept_days = days,
         }
     }
     policy.check()?;
@@ -271,7 +279,8 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[SignInSetting]) -> Re
     if enables_mfa != enabled_mfa {
         tables::PASSKEYS_ENABLE_MFA.put(context.rows, context.account, &[], &enables_mfa)?;
     }
-    let is_changed = self_service::set(context, own)? || enables_mfa != enabled_mfa;
+    let has_new_limits = limits::set(context, session_limits)?;
+    let is_changed = self_service::set(context, own)? || enables_mfa != enabled_mfa || has_new_limits;
     if policy == before {
         return Ok(Reply::Changed(is_changed));
     }

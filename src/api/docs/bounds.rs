@@ -158,6 +158,8 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("LockoutRule", "failures") => between(0, 100),
         ("SecondFactorRule", "grace_days") => between(0, 365),
         ("SettingsPatch", "remember_days") => between(0, 90),
+        ("SettingsPatch", "session_lifetime_s") => between(300, 43_200),
+        ("SettingsPatch", "keep_signed_in_days") => between(0, 30),
         ("SettingsPatch", "registration_domains") => {
             Some(json!({"pattern": "^([*]|[a-z0-9]+([.-][a-z0-9]+)*)$", "maxLength": 60}))
         }

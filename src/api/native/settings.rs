@@ -15,6 +15,7 @@ use crate::app::permit::ReadSettings;
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
 use crate::domain::self_service::{self};
+use crate::domain::session::limits::{self, SessionLimits};
 use crate::domain::settings::{self, Registration, Retention, Settings, SettingsChanges};
 use crate::domain::sign_in::{self, Demand, Kind, SignInPolicy, SignInSetting};
 use crate::domain::status_list::{self, StatusListCommand};
@@ -77,6 +78,11 @@ pub(super) struct SettingsView {
     passkeys_enable_mfa: bool,
     /// For how many days a remembered device skips MFA: 0 (disabled) to 90.
     remember_days: u8,
+    /// The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also ends
+    /// existing sessions, and a longer one revives none. Refresh tokens with `offline_access` are not affected.
+    session_lifetime_s: u64,
+    /// The lifetime of the SSO session with "Keep me signed in", in days: at most 30 (the default). 0 removes that choice.
+    keep_signed_in_days: u8,
     /// Whether users can delete themselves at `/me`. They can cancel the deletion for 7 days.
     users_delete_themselves: bool,
     /// Whether users choose their own username. If not, only an administrator sets one, and a user's own new email
@@ -144,6 +150,15 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<u8>)]
     remember_days: Patch<u8>,
+    /// The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also ends
+    /// existing sessions, and a longer one revives none. Refresh tokens with `offline_access` are not affected.
+    #[serde(default)]
+    #[schema(value_type = Option<u64>)]
+    session_lifetime_s: Patch<u64>,
+    /// The lifetime of the SSO session with "Keep me signed in", in days: at most 30 (the default). 0 removes that choice.
+    #[serde(default)]
+    #[schema(value_type = Option<u8>)]
+    keep_signed_in_days: Patch<u8>,
     /// Whether users can delete themselves at `/me`. They can cancel the deletion for 7 days.
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
@@ -247,6 +262,7 @@ impl SettingsView {
         let settings = settings::of(rows, account)?;
         let policy = sign_in::of(rows, account)?;
         let own = self_service::of(rows, account)?;
+        let limits = limits::of(rows, account)?;
 
         let registration = match &settings.registration {
             Registration::Closed => RegistrationRule { open: false, roles: Vec::new() },
@@ -269,6 +285,8 @@ impl SettingsView {
             second_factor_kinds: policy.kinds.into_iter().map(KindName::from).collect(),
             passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
             remember_days: policy.remember_days,
+            session_lifetime_s: limits.lifetime.seconds(),
+            keep_signed_in_days: limits.kept_days,
             users_delete_themselves: policy.users_leave,
             users_change_names: own.changes_names,
             users_change_email: own.changes_email,
@@ -299,7 +317,12 @@ impl SettingsPatch {
             has_lists = has_lists.filter(|is_on| *is_on);
         }
         if level::of(rows)? < level::GUARDS {
-            sign_in.retain(|setting| *setting != SignInSetting::PasskeysEnableMfa(false));
+            let defaults = [
+                SignInSetting::PasskeysEnableMfa(false),
+                SignInSetting::SessionLifetime(SessionLimits::MAX_LIFETIME),
+                SignInSetting::KeepSignedInDays(SessionLimits::MAX_KEPT_DAYS),
+            ];
+            sign_in.retain(|setting| !defaults.contains(setting));
         }
         for setting in &sign_in {
             if let SignInSetting::Demand { roles, .. } = setting {
@@ -340,6 +363,10 @@ impl SettingsPatch {
             self.users_change_names.or(true).map(SignInSetting::UsersChangeNames),
             self.users_change_email.or(true).map(SignInSetting::UsersChangeEmail),
             self.passkeys_enable_mfa.or(false).map(SignInSetting::PasskeysEnableMfa),
+            self.session_lifetime_s
+                .or(SessionLimits::MAX_LIFETIME.seconds())
+                .map(|seconds| SignInSetting::SessionLifetime(Lifetime::from_secs(seconds))),
+            self.keep_signed_in_days.or(SessionLimits::MAX_KEPT_DAYS).map(SignInSetting::KeepSignedInDays),
         ];
         let new = Settings::default();
         let lockout = |rule: LockoutRule| {
@@ -497,6 +524,9 @@ mod tests {
             (json!({"passkeys_enable_mfa": false}), false),
             (json!({"passkeys_enable_mfa": null}), false),
             (json!({"passkeys_enable_mfa": true}), true),
+            (json!({"session_lifetime_s": 43_200, "keep_signed_in_days": null}), false),
+            (json!({"session_lifetime_s": 3_600}), true),
+            (json!({"keep_signed_in_days": 0}), true),
         ] {
             let parsed: SettingsPatch = crate::http::json::parse(patch.to_string().as_bytes()).unwrap();
             let action = atomically(parsed.actions(&rows, AccountId::DEFAULT).unwrap());

@@ -115,7 +115,8 @@ pub(super) struct SignIn<'p> {
     /// The hidden fields that identify the pending request.
     pub(super) hidden: &'p [(&'static str, String)],
     pub(super) login: &'p str,
-    pub(super) keep_signed_in: bool,
+    /// Whether "Keep me signed in" is checked; `None` if the account does not offer it.
+    pub(super) keep_signed_in: Option<bool>,
     pub(super) error: Option<&'p str>,
     /// The address at which passkeys work, if they are available.
     pub(super) passkeys: Option<Elsewhere>,

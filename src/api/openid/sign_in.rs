@@ -28,6 +28,7 @@ use crate::app::tokens::Tokens;
 use crate::auth::password::Password;
 use crate::domain::federation::Denial;
 use crate::domain::lockout::Lockout;
+use crate::domain::session::limits;
 use crate::domain::{Rejection, Timestamp, mail, settings};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -118,7 +119,7 @@ pub(super) fn sign_in_page_with(
         providers: buttons,
         hidden: &hidden,
         login,
-        keep_signed_in,
+        keep_signed_in: limits::of(&visit.view, visit.account)?.kept().map(|_| keep_signed_in),
         error,
         passkeys: passkeys::elsewhere(visit, pending.through(visit, "sign-in")),
         has_mail_codes,

@@ -19,11 +19,11 @@ use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{OAuthError, ResponseMode, Return};
-use crate::app::terms::KEPT_BROWSER_SESSION;
 use crate::app::{Failure, Request};
 use crate::domain::hosted::HostedPage;
 use crate::domain::openid::settings;
-use crate::domain::{AccountId, Label, Principal, language};
+use crate::domain::session::limits;
+use crate::domain::{AccountId, Label, Lifetime, Principal, language};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 use crate::replica::{Consistency, MAX_STALENESS};
@@ -330,7 +330,8 @@ impl<'c> Visit<'c> {
         secret: &Secret<String>,
         keep_signed_in: bool,
     ) -> Result<(), Problem> {
-        let max_age = keep_signed_in.then_some(KEPT_BROWSER_SESSION.seconds());
+        let kept = limits::of(&self.view, self.account)?.kept();
+        let max_age = kept.filter(|_| keep_signed_in).map(Lifetime::seconds);
         self.set_cookie(response, self.account.as_str(), secret.expose(), max_age)?;
         providers::note_sign_in(self, response)
     }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::sign_in::RefreshStyle;
 use super::{App, Failure};
+use crate::domain::session::limits::SessionLimits;
 use crate::domain::session::{Grant, TokenProfile};
 use crate::domain::{
     AccountId, Label, Lifetime, Permission, Principal, Rejection, SessionId, effective, level, membership,
@@ -40,11 +41,6 @@ pub struct Terms {
 /// The lifetime of a client's token, unless the client has its own, as in Keystone.
 const CLIENT_TOKEN: Lifetime = Lifetime::from_secs(900);
 
-/// How long a browser stays signed in.
-const BROWSER_SESSION: Lifetime = Lifetime::from_secs(12 * 3_600);
-/// How long a browser stays signed in if its user says that it is their own.
-pub const KEPT_BROWSER_SESSION: Lifetime = Lifetime::from_secs(30 * 24 * 3_600);
-
 /// The maximum size of a token's audiences in JSON, in bytes, so that nodes accept the token.
 const MAX_AUDIENCE_BYTES: usize = 5_000;
 
@@ -73,11 +69,11 @@ impl App {
         Terms::bare(TokenProfile::Native, self.settings().access_token)
     }
 
-    /// The terms of a browser that signs in for applications.
+    /// The terms of a browser that signs in for applications. The log shortens the session to the account's limits.
     pub fn browser_terms(&self, before: Option<SessionId>, keep_signed_in: bool) -> Terms {
         Terms {
             refresh: Some(RefreshStyle::Fixed),
-            session: if keep_signed_in { KEPT_BROWSER_SESSION } else { BROWSER_SESSION },
+            session: if keep_signed_in { SessionLimits::MAX_KEPT } else { SessionLimits::MAX_LIFETIME },
             before,
             ..Terms::bare(TokenProfile::Browser, self.settings().access_token)
         }

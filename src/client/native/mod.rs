@@ -115,7 +115,8 @@ pub use service_accounts::{
 pub use sessions::{SessionRefresh, SessionView, Sessions, SignInMethod};
 pub use settings::{
     CharacterClass, FailureCount, Lockout, LockoutRule, PasskeySettings, PasswordPolicy, PasswordsRule,
-    RegistrationRule, RetentionRule, SecondFactorRule, SelfService, Settings, SettingsChanges,
+    RegistrationRule, RetentionRule, SecondFactorRule, SelfService, SessionSettings, Settings,
+    SettingsChanges,
 };
 pub use setup::{AccountChanges, AccountSummary, CompletedSetup, Organization, SignUp};
 pub use sign_in::{AssuranceLevel, MailCodeFlow, RefreshStyle, SignInOptions, Tokens};

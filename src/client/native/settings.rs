@@ -116,6 +116,23 @@ pub struct PasskeySettings {
     pub passkeys_enable_mfa: bool,
 }
 
+/// How long a browser stays signed in. The defaults are the longest values.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct SessionSettings {
+    /// The lifetime of the SSO session, in seconds: 300 to 43200.
+    pub session_lifetime_s: u64,
+    /// Its lifetime with "Keep me signed in", in days: at most 30. 0 removes that choice.
+    pub keep_signed_in_days: u8,
+}
+
+impl Default for SessionSettings {
+    fn default() -> Self {
+        Self { session_lifetime_s: 43_200, keep_signed_in_days: 30 }
+    }
+}
+
 /// The rules for passwords.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordsRule {
@@ -238,6 +255,16 @@ impl Account {
 
     /// Sets what users may change about themselves.
     pub fn set_self_service(&self, settings: &SelfService) -> Call<Answer<SelfService>, Write> {
+        self.write(Method::PATCH, self.below("settings")).json(settings)
+    }
+
+    /// Shows how long a browser stays signed in.
+    pub fn session_settings(&self) -> Call<Answer<SessionSettings>, Read> {
+        self.get(self.below("settings"))
+    }
+
+    /// Sets how long a browser stays signed in. Shorter values also end existing sessions.
+    pub fn set_session_settings(&self, settings: &SessionSettings) -> Call<Answer<SessionSettings>, Write> {
         self.write(Method::PATCH, self.below("settings")).json(settings)
     }
 

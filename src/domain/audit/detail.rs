@@ -59,7 +59,10 @@ fn read_facts(rows: &dyn Read, account: AccountId, audited: Audited<'_>) -> Resu
         Audited::Settings => Some(Facts::of_settings(&settings::of(rows, account)?)),
         Audited::SignInSettings => {
             let own = self_service::of(rows, account)?;
+            let limits = crate::session::limits::of(rows, account)?;
             let facts = Facts::of_sign_in(&sign_in::of(rows, account)?)
+                .with("session_lifetime_s", limits.lifetime.seconds())
+                .with("keep_signed_in_days", limits.kept_days)
                 .with("passkeys_enable_mfa", sign_in::passkeys_enable_mfa(rows, account));
             Some(
                 facts

@@ -356,7 +356,11 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
     };
     check_consent(context.rows, context.account, browser.session.principal, client.as_ref(), &own)?;
     check_access(context.rows, context.account, &browser.session.principal, &own, code.browser)?;
-    let not_after = if own.is_offline() { Timestamp(u64::MAX) } else { browser.session.expires_at };
+    let not_after = if own.is_offline() {
+        Timestamp(u64::MAX)
+    } else {
+        session::limits::expiry_of(context.rows, context.account, &browser.session)?
+    };
     let opening = session::Opening {
         id: code.session,
         principal: browser.session.principal,

@@ -6,6 +6,7 @@ mod lapses;
 mod logouts;
 mod revocations;
 mod saml;
+mod session_limits;
 mod tokens;
 
 use uuid::Uuid;

@@ -31,6 +31,7 @@ use crate::role::Role;
 use crate::rows::{Table, next_account, tables};
 use crate::saml::key::SamlKey;
 use crate::service::{ApiKey, ServiceAccount};
+use crate::session::limits::SessionLimits;
 use crate::sign_in::{Demand, SignInPolicy};
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
@@ -203,6 +204,7 @@ has_times! {
         kinds, domains, needs_approval, by_mail, remember_days, users_leave
     };
     Demand { since } but { roles, grace };
+    SessionLimits { ended_until, kept_ended_until } but { lifetime, kept_days };
     Subject { created_at } but { id, name };
     SubjectKey { created_at, expires_at, revoked_at, last_used_at } but { id, hash, prefix, label };
     ServiceAccount { created_at, updated_at } but { id, name, is_active, epoch, client };

@@ -34,8 +34,8 @@ use crate::level::GUARDS;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE, DELEGATION,
     DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, IMPORT_DETAILS,
-    IMPORTS, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML, SMS, STATUS_LISTS, STEP_UP,
-    WEBHOOK_HEADERS,
+    IMPORTS, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS,
+    STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -78,6 +78,7 @@ use crate::saml::key::SamlKey;
 use crate::saml::session::SamlSession;
 use crate::self_service::SelfService;
 use crate::service::{ApiKey, ServiceAccount};
+use crate::session::limits::SessionLimits;
 use crate::session::{RefreshPointer, Session};
 use crate::settings::Settings;
 use crate::sign_in::SignInPolicy;
@@ -358,6 +359,8 @@ tables! {
     INVITATION: Invitation = 0xa1, since MAILS, restore Never, times dropped;
     /// By the name of the kind, NUL, language.
     MAIL_TEXT: MailText = 0xa2, since MAILS, restore FromBackup, times none;
+    /// Only if they were ever changed.
+    SESSION_LIMITS: SessionLimits = 0xa5, since SIGN_IN_DETAILS, restore FromBackup, times shift;
     SUPPORT_ADDRESS: Email = 0xb4, since EMAIL_OPTIONS, restore FromBackup, times none;
     /// By user id.
     USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;

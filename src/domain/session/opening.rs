@@ -3,7 +3,7 @@
 use super::refresh::add_refresh;
 use super::{
     First, Grant, Method, NewKind, NewRefresh, NewSession, Proof, Second, Session, TokenProfile, end,
-    expiry_key, find, live, opened, save,
+    expiry_key, find, limits, live, opened, save,
 };
 use crate::directory::ldap::{self, LdapProof};
 use crate::factor::required::{self, Way};
@@ -68,13 +68,14 @@ fn admit(
         factor::prove_by_passkey(context, *user, *used)?;
         lockout::signed_in(context, *user)?;
     }
+    let lifetime = limits::grant_lifetime(context, new.grant.profile, new.lifetime)?;
     let opening = Opening {
         id: new.id,
         principal,
         method,
         // Read again, because adding a first authenticator app has raised the epoch.
         epoch: principal.standing(context.rows, context.account)?.epoch,
-        expires_at: context.at.plus(new.lifetime).min(not_after),
+        expires_at: context.at.plus(lifetime).min(not_after),
         grant: new.grant.clone(),
     };
     Ok(Ok((opening, SessionProof { at: context.at, factors: shown(&new.proof) })))
@@ -101,12 +102,13 @@ fn admit_by_provider(
         Some(_) | None => SessionProof { at: admitted.authenticated_at, factors: admitted.factors },
     };
     let principal = Principal::User(admitted.user);
+    let lifetime = limits::grant_lifetime(context, new.grant.profile, new.lifetime)?;
     let opening = Opening {
         id: new.id,
         principal,
         method: Method::Provider(admitted.via),
         epoch: principal.standing(context.rows, context.account)?.epoch,
-        expires_at: context.at.plus(new.lifetime),
+        expires_at: context.at.plus(lifetime),
         grant: new.grant.clone(),
     };
     Ok(Ok((opening, proven)))

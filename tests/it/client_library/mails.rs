@@ -60,6 +60,9 @@ pub(super) async fn links(client: &Client, root: &Session) {
     assert!(account.set_passkeys_enable_mfa(true).await.unwrap().value.passkeys_enable_mfa);
     account.set_passkeys_enable_mfa(false).await.unwrap();
     assert!(!account.passkey_settings().await.unwrap().value.passkeys_enable_mfa);
+    let mut sessions = account.session_settings().await.unwrap().value;
+    sessions.keep_signed_in_days = 7;
+    assert_eq!(account.set_session_settings(&sessions).await.unwrap().value, sessions);
     assert_eq!(invitations.withdraw("1-0").await.unwrap_err().status(), Some(404));
     let none = || "none".to_owned();
     for refused in [

@@ -267,10 +267,12 @@ fn fields(detail: &str) -> String {
 
 /// The subject of changed settings, if all have the same.
 fn topic(action: &str, detail: &str) -> Option<&'static str> {
-    const TOPICS: [(&str, &str); 9] = [
+    const TOPICS: [(&str, &str); 11] = [
         ("second_factor", "MFA settings"),
         ("remember_days", "MFA settings"),
         ("passkeys_enable_mfa", "MFA settings"),
+        ("session_lifetime_s", "session settings"),
+        ("keep_signed_in_days", "session settings"),
         ("lockout.", "lockout settings"),
         ("passwords", "password policy"),
         ("retention.", "retention of the audit log"),

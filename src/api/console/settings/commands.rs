@@ -84,6 +84,14 @@ impl Form<'_> {
                 SignInSetting::RememberDays(self.small("remember_days")),
                 SignInSetting::UsersLeave(self.is_on("users_leave")),
             ]),
+            Part::Sessions => Action::ChangeSignIn(vec![
+                SignInSetting::SessionLifetime(self.time(
+                    "session_minutes",
+                    MINUTE_S,
+                    self.before.limits.lifetime,
+                )),
+                SignInSetting::KeepSignedInDays(self.small("keep_signed_in_days")),
+            ]),
             Part::Profile => Action::ChangeSignIn(vec![
                 SignInSetting::UsersChangeNames(self.is_on("users_change_names")),
                 SignInSetting::UsersChangeEmail(self.is_on("users_change_email")),

@@ -93,6 +93,23 @@ pub(super) static SIGN_IN: [Setting; 3] = [
     ),
 ];
 
+pub(super) static SESSIONS: [Setting; 2] = [
+    setting(
+        "session_minutes",
+        "Session lifetime",
+        Number(5, 720, "minutes"),
+        "Counted from the sign-in. A shorter lifetime also ends current sessions, including yours.",
+        |known| (known.limits.lifetime.seconds() / MINUTE_S).to_string(),
+    ),
+    setting(
+        "keep_signed_in_days",
+        "“Keep me signed in” lasts",
+        Number(0, 30, "days"),
+        "With 0, the sign-in page does not offer it, and the session lifetime applies to everybody.",
+        |known| known.limits.kept_days.to_string(),
+    ),
+];
+
 pub(super) static LOCKOUT: [Setting; 2] = [
     setting(
         "failures",

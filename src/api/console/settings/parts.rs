@@ -9,6 +9,7 @@ use crate::api::native::openid_json;
 use crate::domain::openid::settings::OpenIdSettings;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::self_service::{self, SelfService};
+use crate::domain::session::limits::{self, SessionLimits};
 use crate::domain::settings::{self, Settings};
 use crate::domain::sign_in::{self, SignInPolicy};
 use crate::domain::{AccountId, Rejection, Resource, delegation, openid, status_list};
@@ -19,6 +20,7 @@ pub(in crate::api::console) struct Known {
     pub(super) settings: Settings,
     pub(super) policy: SignInPolicy,
     pub(super) own: SelfService,
+    pub(super) limits: SessionLimits,
     pub(super) is_strict: bool,
     pub(super) has_status_lists: bool,
     pub(super) passkeys_enable_mfa: bool,
@@ -30,6 +32,7 @@ pub(in crate::api::console) struct Known {
 pub(in crate::api::console) enum Part {
     Mfa,
     SignIn,
+    Sessions,
     Lockout,
     Passwords,
     Registration,
@@ -69,6 +72,7 @@ impl Known {
             settings: settings::of(rows, account)?,
             policy: sign_in::of(rows, account)?,
             own: self_service::of(rows, account)?,
+            limits: limits::of(rows, account)?,
             is_strict: delegation::is_strict(rows, account)?,
             has_status_lists: status_list::is_enabled(rows, account)?,
             passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
@@ -83,9 +87,10 @@ impl Known {
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 13] = [
+    pub(super) const ALL: [Self; 14] = [
         Self::Mfa,
         Self::SignIn,
+        Self::Sessions,
         Self::Lockout,
         Self::Passwords,
         Self::Registration,
@@ -105,6 +110,7 @@ impl Part {
         match self {
             Self::Mfa => ("second-factor", MFA, "Multi-factor authentication", Account(&list::MFA)),
             Self::SignIn => ("sign-in", "sign-in", "Sign-in options", Account(&list::SIGN_IN)),
+            Self::Sessions => ("sessions", "sign-in", "SSO session", Account(&list::SESSIONS)),
             Self::Lockout => ("lockout", "sign-in", "Lockout", Account(&list::LOCKOUT)),
             Self::Passwords => ("passwords", "passwords", "Password policy", Account(&list::PASSWORDS)),
             Self::Registration => ("registration", "users", "Registration", Account(&list::REGISTRATION)),

@@ -183,7 +183,7 @@ impl Reader {
                 .into(),
             hidden,
             login: "ann@example.com",
-            keep_signed_in: true,
+            keep_signed_in: Some(true),
             error: Some(t.wrong_password),
             passkeys: Some(self.elsewhere()),
             has_mail_codes: true,

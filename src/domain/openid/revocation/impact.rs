@@ -1,7 +1,7 @@
 //! Derives from the changed rows whose credentials may have become invalid, and whose may have become valid.
 //!
 //! Every row that [`session::judge`](crate::session::judge) reads is compared here, unless its change is final by itself: epochs
-//! never fall, and a [cutoff](crate::openid::cutoff) keeps what has expired.
+//! never fall, and a [cutoff](crate::openid::cutoff) keeps what has expired, as the [limits](crate::session::limits) do.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

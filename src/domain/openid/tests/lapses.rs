@@ -106,6 +106,18 @@ fn a_longer_idle_timeout_revives_no_session() {
 }
 
 #[test]
+fn a_longer_idle_timeout_does_not_undo_a_disconnection() {
+    let mut world = signed_in(OFFLINE);
+    world.set_option(ClientOption::RefreshIdle(Some(Lifetime::from_secs(300))));
+    world.now += 400 * SECOND;
+    world.by(2, 1, OpenIdCommand::Disconnect { client: orders() }).unwrap();
+
+    world.set_option(ClientOption::RefreshIdle(Some(Lifetime::from_secs(86_400))));
+    assert!(!world.is_live(10));
+    assert_eq!(world.refresh(1, 10, 20), Err(Rejection::BadRefreshToken));
+}
+
+#[test]
 fn neither_a_longer_lifetime_nor_a_returning_origin_revives_a_cookie() {
     let mut world = World::new([everyone(), proxy(&[WIKI], 600)].map(ClientSetting::Option).into());
     let old = world.now;

@@ -27,7 +27,18 @@ pub(super) fn sign_in_settings() -> Vec<SignInSetting> {
         SignInSetting::UsersChangeNames(false),
         SignInSetting::UsersChangeEmail(false),
         SignInSetting::PasskeysEnableMfa(true),
+        SignInSetting::SessionLifetime(Lifetime(300)),
+        SignInSetting::KeepSignedInDays(7),
     ]
+}
+
+pub(super) fn session_limits() -> crate::session::limits::SessionLimits {
+    crate::session::limits::SessionLimits {
+        lifetime: Lifetime(300),
+        kept_days: 7,
+        ended_until: crate::Timestamp(1),
+        kept_ended_until: crate::Timestamp(2),
+    }
 }
 
 pub(super) fn mail_commands() -> Vec<MailCommand> {

@@ -276,6 +276,10 @@ impl Company {
             Rule::MfaForAll | Rule::MfaForAdministrators => change_sign_in(SignInSetting::DemandNothing),
             Rule::PasskeysEnableMfa => change_sign_in(SignInSetting::PasskeysEnableMfa(is_tight)),
             Rule::RememberDays => change_sign_in(SignInSetting::RememberDays(if is_tight { 1 } else { 30 })),
+            Rule::SessionLimits => Action::ChangeSignIn(vec![
+                SignInSetting::SessionLifetime(Lifetime::from_secs(if is_tight { 300 } else { 43_200 })),
+                SignInSetting::KeepSignedInDays(if is_tight { 0 } else { 30 }),
+            ]),
             Rule::StrictDelegation => Action::Delegation(DelegationCommand::SetStrict(is_tight)),
             Rule::TrustMfa(idp) => {
                 change_provider(idp, ProviderChanges { trusts_mfa: Some(!is_tight), ..unchanged })

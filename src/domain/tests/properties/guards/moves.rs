@@ -188,6 +188,7 @@ pub(super) enum Rule {
     MfaForAdministrators,
     PasskeysEnableMfa,
     RememberDays,
+    SessionLimits,
     StrictDelegation,
     TrustMfa(Idp),
     Exclusive(Idp),
@@ -559,7 +560,7 @@ fn mfa_rule() -> BoxedStrategy<Rule> {
 }
 
 fn other_rule() -> BoxedStrategy<Rule> {
-    let rule = (0..19_u8, idp(), app(), seat()).prop_map(|(kind, idp, app, seat)| match kind {
+    let rule = (0..20_u8, idp(), app(), seat()).prop_map(|(kind, idp, app, seat)| match kind {
         0 => Rule::RememberDays,
         1 => Rule::StrictDelegation,
         2 => Rule::Exclusive(idp),
@@ -576,6 +577,7 @@ fn other_rule() -> BoxedStrategy<Rule> {
         15 => Rule::Origin,
         16 => Rule::CookieLifetime,
         17 => Rule::UserEnabled(seat),
+        18 => Rule::SessionLimits,
         _ => Rule::Member(seat),
     });
     rule.boxed()
