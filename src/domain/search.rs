@@ -51,7 +51,28 @@ impl Search {
         let unicode = unicode.map(|(name, host)| format!("{name}@{}", idna::domain_to_unicode(host).0));
         let [first, last] = [&user.first_name, &user.last_name].map(|name| name.as_ref().map(Label::as_str));
         let name = user.name.as_ref().map(UserName::as_str);
-        self.matches_any_of([name, email, unicode.as_deref(), first, last].into_iter().flatten())
+        self.matches_person([name, email, unicode.as_deref()], first, last)
+    }
+
+    /// The same for the result of [`names_in`](crate::user::list::names_in), but only for the host as it is stored.
+    pub fn matches_stored_names(&self, mut names: &str) -> bool {
+        // Each is a zero byte, or a one, its length and its text.
+        let mut next = || {
+            let length = if let [1, length, ..] = names.as_bytes() { usize::from(*length) } else { 0 };
+            let (field, rest) =
+                names.split_at_checked(if names.starts_with('\0') { 1 } else { 2 + length })?;
+            names = rest;
+            field.get(2..)
+        };
+        let [name, email, first, last] = [next(), next(), next(), next()];
+        self.matches_person([name, email, None], first, last)
+    }
+
+    /// Some scripts write a full name without a space, and its two parts in either order.
+    fn matches_person(&self, logins: [Option<&str>; 3], first: Option<&str>, last: Option<&str>) -> bool {
+        let unspaced = first.zip(last).filter(|(first, last)| is_unspaced(first) && is_unspaced(last));
+        let joined = unspaced.map(|(first, last)| format!("{last}{first} {first}{last}"));
+        self.matches_any_of(logins.into_iter().chain([first, last, joined.as_deref()]).flatten())
     }
 
     fn matches_any_of<'t>(&self, texts: impl IntoIterator<Item = &'t str>) -> bool {
@@ -62,6 +83,13 @@ impl Search {
         }
         self.words.iter().all(|word| folded.contains(word.as_str()))
     }
+}
+
+/// Whether the name has letters of Thai, Lao, Tibetan, Burmese, Khmer, Chinese, Japanese or Korean.
+fn is_unspaced(name: &str) -> bool {
+    name.chars().any(|c| {
+        matches!(c, '\u{e00}'..='\u{109f}' | '\u{1100}'..='\u{11ff}' | '\u{1780}'..='\u{17ff}' | '\u{2e80}'..)
+    })
 }
 
 /// The folded form of the first code points, which cover the alphabets of most languages. Folding each letter anew would make a
@@ -173,6 +201,26 @@ mod tests {
             (",", false),
         ] {
             assert_eq!(Search::new(text).matches_user(&ann), is_found, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_full_name_without_a_space_is_found_in_either_order() {
+        for (first, last, text, is_found) in [
+            ("太郎", "山田", "山田太郎", true),
+            ("太郎", "山田", "太郎山田", true),
+            ("太郎", "山田", "山田太", true),
+            ("太郎", "山田", "山田次郎", false),
+            ("민준", "김", "김민준", true),
+            ("タロウ", "ヤマダ", "ﾔﾏﾀﾞﾀﾛｳ", true),
+            ("José", "García", "josegarcia", false),
+        ] {
+            let length = |name: &str| char::from(u8::try_from(name.len()).unwrap());
+            let stored = format!("\0\x01\x03a@x\x01{}{first}\x01{}{last}", length(first), length(last));
+
+            let search = Search::new(text);
+            assert_eq!(search.matches_user(&user(first, last, "a@x")), is_found, "{text}");
+            assert_eq!(search.matches_stored_names(&stored), is_found, "{text}");
         }
     }
 

@@ -409,7 +409,9 @@ impl<'s> RowFilter<'s> {
             return true;
         }
         if !names.is_ascii() {
-            return std::str::from_utf8(names).ok().is_none_or(|names| self.search.matches(names));
+            return std::str::from_utf8(names)
+                .ok()
+                .is_none_or(|names| self.search.matches_stored_names(names));
         }
         let mut folded = self.folded.borrow_mut();
         folded.clear();

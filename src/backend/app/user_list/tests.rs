@@ -59,9 +59,12 @@ fn the_filter_of_rows_passes_all_users_who_match() {
     let (first_name, last_name) = (Label::parse("Jos\u{e9}").ok(), Label::parse("Garci\u{301}a").ok());
     apply(&mut rows, Action::CreateUser(NewUser { first_name, last_name, ..new(7, Some("u-1203"), None) }));
     apply(&mut rows, Action::CreateUser(new(8, Some("max"), Some("m@b\u{fc}cher.example"))));
+    let (first_name, last_name) = (Label::parse("太郎").ok(), Label::parse("山田").ok());
+    apply(&mut rows, Action::CreateUser(NewUser { first_name, last_name, ..new(9, Some("u-1204"), None) }));
     for (text, expected) in [
         // A host that is not ASCII always passes.
         ("nobody", &["max"][..]),
+        ("山田太郎", &["max", "u-1204"]),
         ("GARC\u{cd}A jose -120", &["u-1203", "max"]),
         ("M\u{c9}YER anna", &["ann", "max"]),
     ] {
