@@ -20,7 +20,7 @@ use crate::auth::password::Password;
 use crate::auth::policy::Breach;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::consent::{self, Consent};
-use crate::domain::policy::PasswordPolicy;
+use crate::domain::policy::{FORBIDDEN_BEGINNINGS, PasswordPolicy, SPECIAL_CHARACTERS};
 use crate::domain::{Principal, sign_in, user};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
@@ -173,10 +173,26 @@ pub(super) fn password_policy_of_pages(visit: &Visit<'_>) -> Result<PasswordPoli
     Ok(PasswordPolicy::of_pages(&sign_in::of(&visit.view, visit.account)?))
 }
 
-/// The minimum length of a new password, as a sentence.
+/// The rules for a new password that its user cannot guess, as sentences.
 pub(super) fn password_hint(visit: &Visit<'_>) -> Result<String, Problem> {
     let policy = password_policy(&visit.view, visit.account, password_policy_of_pages(visit)?)?;
-    Ok(fill(visit.texts.at_least, &[("count", &policy.min_chars.to_string())]))
+    Ok(describe_policy(visit.texts, &policy))
+}
+
+fn describe_policy(t: &Texts, policy: &PasswordPolicy) -> String {
+    // The list of special characters comes last, because a full stop after it would look like one of them.
+    let rules = [
+        (policy.required.upper, Breach::NoUpper),
+        (policy.required.lower, Breach::NoLower),
+        (policy.required.digit, Breach::NoDigit),
+        (policy.no_beginnings, Breach::ForbiddenBeginning),
+        (policy.no_keyboard_rows, Breach::KeyboardRow),
+        (policy.required.special, Breach::NoSpecial),
+    ];
+    let in_force: Vec<Breach> = rules.into_iter().filter_map(|(is_on, rule)| is_on.then_some(rule)).collect();
+
+    let length = fill(t.at_least, &[("count", &policy.min_chars.to_string())]);
+    [vec![length], faults(t, &in_force)].concat().join(" ")
 }
 
 /// What is wrong with a new password, in the language of the page.
@@ -187,12 +203,15 @@ pub(super) fn faults(t: &Texts, breaches: &[Breach]) -> Vec<String> {
         Breach::Common | Breach::Known => t.too_common.to_owned(),
         Breach::ContainsName => t.contains_name.to_owned(),
         Breach::Reused(_) => t.was_used.to_owned(),
-        Breach::NoUpper
-        | Breach::NoLower
-        | Breach::NoDigit
-        | Breach::NoSpecial
-        | Breach::ForbiddenBeginning
-        | Breach::KeyboardRow => fill(t.breaks_rule, &[("rule", &breach.to_string())]),
+        Breach::NoUpper => t.needs_upper.to_owned(),
+        Breach::NoLower => t.needs_lower.to_owned(),
+        Breach::NoDigit => t.needs_digit.to_owned(),
+        // The marks keep the brackets in order in a right-to-left language.
+        Breach::NoSpecial => {
+            fill(t.needs_special, &[("characters", &format!("\u{200e}{SPECIAL_CHARACTERS}\u{200e}"))])
+        }
+        Breach::ForbiddenBeginning => fill(t.bad_beginning, &[("words", &FORBIDDEN_BEGINNINGS.join(", "))]),
+        Breach::KeyboardRow => t.no_keyboard_row.to_owned(),
     };
     breaches.iter().map(fault).collect()
 }
@@ -247,4 +266,22 @@ pub(super) async fn disconnect(api: &Api, call: &Call, account: &str) -> Answer 
     }
     let locales = ui_locales.as_deref().map(|tag| ("ui_locales", tag));
     visit.go_to("apps", locales.as_slice())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::texts::choose;
+    use super::*;
+
+    #[test]
+    fn the_hint_lists_the_rules_in_the_language_of_the_page() {
+        let french = choose(&[Some("fr")]);
+        assert_eq!(describe_policy(french, &PasswordPolicy::MODERN), "Au moins 8 caractères.");
+
+        let hint = describe_policy(french, &PasswordPolicy::KEYSTONE);
+        for rule in ["majuscule", "minuscule", "chiffre", "qwerty", "clavier", SPECIAL_CHARACTERS] {
+            assert!(hint.contains(rule), "{rule}: {hint}");
+        }
+        assert_eq!(faults(french, &[Breach::NoUpper]), ["Incluez une lettre majuscule."]);
+    }
 }

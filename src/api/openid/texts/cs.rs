@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Toto heslo používá příliš mnoho lidí. Zvolte jiné.",
     contains_name: "Nepoužívejte v hesle své jméno ani e-mailovou adresu.",
     was_used: "Toto heslo jste už dříve použili. Zvolte jiné.",
-    breaks_rule: "Heslo nesplňuje požadavky vaší organizace: {rule}",
+    needs_upper: "Použijte velké písmeno.",
+    needs_lower: "Použijte malé písmeno.",
+    needs_digit: "Použijte číslici.",
+    needs_special: "Použijte jeden z těchto znaků: {characters}",
+    bad_beginning: "Heslo nesmí začínat takto: {words}.",
+    no_keyboard_row: "Nepoužívejte celou řadu kláves na klávesnici.",
 
     factors: "Dvoufázové ověření",
     factors_on: "Dvoufázové ověření je zapnuté. Přihlašujete se heslem a kódem.",

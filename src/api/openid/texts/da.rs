@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Adgangskoden er for almindelig. Vælg en anden.",
     contains_name: "Brug ikke dit navn eller din mailadresse.",
     was_used: "Du har brugt denne adgangskode før. Vælg en anden.",
-    breaks_rule: "Adgangskoden opfylder ikke din organisations krav: {rule}",
+    needs_upper: "Brug et stort bogstav.",
+    needs_lower: "Brug et lille bogstav.",
+    needs_digit: "Brug et tal.",
+    needs_special: "Brug et af disse tegn: {characters}",
+    bad_beginning: "Begynd ikke med noget af dette: {words}.",
+    no_keyboard_row: "Brug ikke en hel række taster på tastaturet.",
 
     factors: "Totrinsbekræftelse",
     factors_on: "Totrinsbekræftelse er slået til. Du logger ind med din adgangskode og en kode.",

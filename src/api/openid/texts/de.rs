@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Dieses Passwort wird zu häufig verwendet. Wählen Sie ein anderes.",
     contains_name: "Verwenden Sie weder Ihren Namen noch Ihre E-Mail-Adresse.",
     was_used: "Sie haben dieses Passwort schon einmal verwendet. Wählen Sie ein anderes.",
-    breaks_rule: "Das Passwort entspricht nicht den Vorgaben Ihrer Organisation: {rule}",
+    needs_upper: "Verwenden Sie einen Großbuchstaben.",
+    needs_lower: "Verwenden Sie einen Kleinbuchstaben.",
+    needs_digit: "Verwenden Sie eine Ziffer.",
+    needs_special: "Verwenden Sie eines dieser Zeichen: {characters}",
+    bad_beginning: "Beginnen Sie nicht mit: {words}.",
+    no_keyboard_row: "Verwenden Sie keine ganze Tastenreihe der Tastatur.",
 
     factors: "Bestätigung in zwei Schritten",
     factors_on: "Die Bestätigung in zwei Schritten ist aktiviert. Sie melden sich mit Ihrem Passwort und einem Code an.",

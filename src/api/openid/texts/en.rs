@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Too many people use this password. Choose another one.",
     contains_name: "The password must not contain your name or email address.",
     was_used: "You have used this password before. Choose another one.",
-    breaks_rule: "Your password breaks a rule of your organization: {rule}",
+    needs_upper: "Include an uppercase letter.",
+    needs_lower: "Include a lowercase letter.",
+    needs_digit: "Include a digit.",
+    needs_special: "Include one of these characters: {characters}",
+    bad_beginning: "Do not start with any of these: {words}.",
+    no_keyboard_row: "Do not use a whole row of keys on the keyboard.",
 
     factors: "Two-step verification",
     factors_on: "Two-step verification is on. You sign in with your password and a code.",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Esta contraseña es demasiado común. Elige otra.",
     contains_name: "No incluyas tu nombre ni tu dirección de correo.",
     was_used: "Ya has usado esta contraseña antes. Elige otra.",
-    breaks_rule: "La contraseña no cumple los requisitos de tu organización: {rule}",
+    needs_upper: "Incluye una letra mayúscula.",
+    needs_lower: "Incluye una letra minúscula.",
+    needs_digit: "Incluye un número.",
+    needs_special: "Incluye uno de estos caracteres: {characters}",
+    bad_beginning: "No empieces por: {words}.",
+    no_keyboard_row: "No uses una fila entera de teclas del teclado.",
 
     factors: "Verificación en dos pasos",
     factors_on: "La verificación en dos pasos está activada. Inicias sesión con tu contraseña y un código.",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Salasana on liian yleinen. Valitse toinen.",
     contains_name: "Älä käytä nimeäsi tai sähköpostiosoitettasi.",
     was_used: "Olet käyttänyt tätä salasanaa aiemmin. Valitse toinen.",
-    breaks_rule: "Salasana ei täytä organisaatiosi vaatimuksia: {rule}",
+    needs_upper: "Käytä isoa kirjainta.",
+    needs_lower: "Käytä pientä kirjainta.",
+    needs_digit: "Käytä numeroa.",
+    needs_special: "Käytä jotakin näistä merkeistä: {characters}",
+    bad_beginning: "Älä aloita millään näistä: {words}.",
+    no_keyboard_row: "Älä käytä kokonaista näppäimistön riviä.",
 
     factors: "Kaksivaiheinen vahvistus",
     factors_on: "Kaksivaiheinen vahvistus on käytössä. Kirjaudut sisään salasanalla ja koodilla.",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Ce mot de passe est trop courant. Choisissez-en un autre.",
     contains_name: "N’utilisez ni votre nom ni votre adresse e-mail.",
     was_used: "Vous avez déjà utilisé ce mot de passe. Choisissez-en un autre.",
-    breaks_rule: "Ce mot de passe ne respecte pas les règles de votre organisation : {rule}",
+    needs_upper: "Incluez une lettre majuscule.",
+    needs_lower: "Incluez une lettre minuscule.",
+    needs_digit: "Incluez un chiffre.",
+    needs_special: "Incluez l’un de ces caractères : {characters}",
+    bad_beginning: "Ne commencez pas par : {words}.",
+    no_keyboard_row: "N’utilisez pas une rangée entière de touches du clavier.",
 
     factors: "Validation en deux étapes",
     factors_on: "La validation en deux étapes est activée. Vous vous connectez avec votre mot de passe et un code.",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Kata sandi ini terlalu umum. Pilih yang lain.",
     contains_name: "Jangan gunakan nama atau alamat email Anda.",
     was_used: "Anda pernah menggunakan kata sandi ini. Pilih yang lain.",
-    breaks_rule: "Kata sandi tidak memenuhi ketentuan organisasi Anda: {rule}",
+    needs_upper: "Sertakan huruf besar.",
+    needs_lower: "Sertakan huruf kecil.",
+    needs_digit: "Sertakan angka.",
+    needs_special: "Sertakan salah satu karakter ini: {characters}",
+    bad_beginning: "Jangan awali dengan: {words}.",
+    no_keyboard_row: "Jangan gunakan satu baris penuh tombol keyboard.",
 
     factors: "Verifikasi dua langkah",
     factors_on: "Verifikasi dua langkah aktif. Anda masuk dengan kata sandi dan kode.",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Questa password è troppo comune. Scegline un’altra.",
     contains_name: "Non usare il tuo nome o il tuo indirizzo email.",
     was_used: "Hai già usato questa password. Scegline un’altra.",
-    breaks_rule: "La password non rispetta i requisiti della tua organizzazione: {rule}",
+    needs_upper: "Includi una lettera maiuscola.",
+    needs_lower: "Includi una lettera minuscola.",
+    needs_digit: "Includi un numero.",
+    needs_special: "Includi uno di questi caratteri: {characters}",
+    bad_beginning: "Non iniziare con: {words}.",
+    no_keyboard_row: "Non usare un’intera fila di tasti della tastiera.",
 
     factors: "Verifica in due passaggi",
     factors_on: "La verifica in due passaggi è attiva. Accedi con la password e un codice.",

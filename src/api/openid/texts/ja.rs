@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "よく使われているパスワードです。別のパスワードを設定してください。",
     contains_name: "名前やメールアドレスを含めないでください。",
     was_used: "以前に使用したパスワードです。別のパスワードを設定してください。",
-    breaks_rule: "組織のパスワード要件を満たしていません: {rule}",
+    needs_upper: "大文字を含めてください。",
+    needs_lower: "小文字を含めてください。",
+    needs_digit: "数字を含めてください。",
+    needs_special: "次の記号のいずれかを含めてください: {characters}",
+    bad_beginning: "次の文字列で始めないでください: {words}。",
+    no_keyboard_row: "キーボードの 1 列をそのまま使わないでください。",
 
     factors: "2 段階認証",
     factors_on: "2 段階認証はオンです。ログインにはパスワードとコードを使用します。",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "너무 흔한 비밀번호입니다. 다른 비밀번호를 사용하세요.",
     contains_name: "이름이나 이메일 주소는 포함할 수 없습니다.",
     was_used: "이전에 사용한 비밀번호입니다. 다른 비밀번호를 사용하세요.",
-    breaks_rule: "조직의 비밀번호 요건에 맞지 않습니다: {rule}",
+    needs_upper: "대문자를 포함하세요.",
+    needs_lower: "소문자를 포함하세요.",
+    needs_digit: "숫자를 포함하세요.",
+    needs_special: "다음 문자 중 하나를 포함하세요: {characters}",
+    bad_beginning: "다음으로 시작할 수 없습니다: {words}.",
+    no_keyboard_row: "키보드의 한 줄 전체를 그대로 사용할 수 없습니다.",
 
     factors: "2단계 인증",
     factors_on: "2단계 인증이 켜져 있습니다. 비밀번호와 코드로 로그인합니다.",

@@ -75,7 +75,12 @@ pub(in crate::api) struct Texts {
     pub(in crate::api) too_common: &'static str,
     pub(in crate::api) contains_name: &'static str,
     pub(in crate::api) was_used: &'static str,
-    pub(in crate::api) breaks_rule: &'static str,
+    pub(in crate::api) needs_upper: &'static str,
+    pub(in crate::api) needs_lower: &'static str,
+    pub(in crate::api) needs_digit: &'static str,
+    pub(in crate::api) needs_special: &'static str,
+    pub(in crate::api) bad_beginning: &'static str,
+    pub(in crate::api) no_keyboard_row: &'static str,
 
     // Two-step verification
     pub(in crate::api) factors: &'static str,

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Passordet er for vanlig. Velg et annet.",
     contains_name: "Ikke bruk navnet ditt eller e-postadressen din.",
     was_used: "Du har brukt dette passordet før. Velg et annet.",
-    breaks_rule: "Passordet oppfyller ikke organisasjonens krav: {rule}",
+    needs_upper: "Bruk en stor bokstav.",
+    needs_lower: "Bruk en liten bokstav.",
+    needs_digit: "Bruk et tall.",
+    needs_special: "Bruk ett av disse tegnene: {characters}",
+    bad_beginning: "Ikke begynn med noe av dette: {words}.",
+    no_keyboard_row: "Ikke bruk en hel rad med taster på tastaturet.",
 
     factors: "Totrinnsbekreftelse",
     factors_on: "Totrinnsbekreftelse er slått på. Du logger på med passordet ditt og en kode.",

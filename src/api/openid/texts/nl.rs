@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Dit wachtwoord wordt te vaak gebruikt. Kies een ander wachtwoord.",
     contains_name: "Gebruik je naam of e-mailadres niet.",
     was_used: "Je hebt dit wachtwoord al eens gebruikt. Kies een ander wachtwoord.",
-    breaks_rule: "Het wachtwoord voldoet niet aan de eisen van je organisatie: {rule}",
+    needs_upper: "Gebruik een hoofdletter.",
+    needs_lower: "Gebruik een kleine letter.",
+    needs_digit: "Gebruik een cijfer.",
+    needs_special: "Gebruik een van deze tekens: {characters}",
+    bad_beginning: "Begin niet met: {words}.",
+    no_keyboard_row: "Gebruik geen hele rij toetsen van het toetsenbord.",
 
     factors: "Verificatie in twee stappen",
     factors_on: "Verificatie in twee stappen staat aan. Je logt in met je wachtwoord en een code.",

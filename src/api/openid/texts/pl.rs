@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Zbyt wiele osób używa tego hasła. Wybierz inne.",
     contains_name: "Nie używaj w haśle swojego imienia, nazwiska ani adresu e-mail.",
     was_used: "To hasło było już przez Ciebie używane. Wybierz inne.",
-    breaks_rule: "Hasło nie spełnia wymagań Twojej organizacji: {rule}",
+    needs_upper: "Użyj wielkiej litery.",
+    needs_lower: "Użyj małej litery.",
+    needs_digit: "Użyj cyfry.",
+    needs_special: "Użyj jednego z tych znaków: {characters}",
+    bad_beginning: "Nie zaczynaj od: {words}.",
+    no_keyboard_row: "Nie używaj całego rzędu klawiszy klawiatury.",
 
     factors: "Weryfikacja dwuetapowa",
     factors_on: "Weryfikacja dwuetapowa jest włączona. Logujesz się hasłem i kodem.",

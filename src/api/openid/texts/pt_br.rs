@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Esta senha é muito comum. Escolha outra.",
     contains_name: "Não inclua seu nome nem seu endereço de e-mail.",
     was_used: "Você já usou esta senha antes. Escolha outra.",
-    breaks_rule: "A senha não atende aos requisitos da sua organização: {rule}",
+    needs_upper: "Inclua uma letra maiúscula.",
+    needs_lower: "Inclua uma letra minúscula.",
+    needs_digit: "Inclua um número.",
+    needs_special: "Inclua um destes caracteres: {characters}",
+    bad_beginning: "Não comece com: {words}.",
+    no_keyboard_row: "Não use uma fileira inteira de teclas do teclado.",
 
     factors: "Verificação em duas etapas",
     factors_on: "A verificação em duas etapas está ativada. Você entra com sua senha e um código.",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Această parolă este prea des folosită. Alegeți alta.",
     contains_name: "Nu folosiți numele sau adresa dvs. de e-mail.",
     was_used: "Ați mai folosit această parolă. Alegeți alta.",
-    breaks_rule: "Parola nu respectă cerințele organizației: {rule}",
+    needs_upper: "Includeți o literă mare.",
+    needs_lower: "Includeți o literă mică.",
+    needs_digit: "Includeți o cifră.",
+    needs_special: "Includeți unul dintre aceste caractere: {characters}",
+    bad_beginning: "Nu începeți cu: {words}.",
+    no_keyboard_row: "Nu folosiți un rând întreg de taste de pe tastatură.",
 
     factors: "Verificare în doi pași",
     factors_on: "Verificarea în doi pași este activată. Vă conectați cu parola și un cod.",

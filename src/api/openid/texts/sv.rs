@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Lösenordet är för vanligt. Välj ett annat.",
     contains_name: "Använd inte ditt namn eller din e-postadress.",
     was_used: "Du har redan använt det här lösenordet. Välj ett annat.",
-    breaks_rule: "Lösenordet uppfyller inte organisationens krav: {rule}",
+    needs_upper: "Använd en stor bokstav.",
+    needs_lower: "Använd en liten bokstav.",
+    needs_digit: "Använd en siffra.",
+    needs_special: "Använd något av dessa tecken: {characters}",
+    bad_beginning: "Börja inte med något av följande: {words}.",
+    no_keyboard_row: "Använd inte en hel rad tangenter på tangentbordet.",
 
     factors: "Tvåstegsverifiering",
     factors_on: "Tvåstegsverifiering är på. Du loggar in med ditt lösenord och en kod.",

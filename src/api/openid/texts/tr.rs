@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Bu parolayı çok fazla kişi kullanıyor. Başka bir parola seçin.",
     contains_name: "Parolada adınızı veya e-posta adresinizi kullanmayın.",
     was_used: "Bu parolayı daha önce kullandınız. Başka bir parola seçin.",
-    breaks_rule: "Parola, kuruluşunuzun kurallarına uymuyor: {rule}",
+    needs_upper: "Bir büyük harf kullanın.",
+    needs_lower: "Bir küçük harf kullanın.",
+    needs_digit: "Bir rakam kullanın.",
+    needs_special: "Şu karakterlerden birini kullanın: {characters}",
+    bad_beginning: "Şunlardan biriyle başlamayın: {words}.",
+    no_keyboard_row: "Klavyedeki bir tuş sırasının tamamını kullanmayın.",
 
     factors: "İki adımlı doğrulama",
     factors_on: "İki adımlı doğrulama açık. Parolanız ve bir kodla oturum açıyorsunuz.",

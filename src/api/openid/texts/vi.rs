@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Mật khẩu này quá phổ biến. Hãy chọn mật khẩu khác.",
     contains_name: "Đừng dùng tên hoặc địa chỉ email của bạn.",
     was_used: "Bạn đã từng dùng mật khẩu này. Hãy chọn mật khẩu khác.",
-    breaks_rule: "Mật khẩu không đáp ứng yêu cầu của tổ chức của bạn: {rule}",
+    needs_upper: "Hãy dùng một chữ hoa.",
+    needs_lower: "Hãy dùng một chữ thường.",
+    needs_digit: "Hãy dùng một chữ số.",
+    needs_special: "Hãy dùng một trong các ký tự sau: {characters}",
+    bad_beginning: "Đừng bắt đầu bằng: {words}.",
+    no_keyboard_row: "Đừng dùng cả một hàng phím trên bàn phím.",
 
     factors: "Xác minh hai bước",
     factors_on: "Tính năng xác minh hai bước đang bật. Bạn đăng nhập bằng mật khẩu và một mã.",

@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "此密码过于常见。请换一个密码。",
     contains_name: "密码中请勿包含您的姓名或电子邮件地址。",
     was_used: "您以前用过此密码。请换一个密码。",
-    breaks_rule: "密码不符合贵组织的要求：{rule}",
+    needs_upper: "请包含大写字母。",
+    needs_lower: "请包含小写字母。",
+    needs_digit: "请包含数字。",
+    needs_special: "请包含以下字符之一：{characters}",
+    bad_beginning: "请勿以下列内容开头：{words}。",
+    no_keyboard_row: "请勿使用键盘上的整行按键。",
 
     factors: "两步验证",
     factors_on: "两步验证已开启。您需要使用密码和验证码登录。",

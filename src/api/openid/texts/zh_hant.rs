@@ -41,7 +41,12 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "這個密碼太常見。請改用其他密碼。",
     contains_name: "密碼中請勿包含您的姓名或電子郵件地址。",
     was_used: "您曾用過這個密碼。請改用其他密碼。",
-    breaks_rule: "密碼不符合貴機構的規定：{rule}",
+    needs_upper: "請包含大寫字母。",
+    needs_lower: "請包含小寫字母。",
+    needs_digit: "請包含數字。",
+    needs_special: "請包含下列其中一個字元：{characters}",
+    bad_beginning: "請勿以下列內容開頭：{words}。",
+    no_keyboard_row: "請勿使用鍵盤上的整排按鍵。",
 
     factors: "兩步驟驗證",
     factors_on: "兩步驟驗證已開啟。您需要使用密碼和驗證碼登入。",
