@@ -1,8 +1,9 @@
 //! Parses the names in requests: in requests that create something, and in merge patches.
 
 use crate::app::users::NameChanges;
+use crate::domain::sign_in::ANY_DOMAIN;
 use crate::domain::user::{Login, UserChanges};
-use crate::domain::{Email, Label, Rejection, UserName};
+use crate::domain::{Email, Label, Rejection, UserName, directory};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 
@@ -17,15 +18,20 @@ pub fn given<T>(
     text.filter(|text| !text.is_empty()).map(parse).transpose()
 }
 
-/// Parses a domain, in the same form as in stored e-mail addresses.
+/// Parses a domain that may register, in the same form as in stored email addresses. A `stored` entry need not be valid, so that
+/// clients can send back what they have read.
 ///
 /// # Errors
-/// When the text is not a domain.
-pub fn domain(name: &str) -> Result<Label, Problem> {
-    let address = Email::parse(&format!("x@{name}")).map(|address| address.as_str().to_lowercase());
-    let domain = address.as_ref().ok().and_then(|address| Label::parse(address.strip_prefix("x@")?).ok());
-    let rule = "registration_domains: each must be the domain of an email address, the part after the @.";
-    domain.ok_or_else(|| Problem::bad_request("invalid_value", rule))
+/// When the text is neither `*` nor a domain that can receive email.
+pub fn domain(name: &str, stored: &[Label]) -> Result<Label, Problem> {
+    if let Some(known) = stored.iter().find(|known| known.as_str() == name) {
+        return Ok(known.clone());
+    }
+
+    let parsed = if name == ANY_DOMAIN { Label::parse(name) } else { directory::parse_domain(name) };
+    let rule = "registration_domains: each must be `*` or the domain of an email address, the part after the @. Wildcards \
+        such as `*.example.com` are not supported: list each domain.";
+    parsed.map_err(|_| Problem::bad_request("invalid_value", rule))
 }
 
 /// Enough of an address to recognize a known one: `a...@example.com`.
@@ -65,5 +71,29 @@ impl NamePatch<'_> {
                 .collect(),
             language: None,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_domain_must_be_able_to_receive_email() {
+        let stored = [Label::parse("*.old.example").unwrap()];
+        for (text, expected) in [
+            ("Example.COM", Some("example.com")),
+            ("bücher.example", Some("xn--bcher-kva.example")),
+            ("*", Some("*")),
+            ("*.old.example", Some("*.old.example")),
+            ("*.example.com", None),
+            (".example.com", None),
+            ("example.com.", None),
+            ("https://example.com", None),
+            ("a.example,b.example", None),
+            ("", None),
+        ] {
+            assert_eq!(domain(text, &stored).ok().as_ref().map(Label::as_str), expected, "{text}");
+        }
     }
 }

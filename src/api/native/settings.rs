@@ -304,7 +304,7 @@ impl SettingsPatch {
     pub(super) fn actions(self, rows: &dyn Read, account: AccountId) -> Result<Vec<Action>, Problem> {
         let mut is_strict = self.strict_delegation.or(false);
         let mut has_lists = self.status_lists.or(false);
-        let (settings, mut sign_in) = self.parse(sign_in::allows(rows, account, Kind::Sms)?)?;
+        let (settings, mut sign_in) = self.parse(&sign_in::of(rows, account)?)?;
         // During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
         if level::of(rows)? < level::ADDRESSES {
             let defaults = [SignInSetting::UsersChangeNames(true), SignInSetting::UsersChangeEmail(true)];
@@ -341,14 +341,15 @@ impl SettingsPatch {
         Ok(actions)
     }
 
-    fn parse(self, allows_sms: bool) -> Result<(SettingsChanges, Vec<SignInSetting>), Problem> {
+    fn parse(self, stored: &SignInPolicy) -> Result<(SettingsChanges, Vec<SignInSetting>), Problem> {
         let is_confirmed = self.confirm;
         let demand = self.second_factor.try_map(|rule| rule.parse(is_confirmed))?;
-        let domains =
-            self.registration_domains.try_map(|names| names.iter().map(|name| domain(name)).collect())?;
+        let domains = self
+            .registration_domains
+            .try_map(|names| names.iter().map(|name| domain(name, &stored.domains)).collect())?;
         let kind = |written: WrittenKind| match written {
             WrittenKind::Known(name) => Some(Kind::from(name)),
-            WrittenKind::Unknown => allows_sms.then_some(Kind::Sms),
+            WrittenKind::Unknown => stored.kinds.contains(&Kind::Sms).then_some(Kind::Sms),
         };
         let sign_in = [
             demand.or(SignInSetting::DemandNothing),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::brand::Brand;
 use super::redirect;
 use crate::rows::{self, tables};
-use crate::{AccountId, Context, Label, Read, Rejection, Reply};
+use crate::{AccountId, Context, Label, Read, Rejection, Reply, level};
 
 /// All features are off until an administrator turns them on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,6 +94,14 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Re
     if let Some(bad) = schemes.iter().find(|scheme| !redirect::may_be_of_application(scheme.as_str())) {
         let rule = format!("`{bad}` is no scheme of an application: write it without the colon, like myapp");
         return Err(Rejection::invalid("redirect_schemes", &rule));
+    }
+    let mut new_hosts = hosts.iter().filter(|host| !before.document_hosts.contains(host));
+    if let Some(bad) =
+        new_hosts.find(|host| host.as_str() != "*" && host.as_str().contains(['*', '/', '@', ' ']))
+        && context.level >= level::SIGN_IN_DETAILS
+    {
+        let rule = format!("`{bad}` is not a host such as example.com; list each host, or `*` for all");
+        return Err(Rejection::invalid("client_documents", &rule));
     }
     if settings == before {
         return Ok(Reply::Changed(false));

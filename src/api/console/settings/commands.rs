@@ -294,9 +294,15 @@ impl Form<'_> {
     fn domains(&self) -> Result<Vec<Label>, InputError> {
         let read = |word: &str| {
             let why = || {
-                format!("{} is not a domain. Enter the part after the @, such as example.com.", quoted(word))
+                let advice = if word.contains('*') {
+                    "Wildcards are not supported: list each domain."
+                } else {
+                    "Enter the part after the @, such as example.com."
+                };
+                format!("{} is not a domain. {advice}", quoted(word))
             };
-            domain(word.trim_start_matches('@')).map_err(|_| self.error("domains", why()))
+            domain(word.trim_start_matches('@'), &self.before.policy.domains)
+                .map_err(|_| self.error("domains", why()))
         };
         words(self.values.text("domains")).map(read).collect()
     }

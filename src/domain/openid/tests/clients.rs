@@ -261,3 +261,14 @@ fn whoever_changes_a_client_holds_what_it_may_get() {
     world.execute(Actor::System, give("money")).unwrap();
     assert_eq!(world.by(2, 2, update(ClientSetting::IsEnabled(true))), Ok(Reply::Changed(true)));
 }
+
+#[test]
+fn a_host_of_client_documents_is_no_pattern_and_no_url() {
+    let mut world = World::new(Vec::new());
+    for (host, is_valid) in
+        [("*", true), ("example.com", true), ("*.example.com", false), ("https://a.example", false)]
+    {
+        let hosts = crate::openid::settings::OpenIdSetting::DocumentHosts(labels(&[host]));
+        assert_eq!(world.system(OpenIdCommand::ChangeSettings(vec![hosts])).is_ok(), is_valid, "{host}");
+    }
+}
