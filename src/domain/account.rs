@@ -264,7 +264,7 @@ pub(super) fn roles_of_registered(
 pub(super) fn await_approval(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     if sign_in::of(context.rows, context.account)?.needs_approval {
         user::set_status(context, user, UserStatus::Disabled)?;
-        mail::approval::request(context)?;
+        mail::approval::request(context, user)?;
     }
     Ok(())
 }

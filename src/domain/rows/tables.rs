@@ -361,6 +361,8 @@ tables! {
     MAIL_TEXT: MailText = 0xa2, since MAILS, restore FromBackup, times none;
     /// Only if they were ever changed.
     SESSION_LIMITS: SessionLimits = 0xa5, since SIGN_IN_DETAILS, restore FromBackup, times shift;
+    /// By user id: the user was disabled on purpose at some time, and so never awaits approval.
+    WAS_DISABLED: () = 0xa6, since SIGN_IN_DETAILS, restore KeepCurrent, times none;
     SUPPORT_ADDRESS: Email = 0xb4, since EMAIL_OPTIONS, restore FromBackup, times none;
     /// By user id.
     USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;

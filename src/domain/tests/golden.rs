@@ -545,6 +545,7 @@ fn rows(text: &mut String) {
         PROVIDER_MFA(b"id") = federation::via().provider;
         PASSKEYS_ENABLE_MFA(&[]) = true;
         SESSION_LIMITS(&[]) = mails::session_limits();
+        WAS_DISABLED(b"id") = ();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }
     cluster_rows(rows, text);

@@ -40,6 +40,9 @@ pub(crate) fn switch(context: &mut Context<'_>, id: UserId, status: UserStatus) 
     user.status = status;
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
+    if !user.is_active() {
+        mail::approval::note_disabling(context, id)?;
+    }
 
     let cause = if user.is_active() { Cause::UserEnabled } else { Cause::UserDisabled };
     credential::revoke(context, id, cause)?;

@@ -40,9 +40,6 @@ impl Why {
             return Ok(Self { by: Some(row.value.name.to_string()), ..why });
         }
         Ok(match obstacle {
-            Obstacle::AwaitsApproval { .. } if directory::users::is_provisioned(rows, account, user)? => {
-                out("Disabled", String::new(), None, enabling(about, "Enable")?)
-            }
             Obstacle::AccountClosed { at: since } => {
                 out("The account was closed", " by its root user".to_owned(), at(since), None)
             }

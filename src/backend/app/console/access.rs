@@ -16,6 +16,7 @@ use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::factor::{self, Factor, FailedAttempts};
 use crate::domain::federation;
 use crate::domain::lockout::{self, Attempts, Count, Why};
+use crate::domain::mail::approval;
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{AccountId, Actor, Lifetime, Principal, Rejection, Timestamp, settings, sign_in};
 
@@ -76,6 +77,7 @@ struct Facts {
     account: AccountState,
     user: User,
     attempts: Attempts,
+    awaits_approval: bool,
     tries: FailedAttempts,
     password: PasswordState,
     /// The time since which a second factor is required, for a user who has none.
@@ -160,6 +162,7 @@ impl Facts {
         Ok(Self {
             account: account::find(rows, account)?.map_or(AccountState::Open, |row| row.value.state),
             user: user.clone(),
+            awaits_approval: approval::is_held(rows, account, user)?,
             attempts: lockout::find(rows, account, user.id)?,
             tries: factor::failed_attempts(rows, account, user.id)?,
             password,
@@ -229,10 +232,10 @@ impl Facts {
         (failures > 0).then_some(Obstacle::WrongPasswords { failures, from })
     }
 
-    /// A user who awaits approval was never enabled: there is no record of disabling and no successful sign-in.
+    /// Only the record shows that an earlier release has disabled a user who never signed in.
     fn disabled(&self, records: &[AuditRecord]) -> Obstacle {
         let by = records.first().map(|record| (record.by.clone(), record.at));
-        if by.is_none() && self.attempts.last_success.is_none() {
+        if by.is_none() && self.awaits_approval {
             return Obstacle::AwaitsApproval { since: self.user.created_at };
         }
         Obstacle::Disabled { by }
@@ -297,6 +300,7 @@ mod tests {
             account: AccountState::Open,
             user,
             attempts,
+            awaits_approval: false,
             tries: FailedAttempts::default(),
             password: PasswordState::Good,
             lacks_factor_since: None,
@@ -374,10 +378,10 @@ mod tests {
     fn whoever_was_disabled_is_told_from_who_was_never_let_in() {
         let principal = Principal::User(UserId::new(Uuid::from_u128(8)));
         let ben = Actor::SignedIn { principal, session: SessionId::new(Uuid::from_u128(9)) };
-        let disabled = |has_signed_in: bool, records: &[AuditRecord]| {
+        let disabled = |is_decided: bool, records: &[AuditRecord]| {
             let change = |facts: &mut Facts| {
                 facts.user.status = UserStatus::Disabled;
-                facts.attempts.last_success = has_signed_in.then_some(EARLIER);
+                facts.awaits_approval = !is_decided;
             };
             obstacle(change, records)
         };
