@@ -367,7 +367,9 @@ pub(super) fn set_password(
 ) -> Result<Reply, Rejection> {
     replace_password(context, id, hash, history)?;
     if !directory::guard::is_caller(context) {
-        mail::outbox::notify(context, id, Notice::PasswordChanged)?;
+        let is_set = mail::names_administrator(context, id);
+        let notice = if is_set { Notice::PasswordSetByAdministrator } else { Notice::PasswordChanged };
+        mail::outbox::notify(context, id, notice)?;
     }
     Ok(Reply::Done)
 }

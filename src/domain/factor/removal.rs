@@ -6,7 +6,7 @@ use crate::Timestamp;
 use crate::credential::{self, Cause, Revocation};
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
-use crate::{Context, FactorId, Rejection, Reply, UserId, sms, user};
+use crate::{Context, FactorId, Rejection, Reply, UserId, level, mail, sign_in, sms, user};
 
 pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> Result<Reply, Rejection> {
     let factor = existing(context, user, id)?;
@@ -21,13 +21,18 @@ pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> R
             super::demand::forget(context, user);
         }
         credential::revoke(context, user, Cause::FactorRemoved)?;
-        notify(context, user, Notice::FactorRemoved(factor.label))?;
+        let notice = if mail::names_administrator(context, user) {
+            Notice::FactorRemovedByAdministrator(factor.label)
+        } else {
+            Notice::FactorRemoved(factor.label)
+        };
+        notify(context, user, notice)?;
     }
     Ok(Reply::Done)
 }
 
 pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<Reply, Rejection> {
-    user::existing(context.rows, context.account, user)?;
+    let owner = user::existing(context.rows, context.account, user)?;
     let factors = list(context.rows, context.account, user)?;
     if factors.is_empty() && !provider_mfa::was_used(context.rows, context.account, user) {
         return Ok(Reply::Changed(false));
@@ -37,7 +42,10 @@ pub(super) fn reset(context: &mut Context<'_>, user: UserId) -> Result<Reply, Re
     if factors.iter().all(Factor::is_waiting) {
         delete_all(context, user)?;
     } else {
-        notify(context, user, Notice::FactorsReset)?;
+        let is_required = context.level >= level::SIGN_IN_DETAILS
+            && sign_in::demanded_from(context.rows, context.account, &owner)?
+                .is_some_and(|from| from <= context.at);
+        notify(context, user, if is_required { Notice::RequiredFactorsReset } else { Notice::FactorsReset })?;
         credential::revoke(context, user, Cause::MfaReset)?;
     }
     Ok(Reply::Changed(true))

@@ -46,6 +46,11 @@ impl By {
     }
 }
 
+/// Whether the notice of a change says that an administrator has made it. The user need not fear a takeover then.
+pub(crate) fn names_administrator(context: &Context<'_>, user: UserId) -> bool {
+    context.level >= level::SIGN_IN_DETAILS && By::caller(context, user) == By::Administrator
+}
+
 /// Call this after the caller has changed or removed the address of `before`.
 pub(crate) fn address_changed(
     context: &mut Context<'_>,

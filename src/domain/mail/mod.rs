@@ -34,7 +34,8 @@ use super::{Context, Read, Rejection, UserId, openid};
 pub(super) use address::confirm_assigned;
 pub use address::{ConfirmedEmail, check_former, confirmed_email, is_confirmed};
 pub(super) use address_change::{
-    address_assigned, address_changed, can_undo_to, password_changed, revoke_address_links,
+    address_assigned, address_changed, can_undo_to, names_administrator, password_changed,
+    revoke_address_links,
 };
 pub(super) use queue::{due_key, links_of_command, prefer_stored_language};
 pub use sent::next_confirmation_at;

@@ -138,6 +138,10 @@ pub enum Notice {
     AppPasswordCreated(Label),
     /// The user has got administrative rights, and lost the credentials that a lesser administrator had set up.
     CredentialsRemoved,
+    PasswordSetByAdministrator,
+    FactorRemovedByAdministrator(Label),
+    /// As `FactorsReset`, for a user who must have a factor.
+    RequiredFactorsReset,
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -227,10 +231,14 @@ impl Content {
             Self::PasswordDemanded => TextKind::PasswordDemanded,
             Self::AddressChanged { .. } => TextKind::AddressChanged,
             Self::AddressReplaced => TextKind::AddressReplaced,
-            Self::Notice(Notice::PasswordChanged) => TextKind::PasswordChanged,
+            Self::Notice(Notice::PasswordChanged | Notice::PasswordSetByAdministrator) => {
+                TextKind::PasswordChanged
+            }
             Self::Notice(Notice::FactorAdded(_)) => TextKind::FactorAdded,
-            Self::Notice(Notice::FactorRemoved(_)) => TextKind::FactorRemoved,
-            Self::Notice(Notice::FactorsReset) => TextKind::FactorsReset,
+            Self::Notice(Notice::FactorRemoved(_) | Notice::FactorRemovedByAdministrator(_)) => {
+                TextKind::FactorRemoved
+            }
+            Self::Notice(Notice::FactorsReset | Notice::RequiredFactorsReset) => TextKind::FactorsReset,
             Self::Notice(Notice::NewRecoveryCodes) => TextKind::NewRecoveryCodes,
             Self::Notice(Notice::RecoveryCodeUsed { .. }) => TextKind::RecoveryCodeUsed,
             Self::Notice(Notice::CodesLocked) => TextKind::CodesLocked,
@@ -251,7 +259,18 @@ impl Content {
 
     /// The feature level that a row with this content requires.
     pub(crate) const fn level(&self) -> u32 {
-        if let Self::Sample { kind, .. } = self { kind.level() } else { self.text_kind().level() }
+        if let Self::Sample { kind, .. } = self {
+            kind.level()
+        } else if let Self::Notice(
+            Notice::PasswordSetByAdministrator
+            | Notice::FactorRemovedByAdministrator(_)
+            | Notice::RequiredFactorsReset,
+        ) = self
+        {
+            crate::level::SIGN_IN_DETAILS
+        } else {
+            self.text_kind().level()
+        }
     }
 
     /// The kind by which the mail is counted.

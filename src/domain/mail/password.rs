@@ -73,7 +73,9 @@ pub(super) fn demand(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     let Some(email) = user.email.as_ref().filter(|_| user.is_active()) else { return Ok(Reply::Done) };
     let to = Recipient { user: Some(id), email, language: None };
     if queue::write(context, &to, Content::PasswordDemanded)?.is_some() {
-        queue::cancel(context, id, &Content::Notice(Notice::PasswordChanged))?;
+        for notice in [Notice::PasswordChanged, Notice::PasswordSetByAdministrator] {
+            queue::cancel(context, id, &Content::Notice(notice))?;
+        }
     }
     Ok(Reply::Done)
 }

@@ -128,7 +128,7 @@ impl App {
             None => stored(chosen)?.or(stored(fallback)?),
         };
         let own = own.filter(|(texts, own)| known.are_safe_in(own, texts, mail, host_of(&issuer.endpoints)));
-        let (texts, template) = own.unwrap_or_else(|| (chosen, chosen.text(kind)));
+        let (texts, template) = own.unwrap_or_else(|| (chosen, chosen.text_of(&mail.content)));
 
         let values = known.owned(texts, mail);
         let values = borrowed(&values);
@@ -204,7 +204,7 @@ impl App {
         issuer: &IssuerUrls,
         texts: &Texts,
     ) -> Result<Option<Button>, Failure> {
-        let label = texts.button(mail.content.text_kind());
+        let label = texts.button(&mail.content);
         if label.is_empty() {
             return Ok(None);
         }
@@ -315,7 +315,10 @@ fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> Str
         format!("{}/sign-in?ui_locales={language}{}", issuer.endpoints, crate::app::hosted::query(way_back))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) {
         issuer.endpoints.replacen("/oidc/", "/me/", 1)
-    } else if mail.content == Content::Notice(Notice::FactorsReset) {
+    } else if let Content::Notice(
+        Notice::FactorsReset | Notice::RequiredFactorsReset | Notice::FactorRemovedByAdministrator(_),
+    ) = mail.content
+    {
         format!("{}/factors", issuer.endpoints)
     } else {
         format!("{}/password", issuer.endpoints)
@@ -328,6 +331,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
         Content::Notice(
             Notice::FactorAdded(name)
             | Notice::FactorRemoved(name)
+            | Notice::FactorRemovedByAdministrator(name)
             | Notice::IdentityAdded(name)
             | Notice::AppPasswordCreated(name),
         ) => ("factor", quoted(texts, name).unwrap_or_else(|| texts.get("some_factor").to_owned())),
@@ -340,6 +344,8 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
         Content::Notice(
             Notice::PasswordChanged
             | Notice::FactorsReset
+            | Notice::PasswordSetByAdministrator
+            | Notice::RequiredFactorsReset
             | Notice::NewRecoveryCodes
             | Notice::CodesLocked
             | Notice::SignInLocked

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use crate::clock::{LogTime, rfc3339};
+use crate::domain::mail::outbox::{Content, Notice};
 use crate::domain::mail::text::{MailText, TextKind, address_in, in_braces};
 use crate::domain::{Label, Timestamp};
 
@@ -98,14 +99,22 @@ impl Texts {
     }
 
     /// The label of the button; empty if the email has none.
-    pub(super) fn button(&self, kind: TextKind) -> &'static str {
-        let [_, _, button, _] = layout(kind);
+    pub(super) fn button(&self, content: &Content) -> &'static str {
+        let [_, _, button, _] = layout_of(content);
         self.get(button)
     }
 
     /// The built-in text, in the form of a template.
     pub(super) fn text(&self, kind: TextKind) -> MailText {
-        let [subject, before, _, after] = layout(kind);
+        self.arrange(kind, layout(kind))
+    }
+
+    /// The same for one email, which may have a more exact text than others of its kind.
+    pub(super) fn text_of(&self, content: &Content) -> MailText {
+        self.arrange(content.text_kind(), layout_of(content))
+    }
+
+    fn arrange(&self, kind: TextKind, [subject, before, _, after]: [&str; 4]) -> MailText {
         let paragraph = |keys: &str| {
             keys.split_whitespace().map(|key| self.get(key)).collect::<Vec<_>>().join(self.space())
         };
@@ -178,6 +187,19 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
     }
 }
 
+/// These notices have no kind of their own, so that an account's template for the kind applies to them too.
+fn layout_of(content: &Content) -> [&'static str; 4] {
+    if let Content::Notice(Notice::PasswordSetByAdministrator) = content {
+        ["password_changed.subject", "password_set / ask_administrator", "", ""]
+    } else if let Content::Notice(Notice::FactorRemovedByAdministrator(_)) = content {
+        ["factor_removed.subject", "factor_removed by_administrator / ask_administrator", "open_factors", ""]
+    } else if let Content::Notice(Notice::RequiredFactorsReset) = content {
+        ["factor_removed.subject", "required_factors_reset / ask_administrator", "open_factors", ""]
+    } else {
+        layout(content.text_kind())
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::super::safe_text::has_foreign_link;
@@ -227,7 +249,32 @@ mod tests {
             let text = texts.text(kind);
             assert_eq!(text.check(kind, LEVEL), Ok(()), "{} {kind:?}", texts.tag);
             assert!(!has_foreign_link(&text, &values, &values.map(|(_, own)| own)), "{} {text:?}", texts.tag);
-            assert_eq!(kind.places().contains(&"link"), !texts.button(kind).is_empty(), "{kind:?}");
+            assert_eq!(kind.places().contains(&"link"), !layout(kind)[2].is_empty(), "{kind:?}");
+        }
+    }
+
+    #[test]
+    fn a_change_by_an_administrator_raises_no_alarm() {
+        for (notice, says) in [
+            (Notice::PasswordSetByAdministrator, "An administrator set a new password"),
+            (Notice::FactorRemovedByAdministrator(label("Phone")), "An administrator did this"),
+            (Notice::RequiredFactorsReset, "set it up again the next time you sign in"),
+        ] {
+            let content = Content::Notice(notice);
+            let text = choose(&[]).text_of(&content).text;
+            assert!(
+                text.contains(says) && !text.contains("somebody else") && !text.contains("enough"),
+                "{text}"
+            );
+
+            for texts in &*ALL {
+                assert_eq!(
+                    texts.text_of(&content).check(content.text_kind(), LEVEL),
+                    Ok(()),
+                    "{}",
+                    texts.tag
+                );
+            }
         }
     }
 

@@ -129,6 +129,9 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::IdentityAdded(label()),
         Notice::AppPasswordCreated(label()),
         Notice::CredentialsRemoved,
+        Notice::PasswordSetByAdministrator,
+        Notice::FactorRemovedByAdministrator(label()),
+        Notice::RequiredFactorsReset,
     ]
 }
 
