@@ -4,7 +4,7 @@ mod pasted;
 
 use crate::app::mail::recipient;
 use crate::domain::user::{self, deletion};
-use crate::domain::{AccountId, Email, Read, Rejection};
+use crate::domain::{AccountId, Email, Read, Rejection, UserName};
 use crate::http::problem::Problem;
 
 /// Refuses addresses of existing users and lists them. The log's own rejection does not say which of many addresses is taken.
@@ -25,6 +25,15 @@ pub(super) fn must_be_new(rows: &dyn Read, account: AccountId, emails: &[Email])
         detail = format!("{detail} The users with {} {why}.", leaving.join(", "));
     }
     Err(Problem::conflict(Rejection::EmailTaken.code(), detail).with("field", "emails"))
+}
+
+/// Rejects a username with which a user signs in, in any spelling.
+pub(super) fn must_be_free(rows: &dyn Read, account: AccountId, name: &UserName) -> Result<(), Rejection> {
+    if user::with_login(rows, account, name.as_str())?.is_empty() {
+        Ok(())
+    } else {
+        Err(Rejection::NameTaken)
+    }
 }
 
 /// The addresses in pasted texts, without duplicates. Rejects the whole list if a part of it may be a person without a usable

@@ -12,6 +12,10 @@ use crate::api::Answer;
 use crate::app::{Done, Failure};
 use crate::domain::Rejection;
 use crate::http::problem::Problem;
+use crate::http::query;
+
+/// The blank rows after a list of rows. `ui.css` shows the next one as soon as the one before is used.
+pub(super) const SPARE_ROWS: usize = 8;
 
 /// The errors in a form, by the name of the field. The empty name is for errors of the whole form.
 #[derive(Default)]
@@ -73,6 +77,21 @@ impl Change {
     pub(super) fn before(&self, page: &Page<'_>) -> Result<View, Problem> {
         Ok(page.view.as_of(self.revision.saturating_sub(1)).map_err(Failure::from)?)
     }
+}
+
+/// The rows of a list in a submitted form, without those that are marked for removal. Their fields are called `LIST.NUMBER.COLUMN`:
+/// positions would not do, because a form that is kept for a new sign-in loses its empty fields.
+pub(super) fn rows<const N: usize>(form: &str, list: &str, columns: [&str; N]) -> Vec<[String; N]> {
+    let mut rows: BTreeMap<u32, BTreeMap<String, String>> = BTreeMap::new();
+    for (name, text) in query::all_pairs(form) {
+        let cell = name.strip_prefix(list).and_then(|rest| rest.strip_prefix('.')?.split_once('.'));
+        if let Some((Ok(number), column)) = cell.map(|(number, column)| (number.parse(), column)) {
+            rows.entry(number).or_default().insert(column.to_owned(), text);
+        }
+    }
+
+    let kept = rows.into_values().filter(|row| !row.contains_key("remove"));
+    kept.map(|mut row| columns.map(|column| row.remove(column).unwrap_or_default())).collect()
 }
 
 /// The reason for a rejection, as a sentence.

@@ -1,28 +1,33 @@
 //! `/console/{account}/invitations`: invites people by an emailed link. Without an SMTP server, the inviting user passes the links
 //! on.
 
-use std::collections::BTreeMap;
+mod list;
 
 use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
+use self::list::Invited;
+use super::attribute_rows::AttributeRows;
+use super::forms::{Errors, rule};
 use super::frame::{Frame, Section, Undo};
-use super::members::Names;
 use super::page::{Page, page};
 use super::signed_in::SIGN_IN_FIRST;
-use super::time::Moment;
 use super::users::{GroupFields, LanguageField, RoleFields};
-use crate::api::people::{addresses, must_be_new};
+use crate::api::names::given;
+use crate::api::people::{addresses, must_be_free, must_be_new};
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadUsers;
 use crate::app::{Done, Failure, Request};
 use crate::domain::authority::permission;
+use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_A_DAY, MAX_AT_ONCE, expired};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId};
-use crate::domain::{Action, Email, GroupId, Label, Noun, Rejection, RoleName, Timestamp, operator, user};
+use crate::domain::{
+    Action, Email, GroupId, Label, Noun, Rejection, RoleName, UserName, level, operator, user,
+};
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
 
@@ -51,28 +56,29 @@ struct Invitations {
     roles: RoleFields,
     groups: GroupFields,
     language: LanguageField,
+    /// `None` during a rolling upgrade, until all nodes can store a profile.
+    profile: Option<ProfileFields>,
+    errors: Errors,
     /// The links to pass on, each with its address.
     links: Vec<(String, String)>,
     list: Vec<Invited>,
     next: Option<String>,
 }
 
-struct Invited {
-    id: ItemId,
-    email: String,
-    roles: Vec<RoleName>,
-    by: String,
-    ends: Moment,
-    /// Why the link does not work, if so.
-    fault: Option<&'static str>,
+/// The fields for a username and attributes.
+struct ProfileFields {
+    name: String,
+    attributes: AttributeRows,
+    may_set_attributes: bool,
 }
 
 /// What a list of people is invited with.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(PartialEq, Eq)]
 struct Terms {
     roles: Vec<RoleName>,
     groups: Vec<GroupId>,
     language: Option<Label>,
+    profile: Profile,
 }
 
 /// A new invitation.
@@ -126,8 +132,14 @@ impl Invitations {
         let has_more = found.len() > PAGE;
         found.truncate(PAGE);
         let last = found.last().filter(|_| has_more).map(|last| last.id.to_string());
-        let names = Names::new(page)?;
-        let list = found.iter().map(|one| Invited::new(&names, rows, page, one, now));
+
+        let groups = GroupFields::new(page, text)?;
+        let list = Invited::list(page, view, &found, &groups.offered)?;
+        let profile = ProfileFields {
+            name: query::split_off(text, "name").0.into_iter().next().unwrap_or_default(),
+            attributes: AttributeRows::typed(text),
+            may_set_attributes: page.holds(permission::ASSIGN_ROLES)?,
+        };
         Ok(Self {
             frame: Frame::new(page, Section::Users, "Invitations")?,
             may_write: page.holds(permission::WRITE_USERS)?,
@@ -138,49 +150,47 @@ impl Invitations {
             error: None,
             note: None,
             roles: RoleFields::new(page, rows, text)?,
-            groups: GroupFields::new(page, text)?,
+            groups,
             language: LanguageField::new(text),
+            profile: (level::of(rows)? >= level::INVITATION_PROFILES).then_some(profile),
+            errors: Errors::default(),
             links: Vec::new(),
-            list: list.collect::<Result<_, _>>()?,
+            list,
             next: last.map(|last| format!("{}?{}", path_of(page), encode(&[("after", &last)]))),
         })
     }
-}
 
-impl Invited {
-    fn new(
-        names: &Names<'_>,
-        rows: &View,
+    /// The typed username and attributes. If they are invalid, keeps the errors and returns `None`.
+    fn resolve_profile(
+        &mut self,
         page: &Page<'_>,
-        invitation: &Invitation,
-        now: Timestamp,
-    ) -> Result<Self, Problem> {
-        let fault = if invitation.expires_at <= now {
-            Some("Expired")
-        } else if invitation::find(rows, page.account, invitation.id, now)?.is_none() {
-            Some("Inviter lost access")
-        } else {
-            user::find_by_login(rows, page.account, invitation.email.as_str())?.map(|_| "Already a user")
-        };
-        Ok(Self {
-            id: invitation.id,
-            email: invitation.email.to_string(),
-            roles: invitation.roles.clone(),
-            by: match &invitation.by {
-                Some(by) => format!("Invited by {}", names.of(by)?.name),
-                None => "Self-registration".to_owned(),
+        emails: &[Email],
+        request: &Request,
+    ) -> Result<Option<Profile>, Problem> {
+        let Some(fields) = &mut self.profile else { return Ok(Some(Profile::default())) };
+        let typed = Some(fields.name.trim()).filter(|name| !name.is_empty());
+        let name = match given(typed, UserName::parse) {
+            Ok(Some(_)) if emails.len() > 1 => {
+                Err("A username requires exactly one email address.".to_owned())
+            }
+            Ok(Some(name)) => match must_be_free(&page.rows_for(&request.step(1)), page.account, &name) {
+                Ok(()) => name.check_new().map(|()| Some(name)).map_err(rule),
+                Err(Rejection::NameTaken) => Err("Another user has this username.".to_owned()),
+                Err(other) => return Err(other.into()),
             },
-            ends: Moment::new(invitation.expires_at, now),
-            fault,
-        })
+            other => other.map_err(rule),
+        };
+
+        let name = self.errors.check("name", name);
+        Ok(name.zip(fields.attributes.resolve()).map(|(name, attributes)| Profile { name, attributes }))
     }
 }
 
 async fn send(page: &Page<'_>) -> Answer {
     let mut template = Invitations::new(page, page.view, page.call.form_text()?)?;
     let (roles, request) = (template.roles.resolve(page)?, page.request()?);
-    let terms =
-        Terms { roles, groups: template.groups.resolve(page)?, language: template.language.resolve()? };
+    let groups = template.groups.resolve(page)?;
+    let language = template.language.resolve()?;
     let emails = match people(page, &template.emails, &request) {
         Err(problem) if problem.status().is_server_error() => return Err(problem),
         Err(problem) => {
@@ -191,9 +201,12 @@ async fn send(page: &Page<'_>) -> Answer {
         }
         Ok(emails) => emails,
     };
-    if template.error.is_some() || template.roles.error.is_some() {
+    let profile = template.resolve_profile(page, &emails, &request)?;
+    let Some(profile) = profile.filter(|_| template.error.is_none() && template.roles.error.is_none()) else {
         return page.invalid(&template);
-    }
+    };
+
+    let terms = Terms { roles, groups, language, profile };
     let mut report = Report::default();
     report.invite(page, &emails, &terms, &request).await?;
     report.respond(page, page.call.form_text()?)
@@ -235,6 +248,7 @@ impl Report {
                 terms.roles.clone(),
                 terms.groups.clone(),
                 terms.language.clone(),
+                terms.profile.clone(),
             );
             let result = match self.failure.take() {
                 Some(failure) => Err(failure),
@@ -330,12 +344,16 @@ fn chosen(page: &Page<'_>, request: &Request) -> Result<Vec<Invitation>, Problem
 async fn send_again(page: &Page<'_>) -> Answer {
     let request = page.request()?;
     let chosen = chosen(page, &request)?;
-    let mut alike: BTreeMap<Terms, Vec<Email>> = BTreeMap::new();
+    let mut alike: Vec<(Terms, Vec<Email>)> = Vec::new();
     // People who registered by themselves were not invited, and can request another email.
     for Invitation { id, email, roles, language, .. } in chosen.into_iter().filter(|one| one.by.is_some()) {
         if user::find_by_login(page.view, page.account, email.as_str())?.is_none() {
             let groups = invitation::groups_of(page.view, page.account, id)?;
-            alike.entry(Terms { roles, groups, language }).or_default().push(email);
+            let terms = Terms { roles, groups, language, profile: repeatable_profile(page, id)? };
+            match alike.iter_mut().find(|(known, _)| *known == terms && terms.profile.name.is_none()) {
+                Some((_, emails)) => emails.push(email),
+                None => alike.push((terms, vec![email])),
+            }
         }
     }
     if alike.is_empty() {
@@ -352,6 +370,12 @@ async fn send_again(page: &Page<'_>) -> Answer {
         report.invite(page, emails, terms, &request).await?;
     }
     report.respond(page, "")
+}
+
+/// The profile of an invitation, without a username that a user has by now.
+fn repeatable_profile(page: &Page<'_>, id: ItemId) -> Result<Profile, Rejection> {
+    let stored = profile::of(page.view, page.account, id)?;
+    Ok(Profile { name: stored.free_name(page.view, page.account)?.cloned(), ..stored })
 }
 
 async fn revoke(page: &Page<'_>) -> Answer {
@@ -376,11 +400,15 @@ async fn revoke(page: &Page<'_>) -> Answer {
 /// The form that repeats a revoked invitation.
 fn undo_of_revocation(page: &Page<'_>, invitation: &Invitation) -> Option<Undo> {
     invitation.by?;
+    // The form travels in a cookie, which attributes would not fit.
+    let profile = repeatable_profile(page, invitation.id).ok().filter(|one| one.attributes.is_empty())?;
+
+    let name = profile.name.iter().map(|name| ("name".to_owned(), name.to_string()));
     let roles = invitation.roles.iter().map(|role| ("roles".to_owned(), role.to_string()));
     let email = ("emails".to_owned(), invitation.email.to_string());
     let language = invitation.language.iter().map(|tag| ("language".to_owned(), tag.to_string()));
     let groups = invitation::groups_of(page.view, page.account, invitation.id).ok()?;
     let groups = groups.iter().map(|group| ("groups".to_owned(), group.to_string()));
-    let fields: Vec<_> = [email].into_iter().chain(language).chain(roles).chain(groups).collect();
+    let fields: Vec<_> = [email].into_iter().chain(name).chain(language).chain(roles).chain(groups).collect();
     (fields.len() <= MAX_UNDO).then(|| Undo { action: format!("{}/send", path_of(page)), fields })
 }

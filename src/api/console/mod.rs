@@ -7,7 +7,8 @@
 
 mod applications;
 mod assets;
-pub(super) mod audit;
+pub(super) mod attribute_rows;
+mod audit;
 mod bindings;
 mod branding;
 mod bulk;

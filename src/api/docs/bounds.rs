@@ -86,8 +86,8 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("CheckedResource", "type") => Some(json!({"pattern": RESOURCE_TYPE, "maxLength": 64})),
         ("CheckedResource", "id") => text(RESOURCE_ID),
         (
-            "NewUser" | "Registration" | "Invitee" | "UserPatch" | "NewAccount" | "OperatorNewAccount"
-            | "NewServiceAccount" | "NewDirectory" | "DirectoryPatch",
+            "NewUser" | "Registration" | "Invitee" | "NewInvitations" | "UserPatch" | "NewAccount"
+            | "OperatorNewAccount" | "NewServiceAccount" | "NewDirectory" | "DirectoryPatch",
             "name",
         )
         | ("NewAdmin" | "Setup", "username") => text(USER_NAME),

@@ -1,22 +1,24 @@
 //! Invitations: people become users with a link that is mailed to them.
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Map, Value, json};
 use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
 use super::openid::language_of;
+use super::user_attributes::{self, UserAttributes};
 use super::users::UserView;
 use super::{Answer, Api, Call, Operation, PASSWORDS, location, references, route};
 use crate::api::call::bad_id;
 use crate::api::names::given;
-use crate::api::people::{addresses, must_be_new};
+use crate::api::people::{addresses, must_be_free, must_be_new};
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Reader, WriteUsers, Writer, account_id, signed_command};
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
 use crate::domain::mail::ItemId;
+use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::{AccountId, Action, Label, Read, Rejection, RoleName, UserName, user};
@@ -32,7 +34,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(
                 "At most 100 addresses. Each string in `emails` may hold several, as pasted from an email or a \
                  spreadsheet: with names, other columns and a header row. The link in the email is valid for 7 \
-                 days, as long as you could give the roles and groups. A new invitation replaces earlier ones to \
+                 days, as long as you could give its roles, groups and attributes. A new invitation replaces earlier ones to \
                  the same address. An address gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the \
                  addresses beyond that. An account can invite at most 1,000 people a day. If the cluster has no \
                  SMTP server, the response contains the links, which you pass on yourself.",
@@ -49,7 +51,8 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/accounts/{account}/invitations/accept", open => accept, account)
             .write("acceptInvitation", "Accepts an invitation and creates its user")
             .about(
-                "The user has the email address and the roles of the invitation. If the password violates the \
+                "The user has the email address, roles, groups and attributes of the invitation. If the invitation has a \
+                 username that is still free, it replaces `name`. If the password violates the \
                  policy, the error `weak_password` lists the rules in `breaches`, and the link still works.",
             )
             .takes::<Invitee>(person)
@@ -73,6 +76,13 @@ struct NewInvitations {
     groups: Vec<String>,
     /// The language of the email, as a tag such as `de`: one of those of the hosted pages.
     language: Option<String>,
+    /// The username of the new user; only with a single address. It is not reserved: if it is taken by the time the invitation is
+    /// accepted, the user is created without it.
+    name: Option<String>,
+    /// The attributes of each new user: a JSON object of at most 8 KiB. Requires `iam:roles:assign`, also when the invitation is
+    /// accepted.
+    #[schema(value_type = Option<Object>)]
+    attributes: Option<Map<String, Value>>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -86,6 +96,14 @@ struct InvitationView {
     roles: Vec<String>,
     /// The IDs of the groups that the new user joins.
     groups: Vec<String>,
+    /// The username of the new user, if the invitation sets one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    name: Option<String>,
+    /// The attributes of the new user, if the invitation sets any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>, nullable = false)]
+    attributes: Option<UserAttributes>,
     /// The inviter, as in the audit log. Missing for a self-service registration.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -105,7 +123,10 @@ struct InvitationView {
 impl InvitationView {
     fn new(rows: &dyn Read, account: AccountId, invitation: &Invitation) -> Result<Self, Rejection> {
         let groups = invitation::groups_of(rows, account, invitation.id)?;
+        let Profile { name, attributes } = profile::of(rows, account, invitation.id)?;
         Ok(Self {
+            name: name.as_ref().map(ToString::to_string),
+            attributes: (!attributes.is_empty()).then(|| UserAttributes::new(&attributes)).transpose()?,
             groups: groups.iter().map(ToString::to_string).collect(),
             id: invitation.id.to_string(),
             email: invitation.email.to_string(),
@@ -166,7 +187,12 @@ async fn invite(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     let language = given(body.language.as_deref(), language_of)?;
     must_be_new(&rows, caller.account(), &emails)?;
     let groups = references::initial_groups(&rows, caller.account(), &body.groups)?;
-    let action = Action::Link(LinkCommand::invite(emails.clone(), roles, groups, language));
+    let name = given(body.name.as_deref(), UserName::parse)?;
+    name.iter().try_for_each(|name| must_be_free(&rows, caller.account(), name))?;
+    let attributes = body.attributes.map(user_attributes::parse).transpose()?.unwrap_or_default();
+
+    let profile = Profile { name, attributes };
+    let action = Action::Link(LinkCommand::invite(emails.clone(), roles, groups, language, profile));
     let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
     // The id of an invitation has the revision of the command that created it.
     let before = ItemId { revision: done.revision.saturating_sub(1), number: u16::MAX };

@@ -356,6 +356,8 @@ pub(super) struct NewUser<'p> {
     pub(super) typed: &'p Names,
     /// Whether the email address is already confirmed.
     pub(super) has_address: bool,
+    /// The username that an invitation sets.
+    pub(super) fixed_name: Option<&'p str>,
     /// Whether the form has a field for a username.
     pub(super) asks_name: bool,
     pub(super) email_error: Option<&'p str>,

@@ -12,6 +12,7 @@ use crate::api::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, OAuthError};
+use crate::domain::openid::launcher;
 use crate::domain::user::deletion;
 use crate::domain::{Principal, level};
 use crate::http::problem::Problem;
@@ -202,7 +203,7 @@ impl PendingRequest {
                 Ok(format!("{}/authorize?{query}", visit.urls.endpoints))
             }
             Self::Return(application) => Ok(application.url.unwrap_or_else(|| visit.me())),
-            Self::Own { page: OwnPage::Me, .. } => Ok(visit.me()),
+            Self::Own { page: OwnPage::Me, .. } => start_page(visit),
             Self::Own { page: OwnPage::Console, to, .. } => {
                 // The console itself chooses the page for the user.
                 let to = to.filter(|to| is_in_console(to)).unwrap_or_else(|| "/".to_owned());
@@ -226,6 +227,16 @@ impl PendingRequest {
 /// The field for the query of [`PendingRequest::Again`]. During a rolling upgrade, a node of 0.3.0 may get the next request.
 pub(super) fn query_field(visit: &Visit<'_>) -> Result<&'static str, Problem> {
     Ok(if level::of(&visit.view)? < level::HOSTED_FLOWS { "again" } else { "authorize" })
+}
+
+/// The URL of My apps, or that of the profile for a user without tiles.
+fn start_page(visit: &Visit<'_>) -> Result<String, Problem> {
+    if let Some(Principal::User(user)) = visit.browser.as_ref().map(|browser| browser.session.principal)
+        && !launcher::tiles(&visit.view, visit.account, user)?.is_empty()
+    {
+        return Ok(format!("{}/applications", visit.me()));
+    }
+    Ok(visit.me())
 }
 
 /// Whether the user has deleted the account some days ago, and signs in nevertheless.

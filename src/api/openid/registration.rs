@@ -61,6 +61,8 @@ struct Form {
     hidden: Vec<(&'static str, String)>,
     /// Whether a link in a mail has confirmed the address.
     has_address: bool,
+    /// The username that an invitation sets.
+    fixed_name: Option<UserName>,
 }
 
 /// Whether people can register themselves here.
@@ -134,6 +136,7 @@ fn user_page(visit: &Visit<'_>, status: StatusCode, form: &Form, names: &Names, 
         hidden: &form.hidden,
         typed: names,
         has_address: form.has_address,
+        fixed_name: form.fixed_name.as_ref().map(UserName::as_str),
         // A form from before the setting changed keeps the field, with its error.
         asks_name: self_service::of(&visit.view, visit.account)?.changes_names || !names.name.is_empty(),
         email_error: wrong.email.as_deref(),
@@ -228,7 +231,7 @@ pub(super) async fn accept(
     request: &Request,
 ) -> Answer {
     let (names, _): (Names, _) = visit.call.form_with_resources()?;
-    let form = Form::by_link(&visit, token);
+    let form = Form::by_link(&visit, token)?;
     let person = match read(&visit, &names)? {
         Ok(person) => person,
         Err(wrong) => return user_page(&visit, StatusCode::UNPROCESSABLE_ENTITY, &form, &names, &wrong),
@@ -251,7 +254,7 @@ pub(super) async fn accept(
 /// The form for the owner of this address.
 pub(super) fn invitation_page(visit: &Visit<'_>, token: &str, email: &Email) -> Answer {
     let names = Names { email: readable(email.as_str()), ..Names::default() };
-    user_page(visit, visit.status(), &Form::by_link(visit, token), &names, &Faults::default())
+    user_page(visit, visit.status(), &Form::by_link(visit, token)?, &names, &Faults::default())
 }
 
 /// The page of an invitation whose address belongs to a user. The holder of the link may know that: it is their address.
@@ -376,11 +379,12 @@ impl Form {
     /// Has a random field, so that a form that is sent twice creates one user.
     fn of(visit: &Visit<'_>, pending: &PendingRequest) -> Result<Self, Problem> {
         let hidden = pending.hidden().into_iter().chain([visit.once()?]).collect();
-        Ok(Self { action: "registration", hidden, has_address: false })
+        Ok(Self { action: "registration", hidden, has_address: false, fixed_name: None })
     }
 
-    fn by_link(visit: &Visit<'_>, token: &str) -> Self {
+    fn by_link(visit: &Visit<'_>, token: &str) -> Result<Self, Problem> {
         let hidden = brought_back(visit, token, "invitation");
-        Self { action: "link", hidden, has_address: true }
+        let fixed_name = visit.api.app.invited_name(&visit.view, visit.account, token)?;
+        Ok(Self { action: "link", hidden, has_address: true, fixed_name })
     }
 }

@@ -397,12 +397,32 @@ impl App {
         let view = self.rows_for(request).await?;
         let found = invitation::find(&view, account, link, self.now(&view))?.ok_or(Rejection::LinkExpired)?;
         let NewPerson { name, first_name, last_name, password } = person;
-        let person = Person { name, email: Some(found.email), first_name, last_name, password };
+        // The password policy must know the name that the user will have.
+        let future_name = self.invited_name(&view, account, token)?.or_else(|| name.clone());
+        let person = Person { name: future_name, email: Some(found.email), first_name, last_name, password };
         let id = UserId::new(self.draw_id(request)?);
         // The user gets the roles of the invitation.
         let user = self.new_user(account, id, person, Vec::new(), request).await?;
-        let command = LinkCommand::AcceptInvitation { invitation: link, user };
+        let command =
+            LinkCommand::AcceptInvitation { invitation: link, user: user::NewUser { name, ..user } };
         Ok((id, self.execute_anonymously(account, command, request).await?))
+    }
+
+    /// The username that the holder of a link will get from an invitation, if it has one that is still free.
+    pub fn invited_name(
+        &self,
+        view: &View,
+        account: AccountId,
+        token: &str,
+    ) -> Result<Option<UserName>, Failure> {
+        let Some(name) = LinkName::read(self.sealing_key()?, account, token) else { return Ok(None) };
+        let now = self.now(view);
+        let Some(own) = invitation::find(view, account, name.link, now)? else { return Ok(None) };
+        // The link of a registration accepts the invitation to its address.
+        let Some(sent) = invitation::find_sent_to(view, account, &own.email, now)? else { return Ok(None) };
+
+        let profile = invitation::profile::of(view, account, sent.id)?;
+        Ok(profile.free_name(view, account)?.cloned())
     }
 
     /// Reads the token of a link for that purpose.

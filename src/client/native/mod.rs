@@ -100,7 +100,9 @@ pub use nodes::{
     NodeCertificate, NodeCertificates, RevokedCertificates, RotatedCertificate, Setup, SetupOffer,
 };
 pub use oauth::{ApplicationToken, DeviceAuthorization, DeviceFlow};
-pub use onboarding::{Attributes, PasswordlessUser, UserExtras, UserFilter};
+pub use onboarding::{
+    Attributes, InvitationDetails, InvitationExtras, PasswordlessUser, UserExtras, UserFilter,
+};
 pub use page::{Page, Pages};
 pub use password_source::{NewPasswordSource, PasswordSource, PasswordSourceState};
 pub use passwords::{Breach, PasswordStrength};

@@ -3,11 +3,12 @@
 use std::fmt::Display;
 
 use reqwest::Method;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{
-    Answer, Call, InvitationReport, Invitations, NewInvitations, NewUser, Pages, Read, User, Users, Write,
+    Answer, Call, Invitation, InvitationReport, Invitations, NewInvitations, NewUser, Pages, Read, User,
+    Users, Write,
 };
 
 /// The attributes of a user: a JSON object of at most 8 KiB.
@@ -43,6 +44,33 @@ pub struct UserExtras {
     pub attributes: Attributes,
 }
 
+/// What invited people get besides roles.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct InvitationExtras {
+    /// Their groups. A request takes IDs or names, a response has IDs.
+    pub groups: Vec<String>,
+    /// The username, for a single address. If it is taken by the time the invitation is accepted, the user is created without it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Their attributes.
+    #[serde(skip_serializing_if = "Attributes::is_empty")]
+    pub attributes: Attributes,
+}
+
+/// An invitation with everything that it gives.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct InvitationDetails {
+    /// The address, the roles and the times.
+    #[serde(flatten)]
+    pub invitation: Invitation,
+    /// The groups, the username and the attributes.
+    #[serde(flatten)]
+    pub extras: InvitationExtras,
+}
+
 /// The filters of [`Users::search`]. A user must match all of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -70,7 +98,8 @@ struct UserBody<'b, U> {
 struct InvitationBody<'b> {
     #[serde(flatten)]
     new: &'b NewInvitations,
-    groups: &'b [&'b str],
+    #[serde(flatten)]
+    extras: &'b InvitationExtras,
 }
 
 impl Users {
@@ -124,6 +153,21 @@ impl Invitations {
         new: &NewInvitations,
         groups: &[&str],
     ) -> Call<Answer<InvitationReport>, Write> {
-        self.0.write(Method::POST, self.0.below("invitations")).json(&InvitationBody { new, groups })
+        let groups = groups.iter().map(|group| (*group).to_owned()).collect();
+        self.send_with(new, &InvitationExtras { groups, ..InvitationExtras::default() })
+    }
+
+    /// Invites people who also get groups, a username or attributes.
+    pub fn send_with(
+        &self,
+        new: &NewInvitations,
+        extras: &InvitationExtras,
+    ) -> Call<Answer<InvitationReport>, Write> {
+        self.0.write(Method::POST, self.0.below("invitations")).json(&InvitationBody { new, extras })
+    }
+
+    /// Like [`Invitations::list`], with the groups, the username and the attributes of each invitation.
+    pub fn list_details(&self) -> Pages<InvitationDetails> {
+        Pages::new(&self.0, self.0.below("invitations"))
     }
 }

@@ -5,9 +5,11 @@
 //! invitation, because a stranger may have entered the address.
 
 pub mod expired;
+pub mod profile;
 
 use serde::{Deserialize, Serialize};
 
+use self::profile::Profile;
 use super::link::{self, LinkCommand, Purpose};
 use super::outbox::{self, Content};
 use super::queue::{self, Recipient};
@@ -110,10 +112,20 @@ fn sent_to(context: &Context<'_>, email: &Email) -> Result<Option<Invitation>, R
     if context.level < level::INVITATIONS {
         return Ok(None);
     }
+    find_sent_to(context.rows, context.account, email, context.at)
+}
+
+/// The valid invitation that an administrator sent to this address.
+pub fn find_sent_to(
+    rows: &dyn Read,
+    account: AccountId,
+    email: &Email,
+    now: Timestamp,
+) -> Result<Option<Invitation>, Rejection> {
     let (recipient, kind) = (sent::recipient_id(None, email), Kind::Link(Purpose::Invitation));
     // Each invitation replaces the earlier ones.
-    match sent::to(context.rows, context.account, recipient, kind)?.pop() {
-        Some((id, _)) => find(context.rows, context.account, id, context.at),
+    match sent::to(rows, account, recipient, kind)?.pop() {
+        Some((id, _)) => find(rows, account, id, now),
         None => Ok(None),
     }
 }
@@ -141,7 +153,8 @@ fn may_give(
 ) -> Result<bool, Rejection> {
     if level::of(rows)? >= level::ADDRESSES {
         let groups = groups_of(rows, account, invitation.id)?;
-        let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None);
+        let profile = profile::of(rows, account, invitation.id)?;
+        let invite = LinkCommand::invite(Vec::new(), invitation.roles.clone(), groups, None, profile);
         return author::may_repeat(rows, account, (invitation.id, by), &invite);
     }
     match by.standing(rows, account) {
@@ -167,6 +180,7 @@ pub(super) fn invite(
     roles: &[RoleName],
     groups: &[GroupId],
     language: Option<&Label>,
+    profile: &Profile,
 ) -> Result<Reply, Rejection> {
     must_have_address(context.rows)?;
     if emails.is_empty() {
@@ -183,6 +197,8 @@ pub(super) fn invite(
     groups.iter().try_for_each(|id| directory::guard::group(context, *id))?;
     let Caller::SignedIn { principal, .. } = context.caller else { return Err(Rejection::Unauthenticated) };
     must_be_few(context, emails.len(), true)?;
+    profile.check(context, emails)?;
+
     for email in emails {
         if user::find_as_written(context.rows, context.account, email.as_str())?.is_some() {
             return Err(Rejection::EmailTaken);
@@ -190,6 +206,7 @@ pub(super) fn invite(
         // The new invitation replaces earlier ones, which may have other roles.
         if let Some(new) = add(context, email, roles, Some(*principal), language)? {
             end(context, email, |other| other != new)?;
+            profile.store(context, new)?;
             if !groups.is_empty() {
                 tables::INVITATION_GROUPS.put(
                     context.rows,
@@ -328,12 +345,13 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
         Some(_) => roles,
         None => account::roles_of_registered(context, Some(&email))?,
     };
+    let profile = profile::of(context.rows, context.account, accepted)?;
     let grantor = match &by {
         Some(inviter) => Grantor::by(*inviter, Source::Invitation),
         None => Grantor::of(Source::Registration),
     };
     guard::attribute(context, &grantor, |context| {
-        user::create(context, &NewUser { email: Some(email.clone()), roles, ..new.clone() }, false)?;
+        profile.create_user(context, NewUser { email: Some(email.clone()), roles, ..new.clone() })?;
         join_groups(context, new.id, accepted)
     })?;
     if by.is_none() {
@@ -371,6 +389,8 @@ fn end(context: &mut Context<'_>, email: &Email, is_meant: impl Fn(ItemId) -> bo
                 let expires_at = if at < invitation.expires_at { at } else { invitation.created_at };
                 let invitation = Invitation { expires_at, ..invitation };
                 tables::INVITATION.put(context.rows, account, &id.to_bytes(), &invitation)?;
+                // The row outlives the invitation, but personal data must not.
+                profile::forget(context, id);
             }
         }
         sent::revoke(context, recipient, kind, &is_meant)?;
@@ -405,6 +425,7 @@ fn with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Vec
 
 pub(super) fn forget(context: &mut Context<'_>, id: ItemId) {
     tables::INVITATION.delete(context.rows, context.account, &id.to_bytes());
+    profile::forget(context, id);
     if tables::INVITATION_GROUPS.has(context.rows, context.account, &id.to_bytes()) {
         tables::INVITATION_GROUPS.delete(context.rows, context.account, &id.to_bytes());
     }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::invitation::profile::Profile;
 use super::outbox::Content;
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, invitation, password, sign_in, support};
@@ -92,6 +93,14 @@ pub enum LinkCommand {
     RemoveSupport,
     /// Like [`LinkCommand::Invite`]. The new users also become members of these groups.
     InviteToGroups { emails: Vec<Email>, roles: Vec<RoleName>, groups: Vec<GroupId>, language: Option<Label> },
+    /// Like [`LinkCommand::InviteToGroups`]. The new users also get a username or attributes.
+    InviteWithProfile {
+        emails: Vec<Email>,
+        roles: Vec<RoleName>,
+        groups: Vec<GroupId>,
+        language: Option<Label>,
+        profile: Profile,
+    },
 }
 
 /// How long the code in a mail can be used instead of the link.
@@ -139,19 +148,28 @@ impl IssuedLink {
 }
 
 impl LinkCommand {
-    /// The command for an invitation. Without groups, it is the one that earlier releases know.
+    /// The command for an invitation. It is the oldest one that can hold these values, so that earlier releases know it.
     pub fn invite(
         emails: Vec<Email>,
         roles: Vec<RoleName>,
         groups: Vec<GroupId>,
         language: Option<Label>,
+        profile: Profile,
     ) -> Self {
-        if groups.is_empty() {
+        if !profile.is_empty() {
+            Self::InviteWithProfile { emails, roles, groups, language, profile }
+        } else if groups.is_empty() {
             Self::Invite { emails, roles, language }
         } else {
             Self::InviteToGroups { emails, roles, groups, language }
         }
     }
+}
+
+fn may_invite(me: &Me<'_>, roles: &[RoleName], groups: &[GroupId]) -> Result<(), Rejection> {
+    me.need(permission::WRITE_USERS)?;
+    me.give_new(roles)?;
+    groups.iter().try_for_each(|group| me.add_to_group(*group))
 }
 
 impl Rule for LinkCommand {
@@ -174,6 +192,7 @@ impl Rule for LinkCommand {
             | Self::Uninvite { .. }
             | Self::CreatePasswordLink { .. } => standalone(level::MAILS, Callers::SignedIn),
             Self::InviteToGroups { .. } => standalone(level::ONBOARDING, Callers::SignedIn),
+            Self::InviteWithProfile { .. } => standalone(level::INVITATION_PROFILES, Callers::SignedIn),
             Self::VerifyAddress { .. } => standalone(level::ADDRESSES, Callers::SignedIn),
             Self::AskStepUpCode { .. } => standalone(level::STEP_UP, Callers::SignedIn),
             Self::AskSupport { .. } | Self::RemoveSupport => {
@@ -201,14 +220,11 @@ impl Rule for LinkCommand {
                 me.take_over_user(*user)
             }
             Self::RefuseCode { user, .. } | Self::AskStepUpCode { user, .. } => me.must_be(*user),
-            Self::Invite { roles, .. } => {
-                me.need(permission::WRITE_USERS)?;
-                me.give_new(roles)
-            }
-            Self::InviteToGroups { roles, groups, .. } => {
-                me.need(permission::WRITE_USERS)?;
-                me.give_new(roles)?;
-                groups.iter().try_for_each(|group| me.add_to_group(*group))
+            Self::Invite { roles, .. } => may_invite(me, roles, &[]),
+            Self::InviteToGroups { roles, groups, .. } => may_invite(me, roles, groups),
+            Self::InviteWithProfile { roles, groups, profile, .. } => {
+                may_invite(me, roles, groups)?;
+                profile.authorize(me)
             }
             Self::Uninvite { .. } | Self::DemandPassword { .. } => me.need(permission::WRITE_USERS),
             Self::AskSupport { .. } | Self::RemoveSupport => me.need(permission::WRITE_SETTINGS),
@@ -228,7 +244,8 @@ impl Rule for LinkCommand {
         Ok(match self {
             Self::AskAddress { user, email, .. } => factor::is_new_email(context, *user, email)?,
             Self::Invite { roles, .. } => !roles.is_empty(),
-            Self::InviteToGroups { roles, groups, .. } => {
+            Self::InviteWithProfile { profile, .. } if !profile.attributes.is_empty() => true,
+            Self::InviteToGroups { roles, groups, .. } | Self::InviteWithProfile { roles, groups, .. } => {
                 let mut gives_rights = !roles.is_empty();
                 for group in groups {
                     gives_rights =
@@ -273,9 +290,9 @@ impl Rule for LinkCommand {
             }
             Self::UndoAddress { user, link } => vec![Effect::UsesEmailLink(*user, Purpose::Undo, *link)],
             Self::AcceptInvitation { user, .. } => vec![Effect::CreatesLogin(user.login())],
-            Self::Invite { emails, .. } | Self::InviteToGroups { emails, .. } => {
-                emails.iter().map(Effect::SendsEmailTo).collect()
-            }
+            Self::Invite { emails, .. }
+            | Self::InviteToGroups { emails, .. }
+            | Self::InviteWithProfile { emails, .. } => emails.iter().map(Effect::SendsEmailTo).collect(),
             Self::AskRegistration { email, .. } | Self::AskSupport { email, .. } => {
                 vec![Effect::SendsEmailTo(email)]
             }
@@ -308,10 +325,13 @@ impl Rule for LinkCommand {
             Self::RefuseCode { user, link } => address::refuse_code(context, *user, *link),
             Self::UndoAddress { user, link } => address::undo(context, *user, *link),
             Self::Invite { emails, roles, language } => {
-                invitation::invite(context, emails, roles, &[], language.as_ref())
+                invitation::invite(context, emails, roles, &[], language.as_ref(), &Profile::default())
             }
             Self::InviteToGroups { emails, roles, groups, language } => {
-                invitation::invite(context, emails, roles, groups, language.as_ref())
+                invitation::invite(context, emails, roles, groups, language.as_ref(), &Profile::default())
+            }
+            Self::InviteWithProfile { emails, roles, groups, language, profile } => {
+                invitation::invite(context, emails, roles, groups, language.as_ref(), profile)
             }
             Self::Uninvite { invitation } => invitation::withdraw(context, *invitation),
             Self::AskRegistration { email, language } => invitation::ask(context, email, language.as_ref()),
@@ -350,7 +370,7 @@ impl Rule for LinkCommand {
                 let roles: Vec<_> = roles.iter().map(|role| format!("role/{role}")).collect();
                 ("user.invite", roles.join(" "))
             }
-            Self::InviteToGroups { roles, groups, .. } => {
+            Self::InviteToGroups { roles, groups, .. } | Self::InviteWithProfile { roles, groups, .. } => {
                 let roles = roles.iter().map(|role| format!("role/{role}"));
                 let groups = groups.iter().map(|group| format!("group/{group}"));
                 ("user.invite", roles.chain(groups).collect::<Vec<_>>().join(" "))

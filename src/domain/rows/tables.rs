@@ -32,15 +32,15 @@ use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
 use crate::level::GUARDS;
 use crate::level::{
-    ADDRESSES, ATTRIBUTES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE, DELEGATION,
-    DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS, IMPORT_DETAILS,
-    IMPORTS, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS,
-    STEP_UP, WEBHOOK_HEADERS,
+    ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
+    DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS,
+    IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML,
+    SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
-use crate::mail::invitation::Invitation;
+use crate::mail::invitation::{self, Invitation};
 use crate::mail::link::IssuedLink;
 use crate::mail::outbox::Mail;
 use crate::mail::server::{MailServer, OAuthClient};
@@ -420,6 +420,8 @@ tables! {
     CLIENT_INTEGRATION: Integration = 0xce, since CLIENT_OPTIONS, restore FromBackup, times none;
     /// By the id of the invitation; only if it has any.
     INVITATION_GROUPS: Vec<GroupId> = 0xda, since ONBOARDING, restore Never, times dropped;
+    /// By the id of an unanswered invitation; only if it has a username or attributes.
+    INVITATION_PROFILE: invitation::profile::Profile = 0x8c, since INVITATION_PROFILES, restore Never, times dropped;
     FIRST_PASSWORD_COUNT: DailyCount = 0xdb, since ONBOARDING, restore Never, times dropped;
     /// By session id.
     API_SESSION: ApiSession = 0xcf, since CLIENT_OPTIONS, restore Never, times dropped;

@@ -517,6 +517,7 @@ fn rows(text: &mut String) {
         LEGACY_ID_USER(b"auth0|42") = sample::user();
         SOURCE_ROLE(b"name") = "Release Manager".to_owned();
         INVITATION_GROUPS(b"serial") = vec![sample::group()];
+        INVITATION_PROFILE(b"serial") = mails::profile();
         FIRST_PASSWORD_COUNT(&[]) = crate::mail::first_password::DailyCount { since: sample::at(), sent: 3 };
         API_SESSION(b"id") = access::api_session();
         LINK_LIMIT(b"serial") = (sample::session(), access::api_session());

@@ -91,6 +91,7 @@ scripts!(
     guarded_mfa,
     guesses,
     hosted,
+    invitation_profiles,
     invitations,
     keys,
     link_authors,

@@ -75,6 +75,12 @@ pub(crate) fn may_set(me: &Me<'_>, user: UserId) -> Result<(), Rejection> {
     me.manage_all_if_strict()
 }
 
+/// The same for a user who does not exist yet. The caller outranks that user if it may give the initial roles and groups.
+pub(crate) fn may_set_initial(me: &Me<'_>) -> Result<(), Rejection> {
+    me.need(permission::ASSIGN_ROLES)?;
+    me.manage_all_if_strict()
+}
+
 pub(super) fn set(
     context: &mut Context<'_>,
     user: UserId,

@@ -5,19 +5,18 @@ use serde::Deserialize;
 
 use super::{GroupFields, LanguageField, RoleFields};
 use crate::api::Answer;
+use crate::api::console::attribute_rows::AttributeRows;
 use crate::api::console::forms::{Errors, rule};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{called, quoted};
 use crate::api::console::page::Page;
 use crate::api::names::given;
 use crate::api::native::new_user::{FirstPassword, Newcomer};
-use crate::api::native::user_attributes;
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
 use crate::auth::phc;
 use crate::domain::authority::permission;
 use crate::domain::policy::PasswordPolicy;
-use crate::domain::user::attributes::Attributes;
 use crate::domain::user::{self, UserChanges};
 use crate::domain::{Email, Label, UserId, UserName, level, mail, sign_in};
 use crate::http::problem::Problem;
@@ -32,6 +31,7 @@ struct UserForm {
     errors: Errors,
     roles: RoleFields,
     groups: GroupFields,
+    attributes: AttributeRows,
     may_omit_password: bool,
     may_set_attributes: bool,
     has_mail: bool,
@@ -51,7 +51,6 @@ struct UserInput {
     password_hash: Option<Secret<String>>,
     passwordless: bool,
     invite: bool,
-    attributes: String,
 }
 
 impl UserForm {
@@ -65,6 +64,7 @@ impl UserForm {
             errors: Errors::default(),
             roles: RoleFields::new(page, page.view, text)?,
             groups: GroupFields::new(page, text)?,
+            attributes: AttributeRows::typed(text),
             may_omit_password: level >= level::ONBOARDING,
             may_set_attributes: level >= level::ATTRIBUTES && page.holds(permission::ASSIGN_ROLES)?,
             has_mail: mail::is_configured(page.view)?,
@@ -110,16 +110,6 @@ impl UserForm {
             (Some(_), Some(_)) => self.errors.check("password", Err("Enter a password or a hash, not both.")),
         }
     }
-
-    fn attributes(&mut self) -> Option<Attributes> {
-        if self.input.attributes.trim().is_empty() {
-            return Some(Attributes::default());
-        }
-        let object = serde_json::from_str(&self.input.attributes)
-            .map_err(|error| format!("This is not a JSON object: {error}."));
-        self.errors
-            .check("attributes", object.and_then(|object| user_attributes::parse(object).map_err(rule)))
-    }
 }
 
 pub(super) async fn new_form(page: &Page<'_>) -> Answer {
@@ -132,8 +122,11 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     let language = form.language.as_ref().map(LanguageField::resolve).transpose()?.flatten();
     let policy = PasswordPolicy::of_pages(&sign_in::of(page.view, page.account)?);
     let groups = form.groups.resolve(page)?;
-    let valid =
-        form.names().zip(form.password(policy)).zip(form.attributes()).filter(|_| form.roles.error.is_none());
+    let valid = form
+        .names()
+        .zip(form.password(policy))
+        .zip(form.attributes.resolve())
+        .filter(|_| form.roles.error.is_none());
     let Some(((names, password), attributes)) = valid else { return page.invalid(&form) };
     let outcome = match password {
         FirstPassword::Clear(_) | FirstPassword::Hashed(_) => "and can sign in now",

@@ -240,6 +240,7 @@ impl Reader {
             hidden,
             typed: &typed,
             has_address: false,
+            fixed_name: None,
             asks_name: true,
             email_error: Some(t.taken),
             name_error: None,

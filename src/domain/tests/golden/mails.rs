@@ -2,6 +2,7 @@
 
 use super::samples::{at, email, group, label, new_user, password, role, sealed, session, user};
 use crate::mail::invitation::Invitation;
+use crate::mail::invitation::profile::Profile;
 use crate::mail::link::{IssuedLink, LinkCommand, Purpose};
 use crate::mail::outbox::{Content, Mail, MailCommand, MailState, Notice, Outcome};
 use crate::mail::server::{MailServer, OAuthClient, OAuthGrant};
@@ -85,8 +86,13 @@ pub(super) fn link_commands() -> Vec<LinkCommand> {
         LinkCommand::AskSupport { email: email(), language: Some(label()) },
         LinkCommand::ConfirmSupport { link },
         LinkCommand::RemoveSupport,
-        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label())),
+        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), Profile::default()),
+        LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), profile()),
     ]
+}
+
+pub(super) fn profile() -> Profile {
+    Profile { name: Some(super::samples::name()), attributes: super::access::attributes() }
 }
 
 pub(super) fn contents() -> Vec<Content> {

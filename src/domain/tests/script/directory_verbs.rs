@@ -201,6 +201,6 @@ fn external(text: &str) -> ExternalName {
     ExternalName::parse("text", text).unwrap()
 }
 
-fn title(text: &str) -> Attributes {
+pub(super) fn title(text: &str) -> Attributes {
     Attributes::new(format!(r#"{{"title":"{text}"}}"#)).unwrap()
 }

@@ -1,9 +1,11 @@
 //! Script verbs for mails, links and invitations. A line that uses a link uses the last one that was sent, whether it
 //! was used or not; with `back=1` the one before. `many=100` invites that many people.
 
+use super::directory_verbs::title;
 use super::runner::{listed, yes_no};
 use super::words::{Labels, Words, sealed};
 use crate::lockout::{RefusedSignIn, Why};
+use crate::mail::invitation::profile::Profile;
 use crate::mail::link::{LinkCommand, Purpose};
 use crate::mail::outbox::{self, Content, Mail, MailCommand, Outcome};
 use crate::mail::server::{MailServer, OAuthClient, OAuthGrant};
@@ -12,7 +14,7 @@ use crate::mail::{self, ItemId, invitation};
 use crate::openid::{Base, OpenIdCommand};
 use crate::session::Proof;
 use crate::sign_in::SignInSetting;
-use crate::{AccountId, Action, Email, Label, PasswordHash, Read, Timestamp, UserId, user};
+use crate::{AccountId, Action, Email, Label, PasswordHash, Read, Timestamp, UserId, UserName, user};
 
 /// The action of the line, if it is about mails.
 pub(super) fn action(
@@ -104,7 +106,11 @@ fn link_command(
                 all.map(|n| email(&format!("{n}.{first}"))).collect::<Vec<_>>()
             };
             let emails = words.option("many").map_or_else(|| first.split(',').map(email).collect(), numbered);
-            LinkCommand::Invite { emails, roles: words.roles(), language }
+            let profile = Profile {
+                name: words.option("name").map(|name| UserName::parse(name).unwrap()),
+                attributes: words.option("title").map(title).unwrap_or_default(),
+            };
+            LinkCommand::invite(emails, words.roles(), Vec::new(), language, profile)
         }
         "ask-support" => LinkCommand::AskSupport { email: email(first), language },
         "confirm-support" => {
@@ -201,6 +207,12 @@ pub(super) fn answer(
         "expired-invitations" => {
             let found = invitation::expired::list(rows, account, None, 100, at).unwrap();
             listed(found.iter().map(|invitation| invitation.email.to_string()))
+        }
+        "invitation-profiles" => {
+            crate::rows::tables::INVITATION_PROFILE.count(rows, account, &[], 100).to_string()
+        }
+        "attributes-of" => {
+            user::attributes::of(rows, account, labels.user(first)).unwrap().as_str().to_owned()
         }
         "verified" => {
             let user = user::find(rows, account, labels.user(first)).unwrap().expect("a user").value;

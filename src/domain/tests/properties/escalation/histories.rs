@@ -12,6 +12,7 @@ use super::super::steps::{self, role_action, service_action, user_action};
 use super::super::{access, directories, links, providers};
 use crate::authority::permission;
 use crate::delegation::Manages;
+use crate::mail::invitation::profile::Profile;
 use crate::mail::link::LinkCommand;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
@@ -131,7 +132,7 @@ fn newcomers() -> BoxedStrategy<Action> {
     let invited =
         (links::of_newcomers(), prop::collection::vec(any_group(), 0..2)).prop_map(|(action, groups)| {
             let Action::Link(LinkCommand::Invite { emails, roles, language }) = action else { return action };
-            Action::Link(LinkCommand::invite(emails, roles, groups, language))
+            Action::Link(LinkCommand::invite(emails, roles, groups, language, Profile::default()))
         });
     let passwordless =
         steps::new_user().prop_map(|NewUser { id, name, email, first_name, last_name, roles, .. }| {

@@ -20,6 +20,7 @@ use crate::federation::{
 use crate::group::GroupCommand;
 use crate::import::{self, Digests, Entry, ImportCommand, ImportedUser, Mode, Source};
 use crate::ldap::LdapChanges;
+use crate::mail::invitation::profile::Profile;
 use crate::mail::link::LinkCommand;
 use crate::mail::outbox;
 use crate::openid::OpenIdCommand;
@@ -373,18 +374,10 @@ impl Company {
 
     fn invite(&mut self, seat: usize, by: Staff, mailbox: Person) {
         let (emails, groups) = (vec![mailbox.mailbox(seat)], vec![Team::Employees.id()]);
-        if self
-            .run_as(
-                by,
-                Action::Link(LinkCommand::InviteToGroups {
-                    emails,
-                    roles: Vec::new(),
-                    groups,
-                    language: None,
-                }),
-            )
-            .is_err()
-        {
+        let name = crate::UserName::parse(&Person::Owner.name(seat)).ok().filter(|_| seat % 2 == 1);
+        let invite =
+            LinkCommand::invite(emails, Vec::new(), groups, None, Profile { name, ..Profile::default() });
+        if self.run_as(by, Action::Link(invite)).is_err() {
             return;
         }
 

@@ -1,0 +1,82 @@
+//! The rows of the list of invitations.
+
+use conclave_cluster::state::View;
+
+use crate::api::console::members::Names;
+use crate::api::console::page::Page;
+use crate::api::console::picker::Pick;
+use crate::api::console::time::Moment;
+use crate::domain::authority::permission;
+use crate::domain::mail::ItemId;
+use crate::domain::mail::invitation::{self, Invitation, profile};
+use crate::domain::{GroupId, RoleName, UserName, group, user};
+use crate::http::problem::Problem;
+
+pub(super) struct Invited {
+    pub(super) id: ItemId,
+    pub(super) email: String,
+    /// The username that the invitation gives.
+    pub(super) name: Option<UserName>,
+    pub(super) is_name_taken: bool,
+    pub(super) roles: Vec<RoleName>,
+    /// Each group, with its name if the signed-in user may read that.
+    pub(super) groups: Vec<(GroupId, Option<String>)>,
+    pub(super) by: String,
+    pub(super) ends: Moment,
+    /// Why the link does not work, if so.
+    pub(super) fault: Option<&'static str>,
+}
+
+impl Invited {
+    /// `offered` are the groups that the form shows to the signed-in user anyway.
+    pub(super) fn list(
+        page: &Page<'_>,
+        rows: &View,
+        found: &[Invitation],
+        offered: &[Pick],
+    ) -> Result<Vec<Self>, Problem> {
+        let names = Names::new(page)?;
+        let may_read_groups = page.holds(permission::READ_GROUPS)?;
+
+        let mut list = Vec::new();
+        for invitation in found {
+            let mut groups = Vec::new();
+            for id in invitation::groups_of(rows, page.account, invitation.id)? {
+                let is_known = may_read_groups || offered.iter().any(|pick| pick.value == id.to_string());
+                let stored = group::find(rows, page.account, id)?.filter(|_| is_known);
+                groups.push((id, stored.map(|row| row.value.name.to_string())));
+            }
+
+            let profile = profile::of(rows, page.account, invitation.id)?;
+            list.push(Self {
+                id: invitation.id,
+                email: invitation.email.to_string(),
+                is_name_taken: profile.name.is_some() && profile.free_name(rows, page.account)?.is_none(),
+                name: profile.name,
+                roles: invitation.roles.clone(),
+                groups,
+                by: match &invitation.by {
+                    Some(by) => format!("Invited by {}", names.of(by)?.name),
+                    None => "Self-registration".to_owned(),
+                },
+                ends: Moment::new(invitation.expires_at, page.now()),
+                fault: find_fault(page, rows, invitation)?,
+            });
+        }
+        Ok(list)
+    }
+}
+
+fn find_fault(
+    page: &Page<'_>,
+    rows: &View,
+    invitation: &Invitation,
+) -> Result<Option<&'static str>, Problem> {
+    Ok(if invitation.expires_at <= page.now() {
+        Some("Expired")
+    } else if invitation::find(rows, page.account, invitation.id, page.now())?.is_none() {
+        Some("Inviter lost access")
+    } else {
+        user::find_by_login(rows, page.account, invitation.email.as_str())?.map(|_| "Already a user")
+    })
+}
