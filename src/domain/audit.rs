@@ -16,7 +16,9 @@
 
 pub mod block;
 mod chain;
+pub mod changes;
 mod detail;
+mod facts;
 mod filter;
 #[cfg(test)]
 pub(super) mod in_files;
@@ -33,8 +35,9 @@ pub use block::Block;
 pub use chain::Chain;
 pub use released::{Released, TrailCommand, released};
 
-pub(super) use detail::facts;
-use detail::{Facts, method};
+use detail::method;
+pub(super) use detail::{facts, facts_of};
+use facts::Facts;
 
 use crate::directory::ldap;
 use crate::factor::FactorCommand;
@@ -167,7 +170,7 @@ pub(super) fn append(context: &mut Context<'_>, action: &Action, reply: &Reply) 
     append_change(context, action, reply, &Facts::default())
 }
 
-/// The same, including the changed values. `before` is the result of [`facts`] from before the action.
+/// The same, including the changed values. `before` is the result of [`facts()`] from before the action.
 pub(super) fn append_change(
     context: &mut Context<'_>,
     action: &Action,
@@ -192,6 +195,7 @@ pub(super) fn append_change(
     };
     let by_ldap =
         matches!(reply, Reply::SessionOpened { .. }).then(|| ldap::sign_in::detail(context, action));
+    let mut continuations = Vec::new();
     let detail = if let Some(named) = by_ldap.transpose()?.flatten() {
         named
     } else if !detail.is_empty() {
@@ -199,7 +203,9 @@ pub(super) fn append_change(
     } else if let Reply::SessionOpened { .. } = reply {
         method(context, action).to_owned()
     } else {
-        before.differences(&facts(context, action)?)
+        let (first, rest) = detail::describe(context, before, &facts(context, action)?);
+        continuations = rest;
+        first
     };
     let success = match reply {
         Reply::Done | Reply::Changed(_) | Reply::SessionOpened { .. } | Reply::FactorNeeded { .. } => true,
@@ -213,13 +219,40 @@ pub(super) fn append_change(
         by: context.caller.actor(),
         origin: context.origin.clone(),
         action: name.to_owned(),
-        target,
+        target: target.clone(),
         success,
         detail,
         count: 1,
         used: None,
     };
-    write(context, entry)
+    write(context, entry)?;
+    append_continuations(context, &target, &continuations)
+}
+
+/// Records what a directory has changed in an object. `cause` names the kind of directory.
+pub(super) fn append_caused(
+    context: &mut Context<'_>,
+    name: &str,
+    target: &str,
+    cause: &str,
+    before: &Facts,
+    after: &Facts,
+) -> Result<(), Rejection> {
+    let (changes, continuations) = detail::describe(context, before, after);
+    let detail = if changes.is_empty() { cause.to_owned() } else { format!("{cause}; {changes}") };
+
+    append_beside(context, name, target.to_owned(), &detail)?;
+    append_continuations(context, target, &continuations)
+}
+
+fn append_continuations(
+    context: &mut Context<'_>,
+    target: &str,
+    details: &[String],
+) -> Result<(), Rejection> {
+    details
+        .iter()
+        .try_for_each(|detail| append_beside(context, changes::CONTINUATION, target.to_owned(), detail))
 }
 
 /// Records a further effect of an action, under another name than the action's own.

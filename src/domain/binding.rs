@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::Me;
 use crate::membership::MAX_ROLES;
 use crate::rows::{joined, tables};
-use crate::rule::{Callers, Effect, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Action, Context, GroupId, Noun, Principal, Read, Rejection, Reply, Resource, RoleName,
     Timestamp, directory, group, level, role,
@@ -186,7 +186,8 @@ impl Rule for BindingCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Create { .. } | Self::Delete { .. } => vec![],
+            Self::Create { key, .. } => vec![Effect::Changes(Audited::Binding(key))],
+            Self::Delete { .. } => vec![],
         }
     }
 

@@ -86,6 +86,7 @@ impl Resource {
                 .max(tables::SELF_SERVICE.revision(rows, account, &[]))
                 .max(tables::PASSKEYS_ENABLE_MFA.revision(rows, account, &[]))
                 .max(tables::SESSION_LIMITS.revision(rows, account, &[]))
+                .max(tables::KEEP_DELETED_LOGINS.revision(rows, account, &[]))
                 .max(tables::STATUS_ENABLED.revision(rows, account, &[]))
                 .max(tables::STRICT_DELEGATION.revision(rows, account, &[])),
             Self::SetupOffer => cluster::setup_offer(rows)?.map(|row| row.revision),

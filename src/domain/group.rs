@@ -15,7 +15,7 @@ use crate::configuration::{self, Object};
 use crate::membership::Membership;
 use crate::openid::options;
 use crate::rows::tables;
-use crate::rule::{Callers, Effect, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
     address, delegation, directory, level,
@@ -134,8 +134,8 @@ impl Rule for GroupCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::Update { group, .. } => vec![Effect::Changes(Audited::Group(*group))],
             Self::Create(_)
-            | Self::Update { .. }
             | Self::Delete { .. }
             | Self::AddMember { .. }
             | Self::RemoveMember { .. }

@@ -117,6 +117,8 @@ pub const IMPORT_DETAILS: u32 = 7;
 pub const GRANTORS: u32 = 7;
 /// Limits for the SSO session, each user's failed sign-ins, and exact causes in approvals and notices.
 pub const SIGN_IN_DETAILS: u32 = 7;
+/// Audit records that say what changed in every object, and the logins of deleted users.
+pub const AUDIT_CHANGES: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -17,7 +17,7 @@ use crate::factor;
 use crate::factor::phones;
 use crate::federation::sessions;
 use crate::rows::tables;
-use crate::rule::{Callers, Effect, Logins, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Logins, Rule, Spec};
 use crate::user::{self};
 use crate::{AccountId, Action, Actor, Context, Principal, Read, Rejection, Reply, SessionId, UserId, level};
 
@@ -84,7 +84,9 @@ impl Rule for OperatorCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Set { .. } | Self::Remove { .. } => vec![Effect::ChangesOperators],
+            Self::Set { user, .. } | Self::Remove { user } => {
+                vec![Effect::ChangesOperators, Effect::Changes(Audited::Operator(*user))]
+            }
         }
     }
 

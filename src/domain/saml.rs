@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::session_of;
 use crate::authority::{Me, system_only};
-use crate::rule::{Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
 use crate::{Context, Rejection, Reply, SamlKeyId, level};
 use application::Refresh;
 use key::{NewKey, Owner};
@@ -87,12 +87,12 @@ impl Rule for SamlCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::RefreshCertificates(refresh) => vec![Effect::Changes(Audited::Client(&refresh.client))],
             Self::AddFirstKey { .. }
             | Self::AddKey { .. }
             | Self::ActivateKey { .. }
             | Self::DeleteKey { .. }
             | Self::WarnOfExpiry { .. }
-            | Self::RefreshCertificates(_)
             | Self::SignIn(_)
             | Self::ConfirmLogout(_) => vec![],
         }

@@ -17,7 +17,7 @@ use crate::openid::brand::Brand;
 use crate::openid::settings::OpenIdSetting;
 use crate::openid::{self, Base, OpenIdCommand, cli_client, client};
 use crate::rows::tables;
-use crate::rule::{Callers, Effect, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
 use crate::sign_up::{self, SignUp};
@@ -80,8 +80,10 @@ impl Rule for SetupCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::SetSignUp(_) => vec![Effect::Changes(Audited::SignUp)],
+            Self::UpdateAccount { .. } => vec![Effect::Changes(Audited::Account)],
             Self::CreateAccount { new, .. } => vec![Effect::CreatesRootLogin(new.root.login())],
-            Self::SetUp { .. } | Self::SetSignUp(_) | Self::UpdateAccount { .. } => vec![],
+            Self::SetUp { .. } => vec![],
         }
     }
 

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::authority::{Me, permission};
-use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{Context, Principal, Rejection, Reply, Timestamp, UserId, factor, level};
 use code::NewCode;
 
@@ -70,8 +70,8 @@ impl Rule for SmsCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::SetGateway(_)
-            | Self::DeleteGateway
+            Self::SetGateway(_) => vec![Effect::Changes(Audited::SmsGateway)],
+            Self::DeleteGateway
             | Self::SendTest { .. }
             | Self::SendCode { .. }
             | Self::RefuseCode { .. }

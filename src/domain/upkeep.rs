@@ -22,8 +22,10 @@ use crate::openid::secret::ClientSecret;
 use crate::rows::{Table, tables};
 use crate::service::ApiKey;
 use crate::subject_key::SubjectKey;
+use crate::user::deleted_logins;
+use crate::user::deletion::DeletionCommand;
 use crate::{
-    AccountId, Context, Lifetime, Read, Rejection, Reply, Rows, Timestamp, session, settings, subject,
+    AccountId, Action, Context, Lifetime, Read, Rejection, Reply, Rows, Timestamp, session, settings, subject,
 };
 
 /// The keys of an account that ended long ago, each by the rest of its row key. Sessions need not be listed, because an
@@ -57,6 +59,15 @@ impl Ends for ClientSecret {
     fn end(&self) -> Option<Timestamp> {
         self.expires_at
     }
+}
+
+/// The next command that cleans up an account, if it needs one.
+pub fn find_action(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Option<Action>, Rejection> {
+    let users = deleted_logins::find_expired(rows, account, now)?;
+    if !users.is_empty() {
+        return Ok(Some(DeletionCommand::EraseLogins { users }.into()));
+    }
+    Ok(find(rows, account, now)?.map(Action::ClearUp))
 }
 
 /// Some of the rows that can be deleted in an account; `None` if a command would change nothing.

@@ -2,6 +2,7 @@
 
 pub mod attributes;
 mod command;
+pub mod deleted_logins;
 pub mod deletion;
 pub(crate) mod events;
 pub mod list;
@@ -423,6 +424,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     mail::approval::deny(context, &user)?;
     directory::users::forget(context, id)?;
     import::forget_user(context, id)?;
+    deleted_logins::keep(context, &user)?;
     release(context, &mut user);
     deletion::forget(context, id)?;
     if user.is_root {

@@ -17,7 +17,7 @@ use crate::authority::{Me, permission, system_only};
 use crate::configuration::{self, Object};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
-use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{
     AccountId, Actor, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, Resource, Sealed,
     Stored, Timestamp, WebhookId, audit, level,
@@ -192,16 +192,17 @@ impl Rule for WebhookCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::Update { webhook, .. } | Self::SetHeader { webhook, .. } => {
+                vec![Effect::Changes(Audited::Webhook(*webhook))]
+            }
             Self::Create(_)
-            | Self::Update { .. }
             | Self::Delete { .. }
             | Self::Pause { .. }
             | Self::Resume { .. }
             | Self::ReplaceSecret { .. }
             | Self::Replay { .. }
             | Self::Test { .. }
-            | Self::Settle(_)
-            | Self::SetHeader { .. } => vec![],
+            | Self::Settle(_) => vec![],
         }
     }
 

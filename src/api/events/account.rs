@@ -31,6 +31,9 @@ const EVENTS: &[Event] = &[
     Event::new("account.update", "Slug or main account changed", "building")
         .target("slug fernway")
         .done("{actor} changed the account: {target} | {actor} changed the account"),
+    Event::new("audit.continue", "More changes", "log")
+        .target("client/ID")
+        .done("{actor} made more changes than fit into the record before"),
     Event::new("audit.lose", "Events dropped by an overloaded node", "log")
         .failed("An overloaded node dropped events"),
     Event::new("openid-key.add", "OIDC signing keys created", "key")

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use super::{App, Failure};
 use crate::domain::level::HISTORY;
-use crate::domain::upkeep::{self, Leftovers};
+use crate::domain::upkeep;
 use crate::domain::{AccountId, Action, Reply, account};
 
 /// An account with leftovers.
@@ -21,7 +21,7 @@ struct Untidy {
     /// The account before it.
     after: Option<AccountId>,
     account: AccountId,
-    leftovers: Leftovers,
+    action: Action,
 }
 
 impl App {
@@ -51,9 +51,9 @@ impl App {
     pub async fn clear_up(&self, pause: Duration) -> Result<(), Failure> {
         let mut next = None;
         while self.cluster.is_leader()
-            && let Some(Untidy { after, account, leftovers }) = self.next_untidy(next).await?
+            && let Some(Untidy { after, account, action }) = self.next_untidy(next).await?
         {
-            let may_have_more = match self.execute_as_system(account, Action::ClearUp(leftovers)).await {
+            let may_have_more = match self.execute_as_system(account, action).await {
                 Ok(done) => done.reply == Reply::Changed(true),
                 Err(failure) => {
                     tracing::debug!(%failure, %account, "cleanup of an account failed");
@@ -75,8 +75,8 @@ impl App {
                 // The current rows: the whole check may take longer than a view should be held.
                 let rows = cluster.view();
                 let account = account::next(&rows, after)?;
-                match upkeep::find(&rows, account, now) {
-                    Ok(Some(leftovers)) => return Some(Untidy { after, account, leftovers }),
+                match upkeep::find_action(&rows, account, now) {
+                    Ok(Some(action)) => return Some(Untidy { after, account, action }),
                     Ok(None) => {}
                     Err(rejection) => tracing::debug!(%rejection, %account, "expired data of an account"),
                 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
 use crate::password_source::{self, MigratedPassword, PasswordSource};
-use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{Context, Principal, Rejection, Reply, level};
 
 /// New variants go at the end: the log stores variants by their number.
@@ -47,7 +47,8 @@ impl Rule for CredentialCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::SetSource(_) | Self::DeleteSource | Self::Migrate(_) | Self::RecordError { .. } => vec![],
+            Self::SetSource(_) => vec![Effect::Changes(Audited::PasswordSource)],
+            Self::DeleteSource | Self::Migrate(_) | Self::RecordError { .. } => vec![],
         }
     }
 

@@ -7,7 +7,7 @@ use super::{
     lifecycle, provision_group, provision_user,
 };
 use crate::authority::{Caller, Me, permission, system_only};
-use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{Context, GroupId, Principal, Rejection, Reply, Resource, ServiceId, UserId, level};
 
 /// New variants go at the end: the log stores variants by their number.
@@ -104,6 +104,7 @@ impl Rule for DirectoryCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::Update { directory, .. } => vec![Effect::Changes(Audited::Directory(*directory))],
             Self::Provision(
                 Provision::CreateUser { user, state } | Provision::UpdateUser { user, state },
             ) => vec![Effect::SyncsLogin(*user, state)],
@@ -114,7 +115,6 @@ impl Rule for DirectoryCommand {
                 | Provision::DeleteGroup { .. },
             )
             | Self::Create(_)
-            | Self::Update { .. }
             | Self::Delete { .. }
             | Self::SetUserManager { .. }
             | Self::SetGroupManager { .. }

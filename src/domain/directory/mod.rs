@@ -43,6 +43,9 @@ pub use lifecycle::{DirectoryChanges, NewDirectory, parse_domain};
 pub use provision_group::{GroupChanges, MAX_MEMBER_CHANGES};
 pub use provision_user::UserState;
 
+/// What the details of audit records call the directories.
+pub(crate) const CAUSES: [&str; 2] = [command::CAUSE, ldap::CAUSE];
+
 /// The settings of a directory. Its ID, name and keys are those of its service account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Directory {

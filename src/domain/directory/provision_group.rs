@@ -11,8 +11,8 @@ use crate::import::attempt;
 use crate::offboarding::end_access_first;
 use crate::openid::email;
 use crate::{
-    AccountId, Context, GroupId, Label, Principal, Read, Rejection, Reply, Resource, UserId, account, audit,
-    level,
+    AccountId, Audited, Context, GroupId, Label, Principal, Read, Rejection, Reply, Resource, UserId,
+    account, audit, level,
 };
 
 /// The changes to a group. `None` keeps a field.
@@ -183,6 +183,7 @@ pub(super) fn update(
 ) -> Result<Reply, Rejection> {
     group::existing(context, id)?;
     handover::may_have_group(context, directory, id)?;
+    let old_facts = audit::facts_of(context, Audited::Group(id))?;
     let before = groups::managed(context.rows, context.account, id)?;
     let is_taken_over = before.is_none();
     if is_taken_over {
@@ -195,7 +196,9 @@ pub(super) fn update(
     let renaming = group::GroupChanges { name: changes.name.clone(), description: None };
     is_updated |= group::update(context, id, &renaming)? != Reply::Changed(false);
     if is_updated {
-        audit::append_beside(context, "group.update", Resource::Group(id).to_string(), directory.cause())?;
+        let new_facts = audit::facts_of(context, Audited::Group(id))?;
+        let target = Resource::Group(id).to_string();
+        audit::append_caused(context, "group.update", &target, directory.cause(), &old_facts, &new_facts)?;
     }
     let is_changed = change_members(context, directory, id, changes)? || is_updated || is_taken_over;
     if is_changed {

@@ -14,8 +14,8 @@ use crate::offboarding::end_access_first;
 use crate::user::attributes::{self, Attributes};
 use crate::user::{self, PasswordlessUser, User};
 use crate::{
-    Context, Email, Label, Noun, PasswordHash, Principal, Rejection, Reply, UserId, UserName, audit, factor,
-    mail, operator,
+    Audited, Context, Email, Label, Noun, PasswordHash, Principal, Rejection, Reply, UserId, UserName, audit,
+    factor, mail, operator,
 };
 
 /// A user as the directory wants it.
@@ -205,21 +205,14 @@ pub(super) fn update(
     let mut is_changed = is_edited || view.managed_by.is_none();
     is_changed |= confirm_if_trusted(context, directory, &wanted)?;
     if has_new_attributes {
-        attributes::replace(context, id, &state.attributes)?;
-        audit::append_beside(
-            context,
-            "user.set-attributes",
-            Principal::User(id).to_string(),
-            directory.cause(),
-        )?;
+        replace_attributes(context, directory, id, &state.attributes)?;
     }
+    let target = Principal::User(id).to_string();
     if has_new_ids && wanted == *before {
-        audit::append_beside(
-            context,
-            "user.update",
-            Principal::User(id).to_string(),
-            "userName, externalId",
-        )?;
+        audit::append_beside(context, "user.update", target, "userName, externalId")?;
+    } else if view.external_id != state.external_id && context.level >= level::AUDIT_CHANGES {
+        // The record of the other fields does not know this one.
+        audit::append_beside(context, "user.update", target, "externalId")?;
     }
     if let Some((hash, history)) = password {
         user::set_password(context, id, hash, *history)?;
@@ -236,6 +229,20 @@ pub(super) fn update(
         operator::revoke_rights(context, id)?;
     }
     Ok(Reply::Changed(is_changed))
+}
+
+fn replace_attributes(
+    context: &mut Context<'_>,
+    directory: &Directory,
+    id: UserId,
+    new: &Attributes,
+) -> Result<(), Rejection> {
+    let before = audit::facts_of(context, Audited::Attributes(id))?;
+    attributes::replace(context, id, new)?;
+    let after = audit::facts_of(context, Audited::Attributes(id))?;
+
+    let target = Principal::User(id).to_string();
+    audit::append_caused(context, "user.set-attributes", &target, directory.cause(), &before, &after)
 }
 
 pub(super) fn delete(

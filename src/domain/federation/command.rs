@@ -9,7 +9,7 @@ use super::options::{self, ProviderOptions};
 use super::provider::{self, ProviderId, ProviderRef};
 use super::{connect, failure, identity, saml, sessions};
 use crate::authority::{Me, permission, system_only};
-use crate::rule::{Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
 use crate::saml::Certificate;
 use crate::{Context, IdentityId, Rejection, Reply, Resource, SessionId, UserId, level};
 
@@ -170,8 +170,12 @@ impl Rule for FederationCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::UpdateProvider { provider, .. }
+            | Self::UpdateProviderWithOptions { provider, .. }
+            | Self::RefreshCertificates { provider, .. } => {
+                vec![Effect::Changes(Audited::Provider(&provider.id))]
+            }
             Self::CreateProvider(_)
-            | Self::UpdateProvider { .. }
             | Self::DeleteProvider { .. }
             | Self::AddIdentity { .. }
             | Self::RemoveIdentity { .. }
@@ -180,9 +184,7 @@ impl Rule for FederationCommand {
             | Self::ContinueSweep
             | Self::RecordFailure { .. }
             | Self::RecordRejection { .. }
-            | Self::RefreshCertificates { .. }
-            | Self::CreateProviderWithOptions { .. }
-            | Self::UpdateProviderWithOptions { .. } => vec![],
+            | Self::CreateProviderWithOptions { .. } => vec![],
         }
     }
 

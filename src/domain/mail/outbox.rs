@@ -10,7 +10,7 @@ use super::text::{self, MailText, TextKind};
 use super::{ItemId, server};
 use crate::authority::{Caller, Me, permission, system_only};
 use crate::rows::{check_available, tables};
-use crate::rule::{Callers, Effect, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::user::{self, UserStatus};
 use crate::{
     AccountId, Context, Email, Label, Principal, Read, Rejection, Reply, Sealed, Timestamp, UserId, level,
@@ -381,14 +381,15 @@ impl Rule for MailCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::SetServer(_)
-            | Self::RecordResults(_)
+            Self::SetServer(_) | Self::SetServerWith { .. } => vec![Effect::Changes(Audited::MailServer)],
+            Self::SetText { kind, language, .. } => {
+                vec![Effect::Changes(Audited::EmailTemplate(*kind, language))]
+            }
+            Self::RecordResults(_)
             | Self::Retry { .. }
             | Self::Test { .. }
-            | Self::SetText { .. }
             | Self::ResetText { .. }
             | Self::TryText { .. }
-            | Self::SetServerWith { .. }
             | Self::RotateToken { .. } => vec![],
         }
     }

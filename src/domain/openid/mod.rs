@@ -326,12 +326,12 @@ impl Rule for OpenIdCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::SetBase { .. } => vec![Effect::Changes(Audited::Base)],
+            Self::UpdateClient { client, .. } => vec![Effect::Changes(Audited::Client(client))],
             Self::ChangeSettings(_) => vec![Effect::Changes(Audited::OpenIdSettings)],
-            Self::SetBase { .. }
-            | Self::AddKeys { .. }
+            Self::AddKeys { .. }
             | Self::RotateKeys { .. }
             | Self::CreateClient(_)
-            | Self::UpdateClient { .. }
             | Self::DeleteClient { .. }
             | Self::AddSecret { .. }
             | Self::RevokeSecret { .. }

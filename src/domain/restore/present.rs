@@ -35,6 +35,7 @@ use crate::session::limits::SessionLimits;
 use crate::sign_in::{Demand, SignInPolicy};
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
+use crate::user::deleted_logins::{DeletedLogin, Keeping};
 use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
 use crate::webhook::{DeadLetter, OldSecret, SendingError, Webhook, WebhookState};
@@ -236,6 +237,8 @@ has_times! {
     SendingError { at } but { what };
     DeadLetter { at } but { hash, action, status, answer };
     Deletion { due } but { by };
+    DeletedLogin { deleted_at } but { user, name, email };
+    Keeping { since } but {};
     Provider { created_at, updated_at } but {
         id, uid, name, protocol, is_enabled, domains, creates_users, link, updates_profile, groups, trusts_mfa, is_exclusive
     };

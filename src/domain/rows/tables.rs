@@ -34,8 +34,8 @@ use crate::level::GUARDS;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
     DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS,
-    IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML,
-    SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
+    IMPORT_DETAILS, IMPORTS, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML, SIGN_IN_DETAILS, SMS,
+    STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -91,6 +91,7 @@ use crate::status_list::{StatusEntry, StatusList};
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
 use crate::user::attributes::Attributes;
+use crate::user::deleted_logins::{DeletedLogin, Keeping};
 use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
 use crate::webhook::{DeadLetter, Header, Webhook, WebhookState};
@@ -353,6 +354,9 @@ tables! {
     CLIENT_CUTOFF: Cutoff = 0x9e, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
     /// By expiry (big endian), then the tag and key of the row that expires.
     OPENID_EXPIRY: () = 0x9f, since CLIENT_SESSIONS, restore OnlyCurrent, times dropped;
+    /// By user id.
+    DELETED_LOGIN: DeletedLogin = 0xa3, since AUDIT_CHANGES, restore KeepCurrent, times shift;
+    KEEP_DELETED_LOGINS: Keeping = 0xa4, since AUDIT_CHANGES, restore KeepCurrent, times shift;
     /// By id with all bits inverted, so that the newest comes first.
     MAIL: Mail = 0xa0, since MAILS, restore Never, times dropped, check is_mail;
     /// By id.

@@ -3,11 +3,15 @@
 //! Whatever can be seen in the rows that a command writes is not declared here, because a declaration can be wrong: see
 //! `guard`.
 
+use crate::binding::BindingKey;
 use crate::directory::UserState;
+use crate::federation::ProviderId;
 use crate::mail::ItemId;
 use crate::mail::link::Purpose;
+use crate::mail::text::TextKind;
+use crate::openid::client::ClientId;
 use crate::user::NewUser;
-use crate::{Email, Principal, RoleName, UserId, UserName};
+use crate::{Email, GroupId, Label, Principal, RoleName, ServiceId, UserId, UserName, WebhookId};
 
 /// Something that a command does, and that is decided in one place for all commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +66,23 @@ pub enum Audited<'a> {
     OpenIdSettings,
     StatusLists,
     StrictDelegation,
+    Account,
+    Attributes(UserId),
+    Base,
+    Binding(&'a BindingKey),
+    Client(&'a ClientId),
+    DeletedLogins,
+    Directory(ServiceId),
+    EmailTemplate(TextKind, &'a Label),
+    Group(GroupId),
+    MailServer,
+    Operator(UserId),
+    PasswordSource,
+    Provider(&'a ProviderId),
+    ServiceAccount(ServiceId),
+    SignUp,
+    SmsGateway,
+    Webhook(WebhookId),
 }
 
 impl NewUser {

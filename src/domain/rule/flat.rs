@@ -123,6 +123,7 @@ pub(super) fn effects(action: &Action) -> Vec<Effect<'_>> {
             vec![Effect::Changes(Audited::Role(role))]
         }
         Action::SetRoles { principal, .. } => vec![Effect::Changes(Audited::RolesOf(principal))],
+        Action::SetClient { service, .. } => vec![Effect::Changes(Audited::ServiceAccount(*service))],
         Action::ChangeSettings(_) => vec![Effect::Changes(Audited::Settings)],
         Action::ChangeSignIn(_) => vec![Effect::Changes(Audited::SignInSettings)],
         Action::FinishRestore(_) => vec![Effect::Restores],

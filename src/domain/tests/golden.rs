@@ -102,6 +102,18 @@ fn the_page_on_the_audit_log_lists_all_actions() {
     }
 }
 
+/// A command that updates an object names it in `Effect::Changes`. Otherwise its record would have no detail.
+#[test]
+fn every_update_says_what_it_changes() {
+    for action in all_actions() {
+        let (name, _) = described(&action, &Reply::Done);
+        let effects = action.without_page().1.effects();
+        let is_declared = effects.iter().any(|effect| matches!(effect, crate::Effect::Changes(_)));
+        let is_update = name.rsplit('.').next().is_some_and(|verb| matches!(verb, "update" | "set"));
+        assert!(is_declared || !is_update, "{name}: {action:?}");
+    }
+}
+
 /// The number of variants of enums that are part of a command and that no `Spec` matches one by
 /// one. If this test fails, give the new variant a level there, and then update the number here. Without a
 /// level, nodes that are not upgraded yet would decide the command differently.
@@ -486,6 +498,8 @@ fn rows(text: &mut String) {
         ROLE_MANAGES(b"name") = access::manages().remove(1);
         STRICT_DELEGATION(&[]) = true;
         STATUS_ENABLED(&[]) = true;
+        DELETED_LOGIN(b"id") = console::deleted_login();
+        KEEP_DELETED_LOGINS(&[]) = console::keeping();
         STATUS_LIST(b"id") = status_lists::LIST;
         STATUS_NEWEST(&status_lists::LIST.series.key()) = status_lists::ENTRY.list;
         STATUS_INDEX(&status_lists::ENTRY.key()) = sample::session();

@@ -32,9 +32,44 @@ impl Attributes {
         key.contains(['"', '\\']) || self.0.contains(&format!("\"{key}\":"))
     }
 
+    /// The keys of the object with their values, both as the JSON text has them.
+    pub(crate) fn members(&self) -> Vec<(&str, &str)> {
+        let mut members = Vec::new();
+        let mut rest = self.0.strip_prefix('{').unwrap_or_default();
+        while let Some((key, after_key)) = split_json(rest)
+            && let Some((value, after_value)) = split_json(after_key)
+        {
+            let name = key.strip_prefix('"').and_then(|key| key.strip_suffix('"'));
+            members.push((name.unwrap_or(key), value));
+            rest = after_value;
+        }
+        members
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0 == EMPTY
     }
+}
+
+/// Splits compact JSON at the `:`, `,` or `}` that ends its first key or value.
+fn split_json(json: &str) -> Option<(&str, &str)> {
+    let mut depth = 0_usize;
+    let mut is_in_string = false;
+    let mut bytes = json.bytes().enumerate();
+    while let Some((at, byte)) = bytes.next() {
+        match byte {
+            b'\\' => {
+                bytes.next();
+            }
+            b'"' => is_in_string = !is_in_string,
+            _ if is_in_string => {}
+            b':' | b',' | b'}' if depth == 0 => return json.get(..at).zip(json.get(at + 1..)),
+            b'{' | b'[' => depth += 1,
+            b'}' | b']' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    None
 }
 
 impl Default for Attributes {

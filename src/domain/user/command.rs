@@ -7,7 +7,7 @@ use crate::PasswordHash;
 use crate::authority::{Me, permission};
 use crate::credential::recovery;
 use crate::mail::first_password;
-use crate::rule::{Callers, Effect, Logins, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Logins, Rule, Spec};
 use crate::{Context, Email, Label, Principal, Rejection, Reply, RoleName, UserId, UserName, level};
 
 /// New variants go at the end: the log stores variants by their number.
@@ -83,6 +83,7 @@ impl Rule for UserCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::SetAttributes { user, .. } => vec![Effect::Changes(Audited::Attributes(*user))],
             Self::CreatePasswordless(new) => {
                 let login = Logins { user: new.id, name: new.name.as_ref(), email: new.email.as_ref() };
                 vec![Effect::CreatesLogin(login)]
@@ -97,7 +98,7 @@ impl Rule for UserCommand {
                 effects.extend(email.iter().map(Effect::SendsEmailTo));
                 effects
             }
-            Self::SetAttributes { .. } | Self::SendFirstPassword { .. } => vec![],
+            Self::SendFirstPassword { .. } => vec![],
         }
     }
 

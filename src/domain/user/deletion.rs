@@ -6,15 +6,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::authority::{Me, system_only};
+use crate::authority::{Me, permission, system_only};
+use crate::console::ConsoleCommand;
 use crate::credential::{self, Cause};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
-use crate::rule::{Callers, Effect, Rule, Spec};
-use crate::user::{self, UserStatus};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::user::{self, UserStatus, deleted_logins};
 use crate::{
-    AccountId, Actor, Context, Lifetime, Principal, Read, Rejection, Reply, Rows, Timestamp, UserId,
-    directory, level, mail, sign_in,
+    AccountId, Action, Actor, Context, Lifetime, Principal, Read, Rejection, Reply, Resource, Rows,
+    Timestamp, UserId, directory, level, mail, sign_in,
 };
 
 /// The scheduled deletion of a user.
@@ -33,6 +34,10 @@ pub enum DeletionCommand {
     Schedule { user: UserId },
     /// Deletes a user whose deletion is due. Does nothing if the deletion was cancelled in the meantime.
     Finish { user: UserId },
+    /// Changes the account setting `keep_deleted_logins`.
+    KeepLogins(bool),
+    /// Erases the kept logins of these deleted users, if they have expired.
+    EraseLogins { users: Vec<UserId> },
 }
 
 /// How long a user can still be kept.
@@ -45,11 +50,21 @@ impl Deletion {
     }
 }
 
+impl From<DeletionCommand> for Action {
+    fn from(command: DeletionCommand) -> Self {
+        Self::Console(ConsoleCommand::Deletions(command))
+    }
+}
+
 impl Rule for DeletionCommand {
     fn spec(&self) -> Spec {
         match self {
             Self::Schedule { .. } => Spec::new(level::CONSOLE, Callers::SignedIn),
             Self::Finish { .. } => Spec::new(level::CONSOLE, Callers::System),
+            Self::KeepLogins(_) => Spec::new(level::AUDIT_CHANGES, Callers::SignedIn),
+            Self::EraseLogins { .. } => {
+                Spec::new(level::AUDIT_CHANGES, Callers::System).standalone(UNAUDITED).unaudited()
+            }
         }
     }
 
@@ -65,20 +80,23 @@ impl Rule for DeletionCommand {
                 }
                 me.delete_user(*user)
             }
-            Self::Finish { .. } => Err(system_only()),
+            Self::KeepLogins(_) => me.need(permission::WRITE_SETTINGS),
+            Self::Finish { .. } | Self::EraseLogins { .. } => Err(system_only()),
         }
     }
 
-    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+    fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
         Ok(match self {
             Self::Schedule { .. } => true,
-            Self::Finish { .. } => false,
+            Self::KeepLogins(is_on) => *is_on != deleted_logins::are_kept(context.rows, context.account)?,
+            Self::Finish { .. } | Self::EraseLogins { .. } => false,
         })
     }
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Schedule { .. } | Self::Finish { .. } => vec![],
+            Self::KeepLogins(_) => vec![Effect::Changes(Audited::DeletedLogins)],
+            Self::Schedule { .. } | Self::Finish { .. } | Self::EraseLogins { .. } => vec![],
         }
     }
 
@@ -89,6 +107,8 @@ impl Rule for DeletionCommand {
                 Some(deletion) if deletion.due <= context.at => user::delete(context, *user),
                 Some(_) | None => Ok(Reply::Changed(false)),
             },
+            Self::KeepLogins(is_on) => deleted_logins::set_kept(context, *is_on),
+            Self::EraseLogins { users } => deleted_logins::erase(context, users),
         }
     }
 
@@ -96,6 +116,8 @@ impl Rule for DeletionCommand {
         match self {
             Self::Schedule { user } => ("user.schedule-delete", Principal::User(*user).to_string()),
             Self::Finish { user } => ("user.delete", Principal::User(*user).to_string()),
+            Self::KeepLogins(_) => ("settings.update", Resource::Settings.to_string()),
+            Self::EraseLogins { .. } => ("", String::new()),
         }
     }
 }

@@ -1,9 +1,10 @@
 //! Samples of the console commands.
 
-use super::samples::{at, user};
+use super::samples::{at, email, name, user};
 use super::webhooks;
 use crate::console::ConsoleCommand;
 use crate::operator::{OperatorCommand, Rights};
+use crate::user::deleted_logins::{DeletedLogin, Keeping};
 use crate::user::deletion::{Deletion, DeletionCommand};
 use crate::{Action, Principal};
 
@@ -30,9 +31,22 @@ pub(super) fn operator_commands() -> Vec<OperatorCommand> {
 
 pub(super) fn deletion_commands() -> Vec<DeletionCommand> {
     let user = user();
-    vec![DeletionCommand::Schedule { user }, DeletionCommand::Finish { user }]
+    vec![
+        DeletionCommand::Schedule { user },
+        DeletionCommand::Finish { user },
+        DeletionCommand::KeepLogins(true),
+        DeletionCommand::EraseLogins { users: vec![user] },
+    ]
 }
 
 pub(super) fn stored_deletion() -> Deletion {
     Deletion { due: at(), by: Some(Principal::User(user())) }
+}
+
+pub(super) fn deleted_login() -> DeletedLogin {
+    DeletedLogin { user: user(), name: Some(name()), email: Some(email()), deleted_at: at() }
+}
+
+pub(super) fn keeping() -> Keeping {
+    Keeping { since: Some(at()) }
 }

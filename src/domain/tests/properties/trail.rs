@@ -8,6 +8,7 @@ use super::isolation::changed;
 use super::pools::{ACCOUNTS, account};
 use super::world::World;
 use super::{config, core_history, history};
+use crate::audit::changes::Changes;
 use crate::audit::{self, Chain, Trail};
 use crate::console::ConsoleCommand;
 use crate::directory::ldap::LdapSourceCommand;
@@ -26,6 +27,21 @@ const MEMBERSHIPS: [&str; 4] = ["role.assign", "role.unassign", "group.add-membe
 
 proptest! {
     #![proptest_config(config())]
+
+    #[test]
+    fn every_update_says_what_has_changed(steps in history()) {
+        let mut world = World::new();
+        for step in &steps {
+            let taken = world.take(step);
+            let account = taken.command.account;
+            let before = audit::head(&taken.before, account, Trail::Acts).unwrap().sequence;
+            let new = audit::list(&world.rows, account, Trail::Acts, before, usize::MAX).unwrap();
+            for record in new.iter().filter(|record| record.action.rsplit('.').next() == Some("update")) {
+                let has_changes = Changes::parse(&record.detail).is_some_and(|found| !found.changes.is_empty());
+                prop_assert!(has_changes && !record.detail.contains('@'), "{:?}: {:?}", record, taken.command);
+            }
+        }
+    }
 
     #[test]
     fn every_change_leaves_a_record(steps in history()) {
