@@ -55,6 +55,9 @@ sign_in() {
     jq -er .access_token
 }
 
+# sign_in_cli: gives the remote commands of `conclave` the credentials of $ADMIN, as `conclave login` does for a reader.
+sign_in_cli() { export CONCLAVE_URL=$URL CONCLAVE_ACCOUNT=$ACCOUNT CONCLAVE_TOKEN=$TOKEN; }
+
 # operator_token: creates the operator `admin` in the account `default`, and prints their access token.
 operator_token() {
   conclave admin create --username admin --password-stdin <<< "$PASSWORD" > /dev/null

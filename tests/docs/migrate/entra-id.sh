@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 
 prepare() {
+  sign_in_cli
   cat > entra-users.csv << 'EOF'
 userPrincipalName,displayName,surname,mail,givenName,objectId,userType,accountEnabled
 mberg@example.com,Mara Berg,Berg,mara.berg@example.com,Mara,5d0c1f2e-6a1b-4c3d-8e4f-0123456789a1,Member,True

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 
 prepare() {
+  sign_in_cli
   cat > google-users.csv << 'EOF'
 First Name [Required],Last Name [Required],Email Address [Required],Password [Required],Org Unit Path [Required],Status [READ ONLY],2sv Enrolled [READ ONLY]
 Mara,Berg,mara.berg@example.com,****,/,Active,True

@@ -6,6 +6,7 @@ rewrite /etc/ssl/ "$PWD/"
 rewrite 'listen 443' 'listen 127.0.0.1:8086'
 
 prepare() {
+  sign_in_cli
   local samples=$PROJECT/tests/data/import
   mkdir export
   jq -s 'add | del(.users) | .clients[0].attributes["oauth2.device.authorization.grant.enabled"] = "true"' \

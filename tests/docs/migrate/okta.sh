@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 
 prepare() {
+  sign_in_cli
   cat > okta-users.csv << 'EOF'
 User,Login,Status,Activation Date,Authentication Source,Last Login,Last Password Change
 Mara Berg,mara.berg@example.com,ACTIVE,2024-03-04 10:00:00,OKTA,2026-03-04 10:00:00,2025-03-04 10:00:00

@@ -2,6 +2,7 @@
 # The table has a user for each form of hash that the page describes.
 
 prepare() {
+  sign_in_cli
   python3 - << 'EOF' > users.csv
 from base64 import b64encode
 from hashlib import md5, pbkdf2_hmac, sha1, sha256

@@ -50,8 +50,8 @@
 #   varies REGEX               text of this shape differs from run to run
 #   varying_fields NAME...     the values of these JSON fields differ from run to run; only their types are compared
 #   cleanup() { …; }           runs at the end, also after a failure. Background processes are stopped anyway
-# tests/docs/lib.sh has functions for hooks: api, create_user, ensure_role, sign_in, operator_token, email_to,
-# hosted_sign_in, approve_login, eventually.
+# tests/docs/lib.sh has functions for hooks: api, create_user, ensure_role, sign_in, sign_in_cli, operator_token,
+# email_to, hosted_sign_in, approve_login, eventually.
 set -euo pipefail
 here=$(cd "$(dirname "$0")/../../.." && pwd)
 bin=${BIN:?set BIN to the conclave binary}
