@@ -18,7 +18,7 @@ from cluster import HERE, Cluster, expect
 PASSWORD = "correct horse battery staple"
 GUIDE = HERE / "docs/connect/browser-and-mobile.md"
 # What the guide says in place of the issuer.
-ISSUER = "http://localhost:8080/oidc/ACCOUNT"
+ISSUER = "https://id.example.com"
 
 # Each node has the file for its own page.
 SWAGGER_UI = """<!doctype html><title>Notes API</title><main id="ui"></main>

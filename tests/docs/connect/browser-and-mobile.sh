@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # scripts/clients/browser_apps.py runs the page's script in a browser. This checks what it says of CORS and refresh tokens.
 
+prepare() { sign_in_cli; }
+
 token() { curl -sS -D headers "$URL/oidc/$ACCOUNT/token" -H 'Origin: https://notes.example.com' -d client_id=notes "$@"; }
 refresh() { token -d grant_type=refresh_token -d "refresh_token=$1"; }
 
@@ -19,4 +21,4 @@ refresh_tokens_rotate() {
   refresh "$first" | grep invalid_grant
   refresh "$third" | grep invalid_grant
 }
-after /clients refresh_tokens_rotate
+after 'app create' refresh_tokens_rotate

@@ -1,7 +1,10 @@
 # shellcheck shell=bash
 varying_fields user_code
 
-prepare() { create_user maya; }
+prepare() {
+  sign_in_cli
+  create_user maya
+}
 
 approve_the_device() {
   local code question page=$URL/oidc/$ACCOUNT/device

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 
 prepare() {
+  sign_in_cli
   api POST roles '{"name": "engineer", "permissions": ["notes:*"]}'
   create_user maya engineer
 }

@@ -1,2 +1,4 @@
 # shellcheck shell=bash
 runs_on_sample
+
+prepare() { sign_in_cli; }

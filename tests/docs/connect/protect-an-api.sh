@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 
+prepare() { sign_in_cli; }
+
 a_machine_gets_a_token() {
   local secret
   api POST roles '{"name": "order-reader", "permissions": ["orders:read"]}'

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 
+prepare() { sign_in_cli; }
+
 a_machine_gets_a_token() {
   local secret
   api POST clients '{"name": "Orders API", "resources": ["https://api.example.com"]}'

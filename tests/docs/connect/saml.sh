@@ -1,3 +1,4 @@
 # shellcheck shell=bash
 runs_on_sample
-varying_fields certificate
+
+prepare() { sign_in_cli; }

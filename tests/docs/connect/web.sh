@@ -2,6 +2,7 @@
 runs_on_sample
 
 prepare() {
+  sign_in_cli
   ensure_role engineer
   create_user maya engineer
 }
