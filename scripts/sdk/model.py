@@ -122,10 +122,11 @@ ACCOUNT_PATH = "/v1/accounts/{account}"
 def load(specification: Json) -> Api:
     schemas = _Schemas(specification["components"]["schemas"])
     operations = [
-        _operation(schemas, method.upper(), path, operation)
+        _operation(schemas, method.upper(), path, variant)
         for path, item in specification["paths"].items()
         if path.startswith("/v1/")
         for method, operation in item.items()
+        for variant in _split_csv(operation)
     ]
     operations.sort(key=lambda operation: (operation.tag, operation.id))
     return Api(specification["info"]["version"], dict(sorted(schemas.definitions.items())), tuple(operations))
@@ -223,6 +224,25 @@ class _Schemas:
         if schema.get("type") != "object":
             raise ValueError(f"{name}: allOf has a part that is not an object")
         return [schema]
+
+
+def _split_csv(operation: Json) -> list[Json]:
+    """A method has one result type, so `listX` or `getX` with `format=csv` becomes a second method, `exportX`."""
+    success = operation["responses"].get("200", {})
+    if set(success.get("content", {})) != {"application/json", "text/csv"}:
+        return [operation]
+
+    def variant(content: Json, parameters: list[Json]) -> Json:
+        return {**operation, "parameters": parameters, "responses": {"200": {**success, "content": content}}}
+
+    shared = [one for one in operation["parameters"] if one.get("name") != "format"]
+    unpaged = [one for one in shared if one.get("name") not in ("limit", "cursor")]
+    as_csv = {"name": "format", "in": "query", "required": True, "schema": {"enum": ["csv"]}}
+    # As bytes, so that the file is streamed.
+    export = variant({"application/octet-stream": {"schema": {"type": "string"}}}, [as_csv, *unpaged])
+    export["operationId"] = re.sub("^(list|get)", "export", operation["operationId"])
+    export["summary"] = operation["summary"] + ", as CSV"
+    return [variant({"application/json": success["content"]["application/json"]}, shared), export]
 
 
 def _operation(schemas: _Schemas, method: str, path: str, operation: Json) -> Operation:

@@ -40,6 +40,8 @@ struct Success {
     status: u16,
     content: Option<(&'static str, Value)>,
     headers: &'static [&'static str],
+    /// With `format=csv`, the body is a table instead of `content`.
+    has_csv: bool,
 }
 
 /// Parses a body as the type that the handler reads, with the same parser.
@@ -121,7 +123,7 @@ impl Operation {
             query: Vec::new(),
             body: None,
             takes_bytes: false,
-            success: Success { status: 204, content: None, headers: REVISION },
+            success: Success { status: 204, content: None, headers: REVISION, has_csv: false },
             refusals: BTreeSet::new(),
             own_refusals: Vec::new(),
             schemas: Vec::new(),
@@ -241,6 +243,12 @@ impl Operation {
         self.gives_schema(reference)
     }
 
+    /// With `format=csv`, a table instead of the body that was named before.
+    pub(in crate::api) fn or_gives_csv(mut self) -> Self {
+        self.success.has_csv = true;
+        self
+    }
+
     /// 200 with a complete list of texts.
     pub(in crate::api) fn lists_names(self) -> Self {
         let items = json!({"type": "array", "description": "All names; this list has no pages.", "items": {"type": "string"}});
@@ -300,7 +308,7 @@ impl Operation {
         content: Option<(&'static str, Value)>,
         headers: &'static [&'static str],
     ) -> Self {
-        self.success = Success { status, content, headers };
+        self.success = Success { status, content, headers, has_csv: false };
         self
     }
 
@@ -409,7 +417,11 @@ impl Operation {
         };
         let mut response = json!({"description": description, "headers": headers});
         if let (Some(response), Some((format, schema))) = (response.as_object_mut(), &self.success.content) {
-            response.insert("content".to_owned(), json!({*format: {"schema": schema}}));
+            let mut content = Map::from_iter([((*format).to_owned(), json!({"schema": schema}))]);
+            if self.success.has_csv {
+                content.insert("text/csv".to_owned(), json!({"schema": {"type": "string"}}));
+            }
+            response.insert("content".to_owned(), content.into());
         }
         response
     }

@@ -6,6 +6,11 @@ pub(super) const SECTION: Section = Section { title: "Account", events: EVENTS }
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("access.export", "Access report exported", "building")
+        .target("client/ID")
+        .done("{actor} exported the users of {the client} | {actor} exported the users of {the group} | \
+               {actor} exported the users of {the role} | {actor} exported the access of {user} | \
+               {actor} exported the list of administrators"),
     Event::new("account.abandon-restore", "Restore canceled", "building")
         .target("restore/ID")
         .done("{actor} canceled the restore of the account"),

@@ -25,6 +25,7 @@ mod consents;
 mod devices;
 mod directories;
 pub(super) mod events;
+pub(super) mod effective_access;
 pub(super) mod export;
 mod factors;
 mod groups;
@@ -180,6 +181,11 @@ pub(super) fn operations() -> Vec<Section> {
                 openid::operations(),
             ]
             .concat(),
+        ),
+        section(
+            "Effective access",
+            "Who has an application, group or role, why, and who granted it. Each list is also available as CSV.",
+            effective_access::operations(),
         ),
         section("Checks", "Permission checks.", checks::operations()),
         section("Workflows", "Checks of several permissions that form a workflow.", workflows::operations()),

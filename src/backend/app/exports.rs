@@ -1,32 +1,20 @@
 //! Exports the users, groups, roles and clients of an account.
 //!
-//! # Why
-//!
-//! - **A thread reads one view**, so the file shows one revision. It writes into a short channel, so a slow client slows down
-//!   only this thread, and the file is never in memory.
-//! - **A task passes the parts on**, and checks before each one that the caller may still read. The view is old by then, and
-//!   a revocation must hold at once.
-//! - **An export with passwords is in the audit log before its first byte.** Other reads are recorded with a delay, and a
-//!   crash can lose their records.
+//! # Why an export with passwords is in the audit log before its first byte
+//! Other reads are recorded with a delay, and a crash can lose their records.
 
 mod clients;
 mod contents;
 mod users;
 
-use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
-use bytes::Bytes;
 use conclave_cluster::state::View;
 use conclave_import::export::{ExportFormat, Settings};
 use serde_json::Value;
-use tokio::sync::mpsc;
-use tokio::time::timeout;
 
 use super::admit::reads::LongRead;
 use super::backups::Outgoing;
-use super::feed::SLOWEST;
 use super::{App, Caller, Failure, Request};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::authority::permission;
@@ -45,10 +33,6 @@ pub struct Export {
     pub rows: View,
     pub describe_client: DescribeClient,
 }
-
-/// The view of an export keeps replaced rows in memory, so a client may not read forever.
-const LONGEST: Duration = Duration::from_hours(1);
-const WAITING_PARTS: usize = 2;
 
 impl App {
     /// Whether the caller is somebody who may export password hashes. The export also requires a recent sign-in.
@@ -78,39 +62,11 @@ impl App {
         }
         self.record_export(&caller, &settings, request).await?;
         let revision = export.rows.revision();
-        let ((written, from), (to, parts)) = (mpsc::channel(1), mpsc::channel(WAITING_PARTS));
-        let (app, writer) = (Arc::clone(self), Arc::clone(self));
-        let writing = tokio::task::spawn_blocking(move || Contents::write(&writer, &export, written));
-        tokio::spawn(async move {
-            let sent = timeout(LONGEST, app.pass_on(&caller, &settings, from, &to)).await;
-            let ended = match sent.map_err(io::Error::from).flatten() {
-                Ok(()) => writing.await.map_err(io::Error::other).flatten(),
-                Err(error) => Err(error),
-            };
-            // A stalled download must not block another one.
-            drop(reading);
-            if let Err(error) = ended {
-                tracing::warn!(account = %caller.account(), %error, "an export was not finished");
-                // This breaks the connection. Otherwise the part would look like the whole file.
-                drop(to.send(Err(error)).await);
-            }
-        });
-        Ok(Outgoing { revision, parts })
-    }
-
-    async fn pass_on(
-        &self,
-        caller: &Caller,
-        settings: &Settings,
-        mut from: mpsc::Receiver<Bytes>,
-        to: &mpsc::Sender<io::Result<Bytes>>,
-    ) -> io::Result<()> {
-        while let Some(part) = from.recv().await {
-            let place = timeout(SLOWEST, to.reserve()).await?.map_err(|_| io::ErrorKind::BrokenPipe)?;
-            self.authorize_export(caller, settings).map_err(io::Error::other)?;
-            place.send(Ok(part));
-        }
-        Ok(())
+        let writer = Arc::clone(self);
+        let write = move |to| Contents::write(&writer, &export, to);
+        let account = caller.account();
+        let authorize = move |app: &Self| app.authorize_export(&caller, &settings);
+        Ok(Outgoing { revision, parts: self.start_download(account, reading, write, authorize) })
     }
 
     /// Decides by this node's newest rows.

@@ -21,6 +21,8 @@ pub mod console;
 pub mod counts;
 mod dates;
 pub mod directories;
+mod download;
+pub mod effective_access;
 pub mod exports;
 pub mod factors;
 pub mod failure;

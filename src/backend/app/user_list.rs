@@ -177,6 +177,17 @@ impl Listing {
 }
 
 impl Wanted {
+    /// Whether every user matches.
+    pub const fn is_empty(&self) -> bool {
+        let Self { search, role, group, is_effective: _, state, lacks_factor, unused_since } = self;
+        search.is_none()
+            && role.is_none()
+            && group.is_none()
+            && state.is_none()
+            && !*lacks_factor
+            && unused_since.is_none()
+    }
+
     /// The first matching users after a place in the order of logins, at most `size`.
     pub fn part(
         &self,
@@ -420,7 +431,7 @@ impl<'s> RowFilter<'s> {
     }
 }
 
-fn full_name(user: &User) -> String {
+pub(super) fn full_name(user: &User) -> String {
     let names = [&user.first_name, &user.last_name].into_iter().flatten().map(Label::as_str);
     names.collect::<Vec<_>>().join(" ")
 }

@@ -129,7 +129,7 @@ fn list_by_id(
     now: Timestamp,
 ) -> Result<Page<UserView>, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
-    let most = if filter.state.is_none() && !filter.lacks_factor { limit } else { LOOKED_AT };
+    let most = if filter.is_empty() { limit } else { LOOKED_AT };
     let mut found = user::list(rows, account, after, most + 1)?;
     let mut has_more = found.len() > most;
     found.truncate(most);

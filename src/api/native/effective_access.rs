@@ -1,0 +1,170 @@
+//! Who has an application, a group or a role, and what one user has: as JSON pages, or as one CSV file.
+
+mod views;
+
+use serde::Deserialize;
+use utoipa::{IntoParams, ToSchema};
+use warp::http::StatusCode;
+use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
+
+use super::clients::client_id;
+use super::export::begin_long_read;
+use super::users::list::{FactorFilter, StatusFilter, parse_filter};
+use super::{Answer, Api, Call, Operation, find_user, resolve_group, route};
+use crate::api::call::{REVISION, bad_id};
+use crate::api::reply::{self, Page, PageQuery};
+use crate::api::signed::{Reader, Signed};
+use crate::app::effective_access::{AccessReader, Report};
+use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
+use crate::domain::RoleName;
+use crate::domain::effective::{Audience, Entitlement};
+use crate::http::problem::Problem;
+use crate::http::stream;
+use views::{ListedUserView, UserAccessView};
+
+pub(super) fn operations() -> Vec<Operation> {
+    let lists_users =
+        |operation: Operation| operation.query::<UsersQuery>().lists::<ListedUserView>().or_gives_csv();
+    vec![
+        lists_users(
+            route!(GET "/v1/accounts/{account}/clients/{client}/users", Reader<ReadClients> => list_of_client, client)
+                .read("listClientUsers", "Lists the users who may use an application, and why")
+                .about(
+                    "These are the users whom its access rule allows, also while they or the application are disabled. A \
+                     machine-to-machine client has none. It also requires `iam:users:read`.",
+                ),
+        ),
+        lists_users(
+            route!(GET "/v1/accounts/{account}/groups/{group}/users", Reader<ReadGroups> => list_of_group, group)
+                .read("listGroupUsers", "Lists the users of a group and of the groups in it")
+                .about("It also requires `iam:users:read`."),
+        ),
+        lists_users(
+            route!(GET "/v1/accounts/{account}/roles/{role}/users", Reader<ReadRoles> => list_of_role, role)
+                .read("listRoleUsers", "Lists the users who have a role, directly or through a group")
+                .about("For roles on a type or a resource, see `GET /bindings`. It also requires `iam:users:read`."),
+        ),
+        lists_users(
+            route!(GET "/v1/accounts/{account}/administrators", Reader<ReadRoles> => list_administrators)
+                .read("listAdministrators", "Lists the users with administrative rights")
+                .about(
+                    "These are the root user, the cluster's operators, and all users with a role that has an administrative \
+                     permission or manages roles or groups. It also requires `iam:users:read`.",
+                ),
+        ),
+        route!(GET "/v1/accounts/{account}/users/{user}/access", Reader<ReadUsers> => show_user_access, user)
+            .read("getUserAccess", "Shows a user's applications, groups and roles, and why the user has them")
+            .about(
+                "It has only the groups and roles that the caller may read. Without `iam:clients:read`, applications have \
+                 only their names and paths.",
+            )
+            .query::<FormatQuery>()
+            .gives::<UserAccessView>()
+            .or_gives_csv(),
+    ]
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct UsersQuery {
+    /// Only users who have all these words in their username, email address, first or last name, ignoring case and accents. At
+    /// most 200 characters.
+    search: Option<String>,
+    /// `none`: only users without a second factor.
+    #[param(inline)]
+    second_factor: Option<FactorFilter>,
+    /// Only users with this status. `active` includes `locked`. `waiting` users are disabled and have never signed in.
+    #[param(inline)]
+    status: Option<StatusFilter>,
+    /// `csv` streams the whole list as a file with one row for each path, and is audited as `access.export`. If that fails, the
+    /// connection breaks before the end of the body.
+    #[param(inline)]
+    format: Option<Format>,
+    /// The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number of users: it
+    /// can be short or empty and still have a `next`.
+    #[param(value_type = Option<usize>)]
+    limit: Option<String>,
+    /// `next` from the previous page.
+    cursor: Option<String>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct FormatQuery {
+    /// `csv` gives a file with one row for each path, and is audited as `access.export`.
+    #[param(inline)]
+    format: Option<Format>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum Format {
+    Json,
+    Csv,
+}
+
+/// Audits the export of a report, and responds with its CSV file.
+pub(in crate::api) fn download(api: &Api, call: &Call, reader: AccessReader, report: Report) -> Answer {
+    let name = format!("attachment; filename=\"{}\"", report.file_name());
+    let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
+    let reading = begin_long_read(&api.app, reader.caller())?;
+    let file = api.app.export_access(reader, report, reading, call.origin())?;
+
+    let mut response = stream::reply("text/csv; charset=utf-8", file.parts);
+    response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));
+    response.headers_mut().insert(CONTENT_DISPOSITION, name);
+    Ok(response)
+}
+
+async fn list_of_client(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+    let audience = Audience::Of(Entitlement::Application(client_id(client)?));
+    list_users(api, call, &by.signed, audience).await
+}
+
+async fn list_of_group(api: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
+    let group = resolve_group(by.permit.rows(), by.permit.account(), group)?.ok_or_else(bad_id)?;
+    list_users(api, call, &by.signed, Audience::Of(Entitlement::Group(group))).await
+}
+
+async fn list_of_role(api: &Api, call: &Call, by: &Reader<ReadRoles>, role: &str) -> Answer {
+    let role = RoleName::parse(role).map_err(|_| bad_id())?;
+    list_users(api, call, &by.signed, Audience::Of(Entitlement::Role(role))).await
+}
+
+async fn list_administrators(api: &Api, call: &Call, by: &Reader<ReadRoles>) -> Answer {
+    list_users(api, call, &by.signed, Audience::Administrators).await
+}
+
+async fn list_users(api: &Api, call: &Call, signed: &Signed, audience: Audience) -> Answer {
+    let reader = AccessReader::new(&api.app, &signed.caller, &signed.now, &signed.rows)?;
+    let UsersQuery { search, second_factor, status, format, limit, cursor } = call.query()?;
+    let filter = parse_filter(search.as_deref(), second_factor, status)?;
+
+    if format == Some(Format::Csv) {
+        if limit.is_some() || cursor.is_some() {
+            let detail = "A CSV file has no pages: remove `limit` and `cursor`.";
+            return Err(Problem::bad_request("invalid_value", detail).with("field", "format"));
+        }
+        return download(api, call, reader, Report::Users { audience, filter });
+    }
+
+    let query = PageQuery { limit, cursor };
+    let page = reader.list_users(&audience, &filter, query.after()?, query.limit()?).await?;
+    let items: Vec<_> = page.users.into_iter().map(ListedUserView::from).collect();
+    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: page.next.map(reply::cursor) }))
+}
+
+async fn show_user_access(api: &Api, call: &Call, by: &Reader<ReadUsers>, user: &str) -> Answer {
+    let Signed { caller, now, rows } = &by.signed;
+    let reader = AccessReader::new(&api.app, caller, now, rows)?;
+    let FormatQuery { format } = call.query()?;
+    let user = find_user(rows, caller, user)?;
+
+    if format == Some(Format::Csv) {
+        return download(api, call, reader, Report::User(user));
+    }
+    let access = reader.access_of(user).await?;
+    Ok(reply::at(rows.revision(), StatusCode::OK, &UserAccessView::from(access)))
+}

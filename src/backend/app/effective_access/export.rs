@@ -1,0 +1,225 @@
+//! Access reports as CSV. Each row is one path of one user, and says enough to be read without the others.
+
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use conclave_import::export::spreadsheet;
+use tokio::sync::mpsc;
+
+use super::visibility::Visibility;
+use super::{AccessReader, GrantedBy, Holding, Path, Profile, Step};
+use crate::app::admit::reads::LongRead;
+use crate::app::backups::Outgoing;
+use crate::app::user_list::Wanted;
+use crate::app::{App, Failure};
+use crate::clock::{LogTime, rfc3339};
+use crate::domain::audit::{Observation, Trail};
+use crate::domain::binding::Target;
+use crate::domain::effective::{Audience, Entitlement, MAX_LISTED_BINDINGS};
+use crate::domain::{Noun, Origin, Rejection, Resource, Timestamp, UserId};
+
+#[derive(Clone, Debug)]
+pub enum Report {
+    /// The users of an audience who match the filter.
+    Users { audience: Audience, filter: Wanted },
+    /// Everything that one user has.
+    User(UserId),
+}
+
+const COLUMNS: [&str; 16] = [
+    "user_id",
+    "username",
+    "email",
+    "first_name",
+    "last_name",
+    "status",
+    "mfa",
+    "last_sign_in",
+    "type",
+    "name",
+    "resource",
+    "expires_at",
+    "path",
+    "last_granted_by",
+    "last_granted_at",
+    "grants",
+];
+const UNKNOWN: &str = "unknown";
+/// The number of users in one part of the file.
+const PART: usize = 2_000;
+
+impl App {
+    /// Audits an export and starts it. `reading` counts it among the node's long reads until it ends.
+    ///
+    /// # Errors
+    /// As [`AccessReader::list_users`] and [`AccessReader::access_of`].
+    pub fn export_access(
+        self: &Arc<Self>,
+        reader: AccessReader,
+        report: Report,
+        reading: LongRead,
+        origin: Origin,
+    ) -> Result<Outgoing, Failure> {
+        // Later, an error can only break the connection.
+        match &report {
+            Report::Users { audience, .. } => reader.check_audience(audience).map(drop)?,
+            Report::User(id) => reader.find_user(*id)?.map(drop).ok_or(Rejection::NotFound(Noun::User))?,
+        }
+
+        let (account, revision) = (reader.account(), reader.rows().revision());
+        let record = Observation {
+            trail: Trail::Acts,
+            by: reader.caller.actor(),
+            origin,
+            action: "access.export".to_owned(),
+            target: report.target(),
+            success: true,
+            detail: String::new(),
+            count: 1,
+            used: None,
+        };
+        self.observe(account, record);
+
+        let (caller, visibility) = (reader.caller.clone(), reader.visibility.clone());
+        let authorize = move |app: &Self| {
+            let newest = app.cluster.view();
+            if caller.is_revoked(&newest, app.now(&newest)) {
+                return Err(Rejection::Unauthenticated);
+            }
+            Visibility::of(&caller, &newest)?.must_cover(&visibility)
+        };
+        let write = move |to: mpsc::Sender<Bytes>| reader.write_report(&report, &to);
+        Ok(Outgoing { revision, parts: self.start_download(account, reading, write, authorize) })
+    }
+}
+
+impl Report {
+    /// A file name of plain ASCII, such as `access-client-vault.csv`.
+    pub fn file_name(&self) -> String {
+        let subject = self.target().replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
+        format!("access-{subject}.csv")
+    }
+
+    /// What it is about, as audit records name it.
+    fn target(&self) -> String {
+        let audience = match self {
+            Self::User(id) => return Resource::User(*id).to_string(),
+            Self::Users { audience, .. } => audience,
+        };
+        match audience {
+            Audience::Of(Entitlement::Application(id)) => Resource::Client(id.clone()).to_string(),
+            Audience::Of(Entitlement::Group(id)) => Resource::Group(*id).to_string(),
+            Audience::Of(Entitlement::Role(name)) => Resource::Role(name.clone()).to_string(),
+            Audience::Of(Entitlement::Root | Entitlement::Operator) | Audience::Administrators => {
+                "administrators".to_owned()
+            }
+        }
+    }
+}
+
+impl AccessReader {
+    /// Blocks while `to` is full.
+    fn write_report(&self, report: &Report, to: &mpsc::Sender<Bytes>) -> io::Result<()> {
+        send(to, format!("{}{}", spreadsheet::BEGINNING, spreadsheet::line(COLUMNS)))?;
+        match report {
+            Report::Users { audience, filter } => self.write_users(audience, filter, to),
+            Report::User(id) => send(to, self.format_user_access(*id).map_err(io::Error::other)?),
+        }
+    }
+
+    fn write_users(&self, audience: &Audience, filter: &Wanted, to: &mpsc::Sender<Bytes>) -> io::Result<()> {
+        let Some(roster) = self.open_roster(audience).map_err(io::Error::other)? else { return Ok(()) };
+        let mut after = None;
+        loop {
+            let page = self.read_page(&roster, (audience, filter), after, PART).map_err(io::Error::other)?;
+            let mut part = String::new();
+            for user in &page.users {
+                part.extend(user.paths.iter().map(|path| format_row(&user.profile, path, None)));
+            }
+            send(to, part)?;
+
+            after = page.next;
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    fn format_user_access(&self, id: UserId) -> Result<String, Rejection> {
+        let access = self.read_user_access(id)?;
+        let mut text = String::new();
+        for holding in access.applications.iter().chain(&access.groups).chain(&access.roles) {
+            text.extend(holding.paths.iter().map(|path| format_row(&access.profile, path, Some(holding))));
+        }
+
+        if access.is_cut {
+            let warning = format!("Incomplete: the user has more than {MAX_LISTED_BINDINGS} role bindings");
+            text.push_str(&spreadsheet::line(
+                COLUMNS.map(|column| if column == "name" { warning.as_str() } else { "" }),
+            ));
+        }
+        Ok(text)
+    }
+}
+
+fn send(to: &mpsc::Sender<Bytes>, part: String) -> io::Result<()> {
+    to.blocking_send(part.into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
+}
+
+fn format_row(profile: &Profile, path: &Path, holding: Option<&Holding>) -> String {
+    let user = &profile.user;
+    let item = path.steps.last().map(|step| &step.to);
+    let latest = path.latest_step();
+
+    let cells: [String; COLUMNS.len()] = [
+        user.id.to_string(),
+        or_empty(user.name.as_ref()),
+        or_empty(user.email.as_ref()),
+        or_empty(user.first_name.as_ref()),
+        or_empty(user.last_name.as_ref()),
+        profile.status.name().to_owned(),
+        profile.mfa.name().to_owned(),
+        profile.last_sign_in.map_or_else(|| "never".to_owned(), format_time),
+        or_empty(item.map(|item| item.kind.name())),
+        or_empty(item.and_then(|item| item.name.as_ref())),
+        or_empty(holding.and_then(|holding| holding.on.as_ref()).map(Target::as_str)),
+        or_empty(holding.and_then(|holding| holding.expires_at).map(format_time)),
+        path.to_string(),
+        format_grantor(latest.and_then(|step| step.granted_by.as_ref())),
+        format_grant_time(latest.and_then(|step| step.granted_at)),
+        path.steps.iter().map(format_grant).collect::<Vec<_>>().join(" | "),
+    ];
+    spreadsheet::line(cells.iter().map(String::as_str))
+}
+
+/// `Platform: Ben Novak [ben.novak], 2026-03-02T09:14:07.000Z`.
+fn format_grant(step: &Step) -> String {
+    format!(
+        "{}: {}, {}",
+        step.to,
+        format_grantor(step.granted_by.as_ref()),
+        format_grant_time(step.granted_at)
+    )
+}
+
+/// Users choose their own names, so the login follows.
+fn format_grantor(grantor: Option<&GrantedBy>) -> String {
+    let Some(grantor) = grantor else { return UNKNOWN.to_owned() };
+    match &grantor.login {
+        Some(login) if grantor.name != grantor.login => format!("{grantor} [{login}]"),
+        Some(_) | None => grantor.to_string(),
+    }
+}
+
+fn format_grant_time(at: Option<Timestamp>) -> String {
+    at.map_or_else(|| UNKNOWN.to_owned(), format_time)
+}
+
+fn format_time(at: Timestamp) -> String {
+    rfc3339(LogTime(at.0))
+}
+
+fn or_empty(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
