@@ -178,6 +178,7 @@ pub(super) fn append_change(
     before: &Facts,
 ) -> Result<(), Rejection> {
     let (name, target) = described(action, reply);
+    let target = locked_out_user(context, action, reply).unwrap_or(target);
     if let Action::Sms(SmsCommand::RecordError { reason }) = action {
         return append_outcome(context, name, target, reason, false);
     }
@@ -323,6 +324,7 @@ fn write(context: &mut Context<'_>, mut entry: Observation) -> Result<(), Reject
         head.first = record.sequence;
     }
     tables::AUDIT.put(context.rows, context.account, &trail.path(record.sequence), &record)?;
+    crate::sign_in::failures::note(context, &record)?;
     forget(context, trail, &mut head)?;
     tables::AUDIT_HEAD.put(context.rows, context.account, &trail.key(), &head)
 }
@@ -484,6 +486,16 @@ pub(super) fn session_of(reply: &Reply) -> String {
         | Reply::SignInLocked { .. }
         | Reply::TooManyGuesses { .. } => String::new(),
     }
+}
+
+/// The user whose correct password a lockout has rejected. There is no session to name.
+fn locked_out_user(context: &Context<'_>, action: &Action, reply: &Reply) -> Option<String> {
+    let (Action::OpenSession(new) | Action::OpenId(OpenIdCommand::SignInBrowser { new, .. })) = action else {
+        return None;
+    };
+    let is_locked = matches!(reply, Reply::SignInLocked { .. } | Reply::SignInRefused { .. });
+    let user = new.proof.user().filter(|_| is_locked && context.level >= level::SIGN_IN_DETAILS)?;
+    Some(Principal::User(user).to_string())
 }
 
 fn tried(refused: &RefusedSignIn) -> String {

@@ -214,6 +214,21 @@ impl Proof {
         }
     }
 
+    /// The user, if the proof itself names one.
+    pub(super) fn user(&self) -> Option<UserId> {
+        match self {
+            Self::Password { user, .. }
+            | Self::PasswordAndMore { user, .. }
+            | Self::Passkey { user, .. }
+            | Self::MailCode { user, .. }
+            | Self::Link { user, .. }
+            | Self::Factors(Factors { user, .. })
+            | Self::Ldap(LdapProof { user, .. }) => Some(*user),
+            Self::NewFactor(new) => Some(new.user),
+            Self::ApiKey { .. } | Self::Provider(_) => None,
+        }
+    }
+
     /// The proof beside the password, or in place of it, as text for the audit trail.
     pub(super) fn second(&self) -> &'static str {
         match self {

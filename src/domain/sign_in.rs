@@ -1,5 +1,7 @@
 //! The policy of an account for sign-in and registration, in addition to its [`settings`].
 
+pub mod failures;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};

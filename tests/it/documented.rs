@@ -233,6 +233,7 @@ async fn people(asker: &mut Asker<'_>) {
         ("GET ../statistics", 200),
         ("GET ../settings", 200),
         ("PATCH ../settings", 200),
+        ("GET ../users/{user}/sign-in-failures", 200),
         ("GET ../users/{user}/lockout", 200),
         ("DELETE ../users/{user}/lockout", 204),
         ("POST ../sign-in", 200),

@@ -386,6 +386,16 @@ impl Account {
         self.send(client, 0, "POST", "/roles", body).await.is(201)
     }
 
+    /// Waits for a failed sign-in of the user that has this cause.
+    pub(crate) async fn failure(&self, client: &Client, user: &str, cause: &str) -> Value {
+        let path = format!("/users/{user}/sign-in-failures");
+        eventually(cause, async || {
+            let report = self.ask(client, 0, "GET", &path).await.is(200).json;
+            report["failures"].as_array().unwrap().iter().find(|failure| failure["cause"] == cause).cloned()
+        })
+        .await
+    }
+
     /// A sign-in to the account.
     pub(crate) async fn sign_in(&self, client: &Client, node: usize, login: &str, password: &str) -> Reply {
         let body = json!({"login": login, "password": password});

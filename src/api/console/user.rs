@@ -8,6 +8,7 @@ mod attributes;
 mod changes;
 mod credentials;
 mod edit;
+mod failures;
 mod identities;
 mod language;
 mod mails;
@@ -44,6 +45,7 @@ use activity::Act;
 use app_passwords::AppPasswordRow;
 use applications::Applications;
 use attributes::AttributeList;
+use failures::Failures;
 use identities::Identities;
 use memberships::Groups;
 use parts::{Button, Devices, Factors, Profile, Sessions};
@@ -60,6 +62,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/users/{user}/attributes", permission::ASSIGN_ROLES => attributes::show_form),
         page!(POST "/console/{account}/users/{user}/attributes", permission::ASSIGN_ROLES => attributes::save),
         page!(POST "/console/{account}/users/{user}/restore-attributes", permission::ASSIGN_ROLES => attributes::restore),
+        page!(GET "/console/{account}/users/{user}/sign-in-failures", permission::READ_USERS => failures::export),
         page!(POST "/console/{account}/users/{user}/disable", by_apply => changes::disable),
         page!(POST "/console/{account}/users/{user}/enable", by_apply => changes::enable),
         page!(POST "/console/{account}/users/{user}/unlock", by_apply => changes::unlock),
@@ -133,6 +136,8 @@ struct UserPage {
     devices: Devices,
     /// `None` if the signed-in user may not read the audit log. Only its own tab reads the records.
     activity: Option<Vec<Act>>,
+    /// `None` if the signed-in user may not see them. Whoever may read the audit log may.
+    failures: Option<Failures>,
 }
 
 /// What the signed-in user may do with the user.
@@ -297,10 +302,11 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         Some(_) => Some(Vec::new()),
         None => None,
     };
+    let failures = Failures::new(&about, tab != Tab::Activity)?;
     match tab {
         Tab::Sessions if sessions.is_none() => page.require(permission::READ_SESSIONS)?,
-        Tab::Activity => page.require(permission::READ_AUDIT)?,
-        Tab::Access | Tab::Security | Tab::Sessions => {}
+        Tab::Activity if failures.is_none() => page.require(permission::READ_AUDIT)?,
+        Tab::Access | Tab::Security | Tab::Sessions | Tab::Activity => {}
     }
     let user = about.user.id;
     let mut managed_by = ManagedBy::new(page, directory::of_user(page.view, page.account, user)?)?;
@@ -331,6 +337,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         sessions,
         devices: Devices::new(&about)?,
         activity,
+        failures,
     };
     page.render(status, &template)
 }

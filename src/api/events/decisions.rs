@@ -78,6 +78,9 @@ const EVENTS: &[Event] = &[
     Event::new("read.settings", "Settings read", "eye")
         .target("settings")
         .done("{actor} read the settings"),
+    Event::new("session.deny", "Sign-in or refresh denied", "signin")
+        .target("client/ID user/ID")
+        .failed("A token refresh of {user} at {client} failed | The sign-in of {user} through {provider} was denied | The sign-in of {user} was denied"),
     Event::new("token.introspect", "Token introspected", "key")
         .target("user/ID")
         .done("{actor} introspected a token of {user} | {actor} introspected a token")

@@ -53,7 +53,8 @@ const EVENTS: &[Event] = &[
         .failed("A session of {user} was revoked because its refresh token was reused | A session was revoked because its refresh token was reused"),
     Event::new("session.open", "Signed in", "signin")
         .target("session/ID of user/ID")
-        .done("{user} signed in with {method} | {user} signed in | {actor} signed in"),
+        .done("{user} signed in with {method} | {user} signed in | {actor} signed in")
+        .failed("Sign-in failed for {user} | A sign-in failed"),
     Event::new("session.refresh", "Session refreshed", "sync")
         .target("session/ID of user/ID")
         .done("{user} refreshed a session | {actor} refreshed a session"),

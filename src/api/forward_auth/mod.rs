@@ -138,7 +138,7 @@ impl Check<'_> {
             return Ok(Some(session.principal));
         }
         let Ok(Some(token)) = self.call.bearer_if_any() else { return Ok(None) };
-        Ok(self.api.app.proxy_bearer(&self.view, site, token)?)
+        Ok(self.api.app.proxy_bearer(&self.view, site, token, self.call.origin())?)
     }
 
     fn session(&self, site: &Site) -> Result<Option<Session>, Problem> {

@@ -24,8 +24,8 @@ pub(super) mod config;
 mod consents;
 mod devices;
 mod directories;
-pub(super) mod events;
 pub(super) mod effective_access;
+pub(super) mod events;
 pub(super) mod export;
 mod factors;
 mod groups;
@@ -63,6 +63,7 @@ mod sessions;
 mod settings;
 mod setup;
 mod sign_in;
+mod sign_in_failures;
 mod sign_up;
 mod sms;
 pub(super) mod statistics;
@@ -82,6 +83,7 @@ use conclave_cluster::state::View;
 pub use config::config_schema;
 pub(super) use groups::resolve_group;
 pub(super) use openid::{openid_changes, openid_json, passkey_domain};
+pub(super) use sign_in_failures::failures_csv;
 use warp::http::Method;
 
 use super::call::{Call, bad_id};
@@ -143,7 +145,11 @@ pub(super) fn operations() -> Vec<Section> {
                 .concat(),
         ),
         section("SMS", "The gateway that delivers MFA codes by SMS.", sms::operations()),
-        section("Lockout", "Lockout of users after too many failed sign-ins.", lockout::operations()),
+        section(
+            "Lockout",
+            "Failed sign-ins of users, and the lockout after too many.",
+            lockout::operations().into_iter().chain(sign_in_failures::operations()).collect(),
+        ),
         section("Service accounts", "Machine identities and their API keys.", service_accounts::operations()),
         section("Roles", "Named sets of permissions (RBAC).", roles::operations()),
         section("Memberships", "Role assignments.", memberships::operations()),

@@ -61,6 +61,7 @@ pub mod scim;
 mod secret_guesses;
 pub mod setup;
 pub mod sign_in;
+pub mod sign_in_failures;
 pub mod sign_in_link;
 pub mod sign_up;
 mod slots;

@@ -201,6 +201,9 @@ impl App {
                         RefusedSignIn::new(user, who.login(), why)
                     }
                 };
+                if let (Some(account), Why::Unknown) = (who.account(), refused.why) {
+                    self.record_unusable_password(&view, account, who.login(), request)?;
+                }
                 let failure = self.refuse(&view, who.account(), refused, request).await;
                 let is_expired = matches!(failure, Failure::PasswordExpired { .. });
                 return Err(if is_expired { Failure::DirectoryPasswordExpired } else { failure });

@@ -13,6 +13,7 @@ mod groups;
 mod login;
 mod print;
 mod roles;
+mod sign_in_failures;
 mod users;
 mod whoami;
 

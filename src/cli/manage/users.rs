@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
 use super::print::{self, Columns, plain, text};
+use super::sign_in_failures::{self, FailuresArgs};
 use crate::{Failure, secret_input};
 
 #[derive(Debug, Subcommand)]
@@ -54,6 +55,8 @@ pub(crate) enum UserCommand {
     /// Recover a user after a takeover: revoke all credentials. By default, the owner gets a password reset link.
     #[command(after_help = RECOVER_EXAMPLES)]
     Recover(RecoverArgs),
+    /// Show why a user's recent sign-ins have failed, and what keeps the user out now.
+    SignInFailures(FailuresArgs),
 }
 
 #[derive(Debug, Args)]
@@ -228,6 +231,7 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             api.change(request, &format!("Removed the MFA factors of {}", args.user)).await
         }
         UserCommand::Recover(args) => recover(api, args).await,
+        UserCommand::SignInFailures(args) => sign_in_failures::run(api, args).await,
     }
 }
 

@@ -40,6 +40,7 @@ mod sessions;
 mod settings;
 mod setup;
 mod sign_in;
+mod sign_in_failures;
 mod sms;
 mod statistics;
 mod status_lists;
@@ -122,6 +123,7 @@ pub use settings::{
 };
 pub use setup::{AccountChanges, AccountSummary, CompletedSetup, Organization, SignUp};
 pub use sign_in::{AssuranceLevel, MailCodeFlow, RefreshStyle, SignInOptions, Tokens};
+pub use sign_in_failures::{SignInFailure, SignInFailures, SignInObstacle};
 pub use sms::{NewSmsGateway, Phone, Phones, SentSms, SmsGateway};
 pub use statistics::{Statistics, StatisticsCount, StatisticsPart, StatisticsPeriod};
 pub use status_lists::StatusListSettings;

@@ -7,12 +7,12 @@ use crate::rows::{Table, prefix_of, tables};
 use crate::{AccountId, Context, Read, Rejection, Rows, Timestamp};
 
 /// A row that is deleted some time after it expires.
-pub(super) trait Expires: Serialize + DeserializeOwned {
+pub(crate) trait Expires: Serialize + DeserializeOwned {
     fn expires_at(&self) -> Timestamp;
 }
 
 /// Writes a row, and deletes a few expired ones, so that the tables shrink faster than they grow.
-pub(super) fn put<V: Expires>(
+pub(crate) fn put<V: Expires>(
     context: &mut Context<'_>,
     table: &Table<V>,
     key: &[u8],
@@ -24,7 +24,7 @@ pub(super) fn put<V: Expires>(
     table.put(context.rows, context.account, key, value)
 }
 
-pub(super) fn delete<V: Expires>(
+pub(crate) fn delete<V: Expires>(
     context: &mut Context<'_>,
     table: &Table<V>,
     key: &[u8],

@@ -2,6 +2,7 @@
 
 mod clients;
 mod factors;
+mod failures;
 mod lapses;
 mod logouts;
 mod revocations;

@@ -82,6 +82,7 @@ use crate::session::limits::SessionLimits;
 use crate::session::{RefreshPointer, Session};
 use crate::settings::Settings;
 use crate::sign_in::SignInPolicy;
+use crate::sign_in::failures::FailedSignIns;
 use crate::sign_up::SignUp;
 use crate::slug::Slug;
 use crate::sms::code::SentCode;
@@ -367,6 +368,8 @@ tables! {
     SESSION_LIMITS: SessionLimits = 0xa5, since SIGN_IN_DETAILS, restore FromBackup, times shift;
     /// By user id: the user was disabled on purpose at some time, and so never awaits approval.
     WAS_DISABLED: () = 0xa6, since SIGN_IN_DETAILS, restore KeepCurrent, times none;
+    /// By user id.
+    FAILED_SIGN_INS: FailedSignIns = 0xa7, since SIGN_IN_DETAILS, restore OnlyCurrent, times dropped;
     SUPPORT_ADDRESS: Email = 0xb4, since EMAIL_OPTIONS, restore FromBackup, times none;
     /// By user id.
     USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;

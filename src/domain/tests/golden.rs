@@ -561,6 +561,7 @@ fn rows(text: &mut String) {
         PASSKEYS_ENABLE_MFA(&[]) = true;
         SESSION_LIMITS(&[]) = mails::session_limits();
         WAS_DISABLED(b"id") = ();
+        FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }
     cluster_rows(rows, text);

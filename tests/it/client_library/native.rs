@@ -272,6 +272,8 @@ async fn people(client: &Client, root: &Session) {
     let other = SettingsChanges { lockout, ..SettingsChanges::default() };
     assert_eq!(account.change_settings(&other).await.unwrap().lockout.failures, 7);
     assert!(!users.lockout("ann").await.unwrap().locked);
+    assert_eq!(users.sign_in_failures("ann").await.unwrap().value.obstacle, None);
+    assert!(users.sign_in_failures_csv("ann").await.unwrap().starts_with("\u{feff}\"at\",".as_bytes()));
     users.unlock("ann").await.unwrap();
     let tokens = account.sign_in("ann", PASSWORD).await.unwrap().value;
     let sessions = account.sessions();

@@ -74,6 +74,7 @@ async fn each_form_saves_its_own_settings_and_no_others() {
             "/registration_domains",
             json!(["stories.test"]),
         ),
+        ("sign-in", "/sessions", ("session_minutes", "60"), "/settings", "/session_lifetime_s", json!(3_600)),
         ("advanced", "/compatibility", ("strict_users", "true"), "/settings", "/strict_users", json!(true)),
         ("openid", "/dynamic-clients", ("registration", "open"), "/openid", "/registration", json!("open")),
         ("openid", "/dynamic-clients", ("resources", "any"), "/openid", "/resources", json!("any")),

@@ -55,6 +55,10 @@ async fn all_failures_look_alike_and_leave_the_connection_anonymous() {
             .all(|text| records.contains(text))
     );
     assert!(!records.contains("nobody"), "{records}");
+
+    for (user, cause) in [("cleo", "not_allowed"), ("ann", "wrong_password")] {
+        assert_eq!(it.account.failure(&it.client, user, cause).await["event"], "ldap.bind");
+    }
 }
 
 #[tokio::test]

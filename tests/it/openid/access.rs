@@ -1,5 +1,7 @@
 //! Access rules in each flow, with each request at another node.
 
+mod failures;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -177,6 +179,7 @@ async fn a_denied_user_cannot_allow_a_device() {
     denied(browser.send("GET", &link, &[]).await, NO_ACCESS);
     let polled = orders.token(1, &[("grant_type", GRANT), ("device_code", &begun.text("device_code"))]).await;
     assert_eq!(polled.is(400).json["error"], "authorization_pending");
+    company.account.failure(&company.world, "ann", "not_allowed").await;
 }
 
 #[tokio::test]

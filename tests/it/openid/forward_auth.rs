@@ -197,6 +197,7 @@ async fn leaving_the_group_denies_at_once_and_leads_to_a_page_instead_of_a_loop(
     wiki.is_on_all_nodes(401).await;
     let page = browser.send("GET", hosted_path(&wiki.open("/").await), &[]).await.is(403);
     assert_eq!(page.header("location"), None);
+    assert_eq!(setup.account.failure(&setup.world, "ann", "not_allowed").await["client_id"], "wiki");
 }
 
 #[tokio::test]

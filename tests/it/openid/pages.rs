@@ -318,3 +318,26 @@ async fn the_root_account_has_a_short_address_for_devices_where_guesses_have_an_
     let page = String::from_utf8_lossy(&limited.body);
     assert!(page.contains("name=\"user_code\"") && page.contains("Too many attempts"), "{page}");
 }
+
+#[tokio::test]
+async fn keep_me_signed_in_lasts_as_long_as_the_account_allows() {
+    let world = World::new();
+    let account = world.account().await;
+    let application = Application::make(&world, &account).await;
+
+    for (days, max_age) in [(7, Some("Max-Age=604800")), (0, None)] {
+        account.send(&world, 0, "PATCH", "/settings", json!({"keep_signed_in_days": days})).await.is(200);
+        let mut browser = Browser::new(&world);
+        let page = browser.go("GET", &application.request(&[]), &[]).await.unwrap();
+        assert_eq!(page.contains("Keep me signed in"), days > 0);
+
+        let typed = [("login", account.email.as_str()), ("password", PASSWORD), ("keep", "yes")];
+        let form = format!("{}/sign-in", application.issuer);
+        let reply = browser.send("POST", &form, &filled(&hidden(&page), &typed)).await.is(303);
+        let cookie = reply.header("set-cookie").unwrap();
+        assert_eq!(cookie.split("; ").find(|part| part.starts_with("Max-Age")), max_age, "{cookie}");
+    }
+
+    let log = account.ask(&world, 0, "GET", "/audit?action=settings.update").await.is(200).json.to_string();
+    assert!(log.contains("keep_signed_in_days: 30 -> 7"), "{log}");
+}

@@ -146,6 +146,7 @@ impl Return {
                 Ok(response)
             }
             Err(Failure::Rejected(Rejection::ProviderDenied(denial))) => {
+                app.record_denied_identity(account, &assertion, denial, &request)?;
                 app.record_provider_denial(account, &self.provider, (&self.response, denial), &request).await;
                 self.deny(&visit, &pending, setback_of(denial))
             }

@@ -71,6 +71,27 @@ pub enum Obstacle {
     },
 }
 
+impl Obstacle {
+    /// A stable code and a sentence for the API. `None` if the user can sign in.
+    pub const fn summary(&self) -> Option<(&'static str, &'static str)> {
+        Some(match self {
+            Self::AccountClosed { .. } => ("account_closed", "The account is closed."),
+            Self::AwaitsApproval { .. } => ("pending_approval", "The registration awaits approval."),
+            Self::Disabled { .. } => ("disabled", "The user is disabled."),
+            Self::Locked { .. } => ("locked", "The user is locked out after too many wrong passwords."),
+            Self::CodesLocked { .. } => {
+                ("mfa_locked", "The user is locked out after too many wrong MFA codes.")
+            }
+            Self::NoPassword => ("no_password", "The user has no password, and no other way to sign in."),
+            Self::PasswordExpired { .. } => ("password_expired", "The password has expired."),
+            Self::FactorMissing { .. } => {
+                ("mfa_not_set_up", "MFA is required, and the user has not set it up.")
+            }
+            Self::WrongPasswords { .. } | Self::WrongCodes { .. } => return None,
+        })
+    }
+}
+
 /// What the rows contain about the sign-in of a user.
 #[derive(Clone, Debug)]
 struct Facts {

@@ -14,6 +14,7 @@ use super::Error;
 use super::tree::{Name, Person, Tree};
 use crate::app::admit::Left;
 use crate::app::sign_in::{Goal, Who};
+use crate::app::sign_in_failures::detail;
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::auth::token;
@@ -28,6 +29,8 @@ use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::imported;
 use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId};
 use crate::domain::session::Proof;
+use crate::domain::sign_in::failures;
+use crate::domain::user::UserStatus;
 use crate::domain::{
     AccountId, Action, Actor, AppPasswordId, Command, Origin, Rejection, Reply, SecretHash, UserId, level,
     user,
@@ -53,6 +56,8 @@ enum Credential {
 enum Target {
     Reader,
     User(Box<Person>),
+    /// A user who is not in the tree, with the reason.
+    Outsider(UserId, &'static str),
     Nobody,
 }
 
@@ -66,7 +71,7 @@ struct UserBind<'b> {
 type Verdict = Result<Credential, &'static str>;
 
 /// The event of a bind, in the trail of checks.
-pub const BIND_EVENT: &str = "ldap.bind";
+pub const BIND_EVENT: &str = failures::LDAP_BIND;
 
 const READER: &str = "reader";
 
@@ -130,11 +135,12 @@ impl App {
     ) -> Result<Verdict, Failure> {
         let reason = match (tree, target, Password::parse(text.to_owned())) {
             (_, Target::Reader, _) => "wrong client secret",
+            (_, Target::Outsider(_, reason), _) => *reason,
             (None, ..) | (_, Target::Nobody, _) => "unknown, disabled or not admitted",
             // A device that keeps sending a revoked one must not lock its user out, here or in another directory.
-            _ if token::is_app_password(text) => "wrong or expired app password",
-            (Some(tree), ..) if tree.access.assurance > Assurance::Password => "requires an app password",
-            (_, _, Err(_)) => "wrong password",
+            _ if token::is_app_password(text) => detail::BAD_APP_PASSWORD,
+            (Some(tree), ..) if tree.access.assurance > Assurance::Password => detail::NEEDS_APP_PASSWORD,
+            (_, _, Err(_)) => Why::WrongPassword.text(),
             (Some(tree), Target::User(person), Ok(password)) => {
                 let who = Who::Anyone(tree.account, person.user.login());
                 let goal = UserBind { client: &tree.client, user: person.user.id };
@@ -159,10 +165,10 @@ impl App {
 
     /// The record never has the DN: a user may have typed a password in place of the name.
     fn record_bind(&self, tree: &Tree, target: &Target, verdict: &Verdict, peer: IpAddr) {
-        let user = if let Target::User(person) = target {
-            format!(" user/{}", person.user.id)
-        } else {
-            String::new()
+        let user = match target {
+            Target::User(person) => format!(" user/{}", person.user.id),
+            Target::Outsider(id, _) => format!(" user/{id}"),
+            Target::Reader | Target::Nobody => String::new(),
         };
         let detail = match verdict {
             Ok(Credential::Secret(_)) => "client secret".to_owned(),
@@ -205,7 +211,7 @@ impl Goal for UserBind<'_> {
         let command = Command { account, by, origin: request.origin.clone(), expect: Vec::new(), action };
         let Done { reply, view, at, .. } = app.execute(&command, request).await?;
         if let Reply::FactorNeeded { .. } = reply {
-            return Ok(Some(Err("needs MFA, so requires an app password")));
+            return Ok(Some(Err(detail::MFA_NEEDS_APP_PASSWORD)));
         }
         if let Reply::SignInLocked { until } = reply {
             return Err(Failure::Locked { until });
@@ -221,13 +227,13 @@ impl Goal for UserBind<'_> {
 /// The reason, if the failure says something about the credential. Others are passed on.
 fn reason_of(failure: Failure) -> Result<&'static str, Failure> {
     if let Failure::Locked { .. } = failure {
-        Ok("locked")
+        Ok(detail::LOCKED)
     } else if let Failure::PasswordExpired { .. } | Failure::DirectoryPasswordExpired = failure {
-        Ok("password expired")
+        Ok(Why::PasswordExpired.text())
     } else if let Failure::Disabled = failure {
-        Ok("disabled")
+        Ok(detail::DISABLED)
     } else if matches!(&failure, Failure::Rejected(rejection) if *rejection != Rejection::Damaged) {
-        Ok("wrong password")
+        Ok(Why::WrongPassword.text())
     } else {
         Err(failure)
     }
@@ -240,8 +246,19 @@ impl Target {
         {
             return Ok(Self::Reader);
         }
-        let person = name.login().map(|login| tree.person_named(login)).transpose()?.flatten();
-        Ok(person.map_or(Self::Nobody, |person| Self::User(Box::new(person))))
+        let Some(login) = name.login() else { return Ok(Self::Nobody) };
+        if let Some(person) = tree.person_named(login)? {
+            return Ok(Self::User(Box::new(person)));
+        }
+
+        let Some(id) = tree.user_with(login)? else { return Ok(Self::Nobody) };
+        Ok(match user::find(&tree.rows, tree.account, id)?.map(|row| row.value.status) {
+            Some(UserStatus::Disabled) => Self::Outsider(id, detail::DISABLED),
+            Some(UserStatus::Active) if tree.person(id)?.is_none() => {
+                Self::Outsider(id, detail::NOT_ADMITTED)
+            }
+            Some(UserStatus::Active | UserStatus::Deleted) | None => Self::Nobody,
+        })
     }
 
     /// The client secret or app password with this hash, if it is valid.
@@ -258,7 +275,7 @@ impl Target {
                 let Some(found) = all.find(|one| token::is_same(&one.hash, hash)) else { return Ok(None) };
                 Ok(is_valid(tree, user, &found)?.then_some(Credential::AppPassword(user, found.id)))
             }
-            Self::Nobody => Ok(None),
+            Self::Outsider(..) | Self::Nobody => Ok(None),
         }
     }
 }

@@ -5,15 +5,17 @@ use conclave_cluster::state::View;
 use super::assurance::Assurance;
 use super::clients::KnownClient;
 use super::request::OAuthError;
+use crate::app::sign_in_failures::detail;
 use crate::app::{App, Failure, Request};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::openid::access::{self, Denial};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::session::{Program, factors};
+use crate::domain::sign_in::failures;
 use crate::domain::{AccountId, Actor, Origin, Principal, session};
 
 /// The event of a denial. Its target is the client whose rule denied.
-pub const DENIAL_EVENT: &str = "client.refuse-access";
+pub const DENIAL_EVENT: &str = failures::ACCESS_DENIED;
 
 impl App {
     /// Records a denial in the trail of checks, with a short delay. `requester` is the client that sent the request.
@@ -26,7 +28,7 @@ impl App {
         denial: &Denial,
     ) {
         let (client, reason) = match denial {
-            Denial::NotAdmitted(client) => (client, "not admitted".to_owned()),
+            Denial::NotAdmitted(client) => (client, detail::NOT_ADMITTED.to_owned()),
             Denial::Assurance(client, level) => (client, format!("requires {}", level.name())),
         };
         let observation = Observation {
@@ -36,7 +38,11 @@ impl App {
             action: DENIAL_EVENT.to_owned(),
             target: format!("client/{client}"),
             success: false,
-            detail: if client == requester { reason } else { format!("{reason}, requested by {requester}") },
+            detail: if client == requester {
+                reason
+            } else {
+                format!("{reason}{}{requester}", detail::REQUESTED_BY)
+            },
             count: 1,
             used: None,
         };

@@ -310,6 +310,7 @@ impl App {
         let Some((own, session)) = session_of_refresh(view, account, token)?.filter(is_own) else {
             return Ok(Err(BAD_REFRESH));
         };
+        self.record_refresh_denial(view, account, (&own, &session), request)?;
         if sought.key.is_some() && api_scope::is_of_token(view, account, session.id, &own.scopes)? {
             return Ok(Err(NO_DPOP));
         }

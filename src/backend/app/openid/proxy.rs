@@ -27,7 +27,7 @@ use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
 use crate::domain::openid::{OpenIdCommand, access, legacy_id};
 use crate::domain::saml::application;
 use crate::domain::session::{self, NewRefresh, Session};
-use crate::domain::{AccountId, Action, Label, Principal, Rejection, SessionId, user};
+use crate::domain::{AccountId, Action, Actor, Label, Origin, Principal, Rejection, SessionId, user};
 
 /// An enabled client with forward auth, at one of its origins.
 #[derive(Clone, Debug)]
@@ -293,7 +293,13 @@ impl App {
     }
 
     /// The owner of an access token for one of the client's resources, if the client admits it.
-    pub fn proxy_bearer(&self, view: &View, site: &Site, token: &str) -> Result<Option<Principal>, Failure> {
+    pub fn proxy_bearer(
+        &self,
+        view: &View,
+        site: &Site,
+        token: &str,
+        origin: Origin,
+    ) -> Result<Option<Principal>, Failure> {
         if site.client.resources.is_empty() {
             return Ok(None);
         }
@@ -304,7 +310,14 @@ impl App {
         // A live session is not enough: a service account needs no admission at its own client.
         let principal = good.live.session.principal;
         let rule = access::of(view, site.account, &site.client.id)?.unwrap_or_default();
-        Ok(rule.admits(view, site.account, &principal)?.map(|_| principal))
+        if rule.admits(view, site.account, &principal)?.is_some() {
+            return Ok(Some(principal));
+        }
+
+        let by = Actor::SignedIn { principal, session: good.live.session.id };
+        let denial = access::Denial::NotAdmitted(site.client.id.clone());
+        self.record_denial(site.account, by, origin, &site.client.id, &denial);
+        Ok(None)
     }
 
     /// Ends the session of an application's cookie. The browser's session stays.

@@ -42,6 +42,19 @@ pub(super) fn session_limits() -> crate::session::limits::SessionLimits {
     }
 }
 
+pub(super) fn failed_sign_ins() -> crate::sign_in::failures::FailedSignIns {
+    let failure = crate::sign_in::failures::FailedSignIn {
+        first_at: crate::Timestamp(1),
+        last_at: crate::Timestamp(2),
+        count: 3,
+        event: "event".to_owned(),
+        target: "target".to_owned(),
+        detail: "detail".to_owned(),
+        address: Some("address".to_owned()),
+    };
+    crate::sign_in::failures::FailedSignIns { list: vec![failure], expires_at: crate::Timestamp(4) }
+}
+
 pub(super) fn mail_commands() -> Vec<MailCommand> {
     vec![
         MailCommand::SetServer(Some(stored_server())),

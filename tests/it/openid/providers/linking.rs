@@ -50,6 +50,8 @@ async fn only_the_sign_in_of_the_user_in_the_same_browser_confirms_a_link() {
     assert_eq!(stage.sign_in("oidc", person("ann")).await["sub"], ann);
     stage.api("POST", &format!("/users/{ann}/disable"), json!({})).await.is(200);
     says(stage.visit(&mut stage.browser(), "oidc", person("ann")).await, "This user is disabled");
+    let failure = stage.account.failure(&stage.client, "ann", "provider_denied").await;
+    assert!(failure["message"].as_str().unwrap().ends_with("the user is disabled."), "{failure}");
 
     let mut browser = stage.browser();
     let page = says(stage.visit(&mut browser, "oidc", person("ben")).await, CONFIRM);

@@ -323,6 +323,7 @@ async fn an_address_links_only_within_the_domains_and_an_exclusive_provider_ends
     stage.api("PATCH", PATH, json!({"domains": ["ACME.test"], "exclusive": true})).await.is(200);
     assert_eq!(stage.id_token(sign_in(&mut stage.browser(), "ben").await).await["sub"], ben);
     stage.account.sign_in(&stage.client, 0, "ben", PASSWORD).await.is(401);
+    stage.account.failure(&stage.client, "ben", "provider_required").await;
     let hinted =
         open(&mut stage.browser(), &stage.application.request(&[("login_hint", "x@acme.test")])).await;
     assert!(hinted.unwrap_err().starts_with(&idp.sso_url));

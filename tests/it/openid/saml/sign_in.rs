@@ -67,6 +67,7 @@ async fn each_revocation_stops_the_next_assertion_on_all_nodes() {
     };
     company.ask("DELETE", &member).await.is(200);
     is_on_all_nodes(403, "You do not have access to wiki").await;
+    assert_eq!(company.account.failure(&company.client, "ann", "not_allowed").await["client_id"], "wiki");
     company.ask("PUT", &member).await.is(200);
     is_on_all_nodes(200, "SAMLResponse").await;
     company.send("PATCH", "/clients/wiki", json!({"enabled": false})).await.is(200);

@@ -1,0 +1,97 @@
+//! Turns the detail of an audit record into a stable code and a sentence.
+
+use crate::domain::lockout::Why;
+use crate::domain::sign_in::failures::WRONG_CODE;
+
+/// The details that nodes record. Those of commands are in [`Why`].
+pub(in crate::app) mod detail {
+    use crate::domain::lockout::Why;
+
+    pub(in crate::app) const NOT_ADMITTED: &str = "not admitted";
+    pub(in crate::app) const DISABLED: &str = Why::Disabled.text();
+    pub(in crate::app) const LOCKED: &str = "locked";
+    pub(in crate::app) const NO_PASSWORD: &str = "no password";
+    pub(in crate::app) const NOT_IN_DIRECTORY: &str = "not found in the directory";
+    pub(in crate::app) const NEEDS_PROVIDER: &str = "requires an identity provider";
+    pub(in crate::app) const BAD_APP_PASSWORD: &str = "wrong or expired app password";
+    pub(in crate::app) const NEEDS_APP_PASSWORD: &str = "requires an app password";
+    pub(in crate::app) const MFA_NEEDS_APP_PASSWORD: &str = "needs MFA, so requires an app password";
+    pub(in crate::app) const SESSION_EXPIRED: &str = "session expired";
+    pub(in crate::app) const SESSION_ENDED: &str = "session ended";
+    /// Followed by the client that sent the request, if the rule of another one has denied it.
+    pub(in crate::app) const REQUESTED_BY: &str = ", requested by ";
+
+    pub(in crate::app) fn split_requester(detail: &str) -> (&str, Option<&str>) {
+        detail.split_once(REQUESTED_BY).map_or((detail, None), |(reason, client)| (reason, Some(client)))
+    }
+}
+
+/// The detail, the code and the sentence, in which `{}` is the application.
+#[rustfmt::skip]
+const CAUSES: [(&str, &str, &str); 16] = [
+    (detail::NOT_ADMITTED, "not_allowed", "Not in any group or role that {} allows."),
+    ("requires aal2", "mfa_required", "MFA is required for {}, and the user has not used it."),
+    ("requires phr", "passkey_required", "A passkey is required for {}, and the user has not used one."),
+    (Why::WrongPassword.text(), "wrong_password", "Wrong password."),
+    (Why::PasswordExpired.text(), "password_expired", "The password has expired."),
+    ("wrong code from a mail", "wrong_email_code", "Wrong email code."),
+    (detail::DISABLED, "disabled", "The user is disabled."),
+    (detail::LOCKED, "locked", "Locked out after too many wrong passwords."),
+    (detail::NO_PASSWORD, "no_password", "A password was entered, but the user has none."),
+    (detail::NOT_IN_DIRECTORY, "not_in_directory", "The LDAP directory that checks the password did not find the user."),
+    (detail::NEEDS_PROVIDER, "provider_required", "A password was entered, but the user must sign in at an identity provider."),
+    (detail::BAD_APP_PASSWORD, "wrong_app_password", "The app password is wrong, revoked or paused."),
+    (detail::NEEDS_APP_PASSWORD, "app_password_required", "An app password is required for {}."),
+    (detail::MFA_NEEDS_APP_PASSWORD, "app_password_required", "The user needs MFA, so an app password is required for {}."),
+    (detail::SESSION_EXPIRED, "session_expired", "A token refresh failed: the session has expired."),
+    (detail::SESSION_ENDED, "session_ended", "A token refresh failed: the session was signed out, revoked or idle."),
+];
+
+pub(super) fn of(event: &str, detail: &str, application: &str) -> (&'static str, String) {
+    if event == WRONG_CODE {
+        let lockout = if detail.ends_with(detail::LOCKED) { " The user is locked out." } else { "" };
+        return ("wrong_mfa_code", format!("Wrong MFA code.{lockout}"));
+    }
+    if let Some(reason) = detail.strip_suffix("; locked") {
+        return ("locked", format!("{} The user is locked out.", of(event, reason, application).1));
+    }
+
+    match CAUSES.into_iter().find(|(known, ..)| *known == detail) {
+        Some((_, code, sentence)) => (code, sentence.replace("{}", application)),
+        None if detail.is_empty() => ("other", "The sign-in failed.".to_owned()),
+        None => ("other", format!("The sign-in failed ({detail}).")),
+    }
+}
+
+/// The detail is the text of a [`Denial`](crate::domain::federation::Denial).
+pub(super) fn of_provider(provider: &str, detail: &str) -> (&'static str, String) {
+    ("provider_denied", format!("The sign-in through {provider} was denied: {detail}."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::mail::ItemId;
+    use crate::domain::openid::assurance::Assurance;
+
+    #[test]
+    fn the_details_of_the_domain_have_their_causes() {
+        let requires = |level: Assurance| format!("requires {}", level.name());
+        let wrong_code = Why::WrongMailCode(ItemId { revision: 1, number: 0 });
+        for (detail, code) in [
+            (requires(Assurance::TwoFactors).as_str(), "mfa_required"),
+            (requires(Assurance::Passkey).as_str(), "passkey_required"),
+            (wrong_code.text(), "wrong_email_code"),
+            ("of a newer release", "other"),
+        ] {
+            assert_eq!(of("session.refuse", detail, "Vault").0, code, "{detail}");
+        }
+    }
+
+    #[test]
+    fn a_lockout_is_said_with_what_has_caused_it() {
+        let expected = "Wrong password. The user is locked out.".to_owned();
+        assert_eq!(of("session.refuse", "wrong password; locked", ""), ("locked", expected));
+        assert_eq!(of(WRONG_CODE, "wrong code; locked", "").1, "Wrong MFA code. The user is locked out.");
+    }
+}
