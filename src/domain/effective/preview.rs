@@ -46,6 +46,7 @@ pub enum Privilege {
         on: Target,
         name: RoleName,
     },
+    /// As a role lists it. Whoever gains or loses a wildcard is counted there, and not for what it covers.
     Permission(Permission),
     /// A permission on at least one type or resource, of a principal who does not gain or lose it everywhere.
     ResourcePermission(Permission),

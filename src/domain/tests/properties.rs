@@ -3,7 +3,7 @@
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
-//! [`guards`], [`offboarding`], [`effective`].
+//! [`guards`], [`offboarding`], [`effective`], [`preview`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
@@ -26,6 +26,7 @@ mod links;
 mod mails;
 mod offboarding;
 mod pools;
+mod preview;
 mod protocols;
 mod providers;
 mod repair;

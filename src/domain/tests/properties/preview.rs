@@ -1,0 +1,258 @@
+//! A preview equals the difference that the change really makes, for every principal.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use proptest::collection::vec;
+use proptest::prelude::*;
+
+use super::pools::{account, any_group, any_role, any_user, group, role, user};
+use super::world::World;
+use crate::authority::{self, Caller, permission};
+use crate::binding::{BindingKey, Grantee, Target};
+use crate::effective::Audience;
+use crate::effective::preview::{self, Difference, Preview, Privilege, Tally, Way};
+use crate::group::GroupCommand;
+use crate::openid::OpenIdCommand;
+use crate::openid::access::{self, AccessChanges};
+use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
+use crate::openid::options::ClientOption;
+use crate::role::{NewRole, RoleChanges};
+use crate::{
+    Action, Actor, Command, Label, Origin, Permission, Principal, Read, Timestamp, UserId, effective,
+    user as users,
+};
+
+const CLIENTS: [&str; 2] = ["wiki", "vault"];
+/// None of them covers another, so that the oracle can ask for each by itself.
+const PERMISSIONS: [&str; 3] = ["doc:read", "doc:write", "iam:roles:write"];
+const RESOURCES: [&str; 2] = ["record/*", "record/1"];
+
+fn client(n: usize) -> ClientId {
+    ClientId::parse(CLIENTS[n]).unwrap()
+}
+
+fn change_client(n: usize, setting: ClientSetting) -> Action {
+    Action::OpenId(OpenIdCommand::UpdateClient { client: client(n), settings: vec![setting] })
+}
+
+fn set_rule(n: usize, rule: Option<AccessChanges>) -> Action {
+    change_client(n, ClientSetting::Option(ClientOption::Access(rule)))
+}
+
+fn new_world() -> World {
+    let mut world = World::new();
+    let clients = (0..CLIENTS.len()).map(|n| {
+        let settings = vec![ClientSetting::Name(Label::parse(CLIENTS[n]).unwrap())];
+        let new = NewClient { id: client(n), client_type: ClientType::Confidential, settings, secret: None };
+        Action::OpenId(OpenIdCommand::CreateClient(new))
+    });
+    // A preview lists a wildcard as itself, and not as the permissions that it covers.
+    let remove = [Permission::parse("*").unwrap()].into();
+    let narrow =
+        Action::UpdateRole { role: role(0), changes: RoleChanges { remove, ..RoleChanges::default() } };
+
+    for action in clients.chain(super::access::new_groups()).chain([narrow]) {
+        world.must(account(0), &Actor::System, action);
+    }
+    world
+}
+
+fn any_action() -> BoxedStrategy<Action> {
+    let lists = (vec(any_group(), 0..3), vec(any_role(), 0..2), vec(any_user(), 0..2));
+    let rule = lists.prop_map(|(groups, roles, users)| AccessChanges {
+        groups: Some(groups),
+        roles: Some(roles),
+        users: Some(users),
+        ..AccessChanges::default()
+    });
+    let permissions = || {
+        let one =
+            prop::sample::select(PERMISSIONS.to_vec()).prop_map(|text| Permission::parse(text).unwrap());
+        prop::collection::btree_set(one, 0..3)
+    };
+    let members = vec(any_user().prop_map(Principal::User), 0..4);
+
+    prop_oneof![
+        30 => super::access::action(),
+        6 => (0..CLIENTS.len(), prop::option::weighted(0.85, rule)).prop_map(|(n, rule)| set_rule(n, rule)).boxed(),
+        1 => (0..CLIENTS.len(), prop::bool::weighted(0.7))
+            .prop_map(|(n, is_enabled)| change_client(n, ClientSetting::IsEnabled(is_enabled)))
+            .boxed(),
+        4 => (any_role(), permissions(), permissions())
+            .prop_map(|(role, add, remove)| Action::UpdateRole { role, changes: RoleChanges { description: None, add, remove } })
+            .boxed(),
+        2 => (any_role(), permissions())
+            .prop_map(|(name, permissions)| Action::CreateRole(NewRole { name, description: None, permissions }))
+            .boxed(),
+        1 => any_role().prop_map(|role| Action::DeleteRole { role }).boxed(),
+        4 => (any_group(), members)
+            .prop_map(|(group, members)| Action::Group(GroupCommand::SetMembers { group, members }))
+            .boxed(),
+        1 => any_group().prop_map(|group| Action::Group(GroupCommand::Delete { group })).boxed(),
+    ]
+    .boxed()
+}
+
+fn preview_of(world: &World, actions: &[Action]) -> Result<Preview, crate::Rejection> {
+    preview::of_actions(&world.rows, (account(0), &Caller::System), world.at, actions, &|| true)
+}
+
+/// Everything that a user has, except permissions on resources, from the functions that decide.
+fn privileges_of(rows: &dyn Read, id: UserId, now: Timestamp) -> BTreeSet<Privilege> {
+    let (account, who) = (account(0), Principal::User(id));
+    let mut held = BTreeSet::new();
+
+    if effective::users_of(rows, account, &Audience::Administrators, None, 100).unwrap().contains(&id) {
+        held.insert(Privilege::Administration);
+    }
+    for client in access::clients_admitting(rows, account, id).unwrap().into_iter().map(|row| row.value) {
+        held.insert(Privilege::Application { name: client.name, id: client.id });
+    }
+    for grant in effective::grants_of(rows, account, &who, usize::MAX).unwrap() {
+        if !grant.binding.validity.has_expired(now) {
+            held.insert(Privilege::Role { on: grant.binding.key.on, name: grant.binding.key.role });
+        }
+    }
+    for text in PERMISSIONS.into_iter().filter(|text| authority::holds(rows, account, &who, text).unwrap()) {
+        held.insert(Privilege::Permission(Permission::parse(text).unwrap()));
+    }
+    held
+}
+
+/// Who gains and who loses each privilege.
+type Sides = BTreeMap<Privilege, [Vec<Principal>; 2]>;
+
+fn real_difference(before: &dyn Read, after: &dyn Read, now: Timestamp) -> Sides {
+    let mut sides = Sides::new();
+    for id in users::list(before, account(0), None, usize::MAX).unwrap().iter().map(|row| row.value.id) {
+        let who = Principal::User(id);
+        let [had, has] = [before, after].map(|rows| privileges_of(rows, id, now));
+        for (side, privileges) in [&has - &had, &had - &has].into_iter().enumerate() {
+            for privilege in privileges {
+                sides.entry(privilege).or_default()[side].push(who);
+            }
+        }
+
+        for text in PERMISSIONS.into_iter().filter(|text| !permission::is_administrative(text)) {
+            let permission = Permission::parse(text).unwrap();
+            if (&had | &has).contains(&Privilege::Permission(permission.clone())) {
+                continue;
+            }
+            let holds = |rows: &dyn Read, on: &str| {
+                authority::holds_on(rows, account(0), &who, (text, &Target::parse(on).unwrap()), now).unwrap()
+            };
+            for (side, [with, without]) in [[after, before], [before, after]].into_iter().enumerate() {
+                if RESOURCES.iter().any(|on| holds(with, on) && !holds(without, on)) {
+                    sides.entry(Privilege::ResourcePermission(permission.clone())).or_default()[side]
+                        .push(who);
+                }
+            }
+        }
+    }
+    sides
+}
+
+fn check(preview: &Preview, before: &dyn Read, after: &dyn Read, now: Timestamp) {
+    assert!(preview.is_complete);
+    let mut real = real_difference(before, after, now);
+
+    for (privilege, difference) in &preview.differences {
+        let is_unknown = matches!(privilege, Privilege::Permission(one) | Privilege::ResourcePermission(one)
+            if !PERMISSIONS.contains(&one.as_str()));
+        if is_unknown {
+            continue;
+        }
+
+        let told = [&difference.gained, &difference.lost].map(|tally| tally.first.clone());
+        assert_eq!(told, real.remove(privilege).unwrap_or_default(), "{privilege:?}");
+        assert_eq!([difference.gained.users, difference.lost.users], told.map(|first| first.len()));
+
+        for keeper in difference.kept.values().flat_map(|tally| &tally.first) {
+            let Principal::User(id) = keeper else { panic!("{keeper} is no user") };
+            assert!([before, after].iter().all(|rows| privileges_of(*rows, *id, now).contains(privilege)));
+        }
+    }
+
+    assert_eq!(real, Sides::new(), "missing from the preview");
+}
+
+proptest! {
+    #![proptest_config(super::config())]
+
+    #[test]
+    fn a_preview_equals_the_real_difference(changes in vec(vec(any_action(), 1..3), 40..120)) {
+        let mut world = new_world();
+        for actions in changes {
+            let before = world.rows.clone();
+            let preview = preview_of(&world, &actions);
+
+            let action = Action::Transaction(actions);
+            let command =
+                Command { account: account(0), by: Actor::System, origin: Origin::default(), expect: Vec::new(), action };
+            let result = world.rows.apply(world.at, &command);
+
+            prop_assert_eq!(preview.as_ref().err(), result.as_ref().err(), "{:?}", command.action);
+            if let Ok(preview) = preview {
+                check(&preview, &before, &world.rows, world.at);
+            }
+        }
+    }
+}
+
+/// User 3 is in the groups 1 and 2, which are both inside group 0. That has role 1, and is allowed to use the wiki.
+fn world_with_two_ways() -> World {
+    let mut world = new_world();
+    let member = Principal::User(user(3));
+    let binding = BindingKey { grantee: Grantee::Group(group(0)), on: Target::all(), role: role(1) };
+    let rule = AccessChanges { groups: Some(vec![group(0)]), ..AccessChanges::default() };
+
+    let mut actions = vec![binding.create(None).unwrap(), set_rule(0, Some(rule))];
+    for inner in [group(1), group(2)] {
+        actions.push(Action::Group(GroupCommand::AddGroup { group: group(0), member: inner }));
+        actions.push(Action::Group(GroupCommand::AddMember { group: inner, member }));
+    }
+    world.must(account(0), &Actor::System, Action::Transaction(actions));
+    world
+}
+
+#[test]
+fn whoever_loses_one_of_two_ways_keeps_the_access_through_the_other() {
+    let world = world_with_two_ways();
+    let member = Principal::User(user(3));
+    let tally = Tally { users: 1, services: 0, first: vec![member] };
+    let kept = Difference { kept: [(Way::Group(group(2)), tally)].into(), ..Difference::default() };
+    let wiki = Privilege::Application { name: Label::parse("wiki").unwrap(), id: client(0) };
+    let expected =
+        BTreeMap::from([(wiki, kept.clone()), (Privilege::Role { on: Target::all(), name: role(1) }, kept)]);
+
+    for command in [
+        GroupCommand::RemoveMember { group: group(1), member },
+        GroupCommand::RemoveGroup { group: group(0), member: group(1) },
+        GroupCommand::Delete { group: group(1) },
+    ] {
+        let preview = preview_of(&world, &[Action::Group(command)]).unwrap();
+        assert_eq!(preview.differences, expected);
+        assert!(!preview.changes_access());
+    }
+}
+
+#[test]
+fn a_preview_that_runs_out_of_time_is_never_complete() {
+    let world = world_with_two_ways();
+    let actions = [set_rule(0, None), Action::Group(GroupCommand::Delete { group: group(0) })];
+    let whole = preview_of(&world, &actions).unwrap();
+
+    let mut cut = 0;
+    for steps in 0..20_u32 {
+        let left = Cell::new(steps);
+        let has_time = || left.replace(left.get().saturating_sub(1)) > 0;
+        let preview =
+            preview::of_actions(&world.rows, (account(0), &Caller::System), world.at, &actions, &has_time);
+
+        let preview = preview.unwrap();
+        assert!(preview == whole || (!preview.is_complete && preview.changes_access()));
+        cut += usize::from(!preview.is_complete);
+    }
+    assert!((1..20).contains(&cut));
+}
