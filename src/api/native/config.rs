@@ -7,6 +7,7 @@
 //! plan is the difference between the export of the account and that of the draft. So validation, defaults and normalization are
 //! the API's own, and a plan cannot promise what the command does not do.
 
+mod access_warnings;
 mod blame;
 mod body;
 mod change;

@@ -38,7 +38,7 @@ async fn only_prune_deletes_and_only_what_this_name_applied_last() {
     let still_used = json!({"name": "a", "groups": {"Team": {"roles": ["gone"]}}});
     has_errors(root.prune(&still_used).await, &[("groups.Team.roles", "would be pruned")]);
     root.apply(&json!({"name": "b", "groups": {"Team": {"roles": ["gone"]}}})).await.is(200);
-    let pruned = warns(root.prune(&json!({"name": "a"})).await, "roles.gone: 1 member will lose this role");
+    let pruned = warns(root.prune(&json!({"name": "a"})).await, "roles.gone: 1 user will lose this role");
     assert_eq!(changes(pruned), ["delete roles.gone", "update groups.Team"]);
 }
 
@@ -60,7 +60,7 @@ async fn a_group_with_members_must_be_adopted_and_keeps_them() {
 
     let config = |adopt: bool| json!({"roles": {"ops": {"permissions": ["deploy"]}}, "groups": {"Platform": {"roles": ["ops"], "adopt": adopt}}});
     has_errors(root.apply(&config(false)).await, &[("groups.Platform", "`adopt: true`")]);
-    warns(root.apply(&config(true)).await, "groups.Platform: 1 member will gain `ops`");
+    warns(root.apply(&config(true)).await, "roles.ops: 1 service account will gain this role");
     assert_eq!(squatter.ask("GET", "/check?permission=deploy").await.json["allowed"], true);
 
     // An application shares a record with the group.

@@ -43,7 +43,8 @@ async fn a_manager_of_names_gets_their_pages_and_no_others() {
     let form =
         form.with(&[("manages", "named"), ("manages_roles", "deployer"), ("manages_groups", "Nowhere")]);
     form.submit(&mut ada).await.answers(422, "There is no group");
-    let saved = form.with(&[("manages_groups", "platform team")]).submit(&mut ada).await;
+    let question = form.with(&[("manages_groups", "platform team")]).submit(&mut ada).await;
+    let saved = question.says("Administrator rights").confirm(&mut ada).await;
     let undo = saved.says("The role lead was saved").says("Platform team").field("revision");
 
     let mut lena = Visitor::sign_in(&world, &account, "lena").await;

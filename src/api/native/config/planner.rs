@@ -14,7 +14,8 @@ use super::document::{self, Listed, mistake, path_of};
 use super::entry::{Entries, Fields, Item, patch};
 use super::kind::{Kind, Scope, Steps};
 use super::kinds::KINDS;
-use super::{ConfigRequest, PlanView};
+use super::{ConfigRequest, PlanView, access_warnings};
+use crate::app::access_preview::{keep_readable, start_timer};
 use crate::app::{App, Caller, Request, passkeys};
 use crate::domain::configuration::{
     self, ConfigurationCommand, Draft, MAX_ACTIONS, MAX_OBJECTS, Object, Plan,
@@ -91,6 +92,7 @@ pub(super) fn plan(
     let comparison = planner.compare(&parts)?;
     let Planner { draft, mut warnings, denials, .. } = planner;
     warnings.extend(comparison.warnings());
+    warnings.extend(warn_of_access(live, caller, current, &draft, request.deadline)?);
     let Comparison { changes, listed, .. } = comparison;
     let denials = denials.iter().map(|(reason, paths)| denial_warning(reason, paths)).collect();
 
@@ -105,6 +107,23 @@ pub(super) fn plan(
     }
     let view = PlanView { changes, warnings, digest: format!("{digest:032x}") };
     Ok(Planned { view, command, denials })
+}
+
+/// Who gains and loses what. It leaves half of the remaining time for applying the plan.
+fn warn_of_access(
+    live: Scope<'_>,
+    caller: &Caller,
+    current: &View,
+    draft: &Draft,
+    deadline: Instant,
+) -> Result<Vec<String>, Rejection> {
+    let started = Instant::now();
+    let half = deadline.saturating_duration_since(started) / 2;
+    let timer = start_timer();
+    let has_time = || timer() && started.elapsed() < half;
+
+    let preview = draft.preview(live.rows, live.account, live.now, &has_time)?;
+    Ok(access_warnings::describe(&keep_readable(preview, caller, current)?))
 }
 
 impl Planned {

@@ -121,6 +121,7 @@ impl Kind for Clients {
             settings,
             secret: None,
         };
+        let warning = warn_of_groups_claim(scope, &new, &fields)?;
         let commands = if let Some(stored) = stored {
             let acts_as = new.build(scope.now)?.0.acts_as;
             let gains_roles = acts_as.is_some() && acts_as != stored.acts_as;
@@ -148,6 +149,9 @@ impl Kind for Clients {
             let others = secrets::replace(scope, &new.id, Some(hashes))?;
             [vec![OpenIdCommand::CreateClient(new)], others].concat()
         };
+        // A plan without changes does not repeat it.
+        let is_empty = |one: &OpenIdCommand| matches!(one, OpenIdCommand::UpdateClient { settings, .. } if settings.is_empty());
+        steps.warnings.extend(warning.filter(|_| !commands.iter().all(is_empty)));
         steps.actions.extend(commands.into_iter().map(Action::OpenId));
         Ok(steps)
     }
@@ -178,6 +182,22 @@ impl Kind for Clients {
             .map(str::to_owned)
             .reduce(|one, other| format!("{one}; {other}")))
     }
+}
+
+/// Whoever limits a client to groups expects them in its claim `groups`, whose default is the roles.
+fn warn_of_groups_claim(
+    scope: Scope<'_>,
+    new: &NewClient,
+    fields: &Fields,
+) -> Result<Option<String>, Rejection> {
+    let (client, options) = new.build(scope.now)?;
+    let names_groups =
+        options.access.is_some_and(|rule| !rule.groups.is_empty()) || options.shared_groups.is_some();
+    let is_surprising = names_groups && !client.grants.is_empty() && !fields.contains_key("groups_claim");
+
+    let warning = "names groups, but its claim `groups` will list roles: set `groups_claim` to `groups`, or to `roles` to \
+                   keep that";
+    Ok(is_surprising.then(|| warning.to_owned()))
 }
 
 /// The update that makes the client like a new one with these settings. It has only the fields that differ, because each field

@@ -105,7 +105,7 @@ impl Grants {
     }
 }
 
-pub(super) const RESOURCE_BINDINGS: &str = "resource_bindings";
+const RESOURCE_BINDINGS: &str = "resource_bindings";
 
 fn is_single(on: &Target) -> bool {
     on.whole_type().is_some_and(|whole| whole != *on)

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::grants::{COUNTED, Grants, RESOURCE_BINDINGS, counted};
+use super::grants::{COUNTED, Grants, counted};
 use crate::api::names::given;
 use crate::api::native::config::change::{Change, Verb};
 use crate::api::native::config::entry::{Entry, Item};
@@ -147,23 +147,10 @@ impl Kind for Groups {
         if change.action == Verb::Delete {
             return Ok(members.map(|members| format!("{members} will lose this group")));
         }
-        let mut effects = Vec::new();
-        if let Some(members) = &members {
-            effects.extend(change.gains_and_losses("roles").map(|effect| format!("{members} {effect}")));
-            effects.extend(
-                change
-                    .fields
-                    .keys()
-                    .find(|field| ["bindings", RESOURCE_BINDINGS].contains(&field.as_str()))
-                    .map(|_| format!("{members} will have other roles on resources")),
-            );
-        }
-        if change.action == Verb::Update || members.is_some() {
-            effects.extend(
-                change.gains_and_losses("groups").map(|effect| format!("{effect}, with all members")),
-            );
-        }
-        Ok((!effects.is_empty()).then(|| effects.join("; ")))
+
+        let has_effect = change.action == Verb::Update || members.is_some();
+        let nesting = change.gains_and_losses("groups").filter(|_| has_effect);
+        Ok(nesting.map(|effect| format!("{effect}, with all members")))
     }
 }
 

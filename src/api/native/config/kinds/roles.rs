@@ -93,21 +93,12 @@ impl Kind for Roles {
 
     fn effect(&self, scope: Scope<'_>, object: &Object, change: &Change) -> Result<Option<String>, Problem> {
         let Object::Role(name) = object else { return Ok(None) };
-        let effect = if change.action == Verb::Delete {
-            Some("will lose this role".to_owned())
-        } else {
-            let manages = change
-                .fields
-                .contains_key("manages")
-                .then(|| "will manage other roles and groups".to_owned());
-            [change.gains_and_losses("permissions"), manages]
-                .into_iter()
-                .flatten()
-                .reduce(|one, other| format!("{one}, and {other}"))
-        };
-        let Some(effect) = effect else { return Ok(None) };
+        if change.action == Verb::Delete || !change.fields.contains_key("manages") {
+            return Ok(None);
+        }
+
         let holders = effective::holders_of(scope.rows, scope.account, name, COUNTED)?.len();
-        Ok(counted(holders).map(|members| format!("{members} {effect}")))
+        Ok(counted(holders).map(|members| format!("{members} will manage other roles and groups")))
     }
 }
 
