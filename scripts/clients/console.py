@@ -263,6 +263,7 @@ def give_role(visitor: Visitor) -> None:
     visitor.find("anna", "Anna Meyer")
     visitor.press("Assign role")
     visitor.press(re.compile("^deployer"))
+    visitor.press("Assign role")
     visitor.is_told("The role deployer was assigned")
 
 

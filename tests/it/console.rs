@@ -23,6 +23,7 @@ mod invitations;
 mod mail;
 mod me;
 mod overview;
+mod preview;
 mod providers;
 mod recipes;
 mod roles;

@@ -300,6 +300,8 @@ async fn programs(asker: &mut Asker<'_>) {
     asker.ask(&at("DELETE ../roles?name=.."), dev, None, 404).await;
     asker.ask(&at("DELETE ../roles/{role}"), dev, None, 204).await;
     asker.ask(&at("DELETE ../users/{user}"), dev, None, 204).await;
+    let preview = asker.example_of(&at("POST ../access/preview"), &[], 200).await;
+    assert_eq!(preview["differences"][0]["gained"]["users"], 1, "{preview}");
     let results = asker.example_of(&at("POST ../transactions"), &[], 200).await;
     assert!(results["results"][1]["id"].is_string(), "{results}");
     asker.ask(&at("DELETE ../service-accounts/{service}"), service, None, 204).await;

@@ -9,6 +9,7 @@
 )]
 #![allow(clippy::similar_names, reason = "a story may tell of roots and robots")]
 
+mod access_preview;
 mod at_rest;
 mod backups;
 mod bad_input;

@@ -269,6 +269,9 @@ impl Things {
             ("POST", "users/{user}/email/verify") => {
                 json!({"email": format!("{}@stories.test", self.user.name)})
             }
+            ("POST", "access/preview") => {
+                json!({"actions": [{"action": "create_role", "name": "previewed"}]})
+            }
             ("POST", "config/plan" | "config/apply") => {
                 json!({"config": {"version": 1, "roles": {"configured": {}}}})
             }

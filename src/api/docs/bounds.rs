@@ -210,7 +210,7 @@ fn of_provider(member: &str) -> Option<Value> {
 fn count(schema: &str, member: &str) -> Option<(u64, u64)> {
     match (schema, member) {
         (_, "steps") => Some((1, 50)),
-        ("Transaction", "actions") | ("NewInvitations", "emails") => Some((1, 100)),
+        ("Transaction" | "AccessPreviewRequest", "actions") | ("NewInvitations", "emails") => Some((1, 100)),
         ("CheckBatch", "checks") => Some((0, 200)),
         ("GroupMembers", "members") => Some((0, 1_000)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "scopes") => Some((0, 20)),

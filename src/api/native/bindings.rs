@@ -83,7 +83,7 @@ impl BindingView {
 #[serde(deny_unknown_fields)]
 pub(super) struct NewBinding {
     /// Who gets the role: `users/{user}`, `service-accounts/{service}`, or `groups/` with a group's ID or name.
-    principal: String,
+    pub(super) principal: String,
     /// The name of an existing role.
     role: String,
     /// Where the role applies: `*` for everywhere, a type such as `record/*`, or a resource such as `record/42`.

@@ -3,6 +3,7 @@
 //! A path names a resource by its id or by its name; `me` is the caller: see [`named`]. A resource of another account
 //! gives the same 404 as one that does not exist.
 
+mod access_preview;
 mod accounts;
 mod admins;
 pub(super) mod app_passwords;
@@ -190,8 +191,9 @@ pub(super) fn operations() -> Vec<Section> {
         ),
         section(
             "Effective access",
-            "Who has an application, group or role, why, and who granted it. Each list is also available as CSV.",
-            effective_access::operations(),
+            "Who has an application, group or role, why, and who granted it, also as CSV; and who would gain and lose \
+             what by a change.",
+            [effective_access::operations(), access_preview::operations()].concat(),
         ),
         section("Checks", "Permission checks.", checks::operations()),
         section("Workflows", "Checks of several permissions that form a workflow.", workflows::operations()),

@@ -1,9 +1,10 @@
 //! Transactions: several actions that are applied together or not at all, if the preconditions of the client hold.
 
+pub(super) mod schema;
+
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use utoipa::openapi::schema::{AdditionalProperties, OneOfBuilder, Type};
-use utoipa::openapi::{Object, Ref, RefOr, Schema};
+use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 use warp::http::StatusCode;
 
@@ -90,56 +91,8 @@ enum Step {
 }
 
 impl PartialSchema for Step {
-    /// Written by hand: the derived schemas of a user and a role refuse unknown members, and so would refuse `action`.
     fn schema() -> RefOr<Schema> {
-        let whole = |name: &str, fields: RefOr<Schema>| match fields {
-            RefOr::T(Schema::Object(mut object)) => {
-                object.properties.insert("action".to_owned(), constant(name));
-                object.required.insert(0, "action".to_owned());
-                object
-            }
-            RefOr::T(_) | RefOr::Ref(_) => Object::new(),
-        };
-        let of = |name: &str, fields: &[(&str, RefOr<Schema>)]| {
-            let action = Object::builder().property("action", constant(name)).required("action");
-            let step = fields
-                .iter()
-                .fold(action, |step, (field, schema)| step.property(*field, schema.clone()).required(*field));
-            step.additional_properties(Some(AdditionalProperties::FreeForm(false))).build()
-        };
-        let text = |name: &'static str, about: &str| -> (&str, RefOr<Schema>) {
-            (name, Object::builder().schema_type(Type::String).description(Some(about)).into())
-        };
-        let user = || text("user", "The user's ID, username or email address.");
-        let role = || text("role", "The role's name.");
-        let principal = || text("principal", "`users/{user}` or `service-accounts/{service}`.");
-        let grantee = |name| text(name, "`users/{user}`, `service-accounts/{service}` or `groups/{group}`.");
-        let group = || text("group", "The group's ID or name.");
-        let changes = |name: &str| {
-            let mut changes = Ref::from_schema_name(name);
-            "The changes, as in a `PATCH` request.".clone_into(&mut changes.description);
-            ("changes", RefOr::Ref(changes))
-        };
-        let steps = [
-            whole("create_user", NewUser::schema()),
-            of("update_user", &[user(), changes("UserPatch")]),
-            of("disable_user", &[user()]),
-            of("enable_user", &[user()]),
-            of("delete_user", &[user()]),
-            whole("create_role", NewRole::schema()),
-            of("update_role", &[role(), changes("RolePatch")]),
-            of("delete_role", &[role()]),
-            of("assign_role", &[principal(), role()]),
-            of("unassign_role", &[principal(), role()]),
-            of("end_sessions", &[principal()]),
-            whole("create_binding", NewBinding::schema()),
-            of("delete_binding", &[grantee("principal"), role(), text("on", "The binding's `on`.")]),
-            of("add_group_member", &[group(), grantee("member")]),
-            of("remove_group_member", &[group(), grantee("member")]),
-        ];
-        let about = "One action. `principal` is `users/{user}` or `service-accounts/{service}`.";
-        let either = OneOfBuilder::new().description(Some(about));
-        steps.into_iter().fold(either, OneOfBuilder::item).into()
+        schema::of_transaction()
     }
 }
 
@@ -148,14 +101,6 @@ impl ToSchema for Step {
         schemas.push((UserPatch::name().into_owned(), UserPatch::schema()));
         schemas.push((RolePatch::name().into_owned(), RolePatch::schema()));
     }
-}
-
-fn constant(name: &str) -> RefOr<Schema> {
-    Object::builder()
-        .schema_type(Type::String)
-        .enum_values(Some([name]))
-        .description(Some("The kind of action."))
-        .into()
 }
 
 /// The result of an action.
@@ -287,10 +232,6 @@ impl Step {
         ids: &mut impl Iterator<Item = UserId>,
     ) -> Result<Vec<Action>, Problem> {
         let user = |text: &str| find_user(rows, caller, text);
-        let membership = |group: &str, member: &str| -> Result<_, Problem> {
-            let group = references::group(rows, caller.account(), group, "group")?;
-            Ok((group, bindings::grantee(rows, caller, member, "member")?))
-        };
         Ok(vec![match self {
             Self::CreateUser(new) => {
                 let id = ids.next().ok_or_else(Problem::internal)?;
@@ -332,16 +273,36 @@ impl Step {
             Self::DeleteBinding { principal, role, on } => {
                 bindings::parse_key(rows, caller, &principal, &role, &on)?.delete()
             }
-            Self::AddGroupMember { group, member } => Action::Group(match membership(&group, &member)? {
-                (group, Grantee::Principal(member)) => GroupCommand::AddMember { group, member },
-                (group, Grantee::Group(member)) => GroupCommand::AddGroup { group, member },
-            }),
-            Self::RemoveGroupMember { group, member } => Action::Group(match membership(&group, &member)? {
-                (group, Grantee::Principal(member)) => GroupCommand::RemoveMember { group, member },
-                (group, Grantee::Group(member)) => GroupCommand::RemoveGroup { group, member },
-            }),
+            Self::AddGroupMember { group, member } => add_group_member(rows, caller, &group, &member)?,
+            Self::RemoveGroupMember { group, member } => remove_group_member(rows, caller, &group, &member)?,
         }])
     }
+}
+
+pub(super) fn add_group_member(
+    rows: &View,
+    caller: &Caller,
+    group: &str,
+    member: &str,
+) -> Result<Action, Problem> {
+    let group = references::group(rows, caller.account(), group, "group")?;
+    Ok(Action::Group(match bindings::grantee(rows, caller, member, "member")? {
+        Grantee::Principal(member) => GroupCommand::AddMember { group, member },
+        Grantee::Group(member) => GroupCommand::AddGroup { group, member },
+    }))
+}
+
+pub(super) fn remove_group_member(
+    rows: &View,
+    caller: &Caller,
+    group: &str,
+    member: &str,
+) -> Result<Action, Problem> {
+    let group = references::group(rows, caller.account(), group, "group")?;
+    Ok(Action::Group(match bindings::grantee(rows, caller, member, "member")? {
+        Grantee::Principal(member) => GroupCommand::RemoveMember { group, member },
+        Grantee::Group(member) => GroupCommand::RemoveGroup { group, member },
+    }))
 }
 
 /// A principal as bodies name it: `users/{user}` or `service-accounts/{service}`.

@@ -4,6 +4,7 @@
 //! from a later version of the cluster is ignored, and a state that this version does not know is `Unknown`. What
 //! an earlier version does not send has its default.
 
+mod access_preview;
 mod accounts;
 mod app_passwords;
 mod application_options;
@@ -50,6 +51,9 @@ mod untyped;
 mod users;
 mod webhooks;
 
+pub use access_preview::{
+    AccessChange, AccessDifference, AccessPreview, AccessTally, AffectedPrincipal, KeptAccess,
+};
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
 pub use app_passwords::{AppPassword, AppPasswords, CreatedAppPassword};
 pub use application_options::{

@@ -3,7 +3,8 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use conclave_client::native::{
-    Account, BindingFilter, Grantee, NewBinding, NewGroup, NewRole, NewServiceAccount, Principal, Question,
+    AccessChange, Account, BindingFilter, Grantee, NewBinding, NewGroup, NewRole, NewServiceAccount,
+    Principal, Question,
 };
 
 pub(super) async fn through_groups(account: &Account) {
@@ -33,6 +34,10 @@ pub(super) async fn through_groups(account: &Account) {
 
     bindings.create_many(&[NewBinding::new(Grantee::group(outer), "archivist", "*")]).await.unwrap();
     assert_eq!(account.memberships().transitive_roles(&indexer).await.unwrap().items, ["archivist"]);
+    let preview = account.preview_access(&[AccessChange::delete_group(inner)]).await.unwrap().value;
+    let role = preview.differences.iter().find(|one| one.kind == "role").unwrap();
+    assert!(preview.complete && role.lost.service_accounts == 1);
+    assert_eq!(role.lost.first[0].name.as_deref(), Some("indexer"));
     assert!(groups.remove_group(outer, inner).await.unwrap().changed);
     account.roles().delete("archivist").await.unwrap();
     for group in [outer, inner] {

@@ -25,13 +25,14 @@ async fn a_role_of_a_group_reaches_the_members_of_its_groups_and_pages_say_how()
     let check = "/check?who=ann&permission=orders:read";
 
     ada.post(&format!("{sales}/add"), &[("members", "ann")]).await.says("was added to");
-    ada.post(&format!("{staff}/add-group"), &[("group", "Sales")]).await.says("was added to");
+    ada.post_and_confirm(&format!("{staff}/add-group"), &[("group", "Sales")]).await.says("was added to");
     ada.post(&format!("{sales}/add-group"), &[("group", "Staff")]).await.answers(422, "so it cannot contain");
     ada.post(&format!("{sales}/add-group"), &[("group", "Sales")])
         .await
         .answers(422, "cannot contain itself");
     let form = ada.get(&format!("{staff}/bind")).await.form("/bind");
-    form.with(&[("role", "clerk")]).submit(&mut ada).await.says("was assigned to").says("Assigned directly");
+    let question = form.with(&[("role", "clerk")]).submit(&mut ada).await;
+    question.confirm(&mut ada).await.says("was assigned to").says("Assigned directly");
 
     let inherited = ada.get(&sales).await.says("Member of").says("Through ").says("<bdi>Shop</bdi>");
     assert!(!inherited.text.contains("/unbind"));
@@ -41,8 +42,8 @@ async fn a_role_of_a_group_reaches_the_members_of_its_groups_and_pages_say_how()
     ada.get("/check?permission=orders:read").await.says("through <bdi>Staff</bdi>");
     ada.get("/roles").await.says("0 + 1 group");
     ada.get("/roles/clerk").await.says("<bdi>Staff</bdi>").says("All resources");
-    ada.get("/roles/clerk/delete").await.says("1 loses").says("1 binding to a group");
-    ada.get(&format!("{sales}/delete")).await.says("Roles: clerk.").says("Shop");
+    ada.get("/roles/clerk/delete").await.says("1 user loses it").says("1 binding to a group");
+    ada.get(&format!("{sales}/delete")).await.says("<bdi>clerk</bdi>").says("Shop");
     let log = ada.get("/audit").await;
     log.says("added the group <b><bdi>Sales</bdi></b> to the group <b><bdi>Staff</bdi></b>")
         .says("<b><bdi>clerk</bdi></b> to the group <b><bdi>Staff</bdi></b>");
@@ -50,7 +51,7 @@ async fn a_role_of_a_group_reaches_the_members_of_its_groups_and_pages_say_how()
     for (verb, fields) in
         [("unbind", [("role", "clerk"), ("on", "*")].as_slice()), ("remove-group", &[("group", "Sales")])]
     {
-        let removed = ada.post(&format!("{staff}/{verb}"), fields).await.says("was removed from");
+        let removed = ada.post_and_confirm(&format!("{staff}/{verb}"), fields).await.says("was removed from");
         ada.get(check).await.says("Denied.");
         undo(&mut ada, &removed).await.says("role=\"status\">The ");
         ada.get(check).await.says("Allowed.");
@@ -78,7 +79,7 @@ async fn a_role_on_a_resource_counts_only_there_and_undo_keeps_its_expiry() {
         ada.post(&bind, &fields(role, on, day)).await.answers(422, error);
     }
     let end = "2099-03-31T23:59:59.000Z";
-    let added = ada.post(&bind, &fields("writer", "record/42", "2099-03-31")).await;
+    let added = ada.post_and_confirm(&bind, &fields("writer", "record/42", "2099-03-31")).await;
     added.says("<bdi>record/42</bdi>").says(end);
     ada.get("/check?who=ann&permission=write&resource=record/42").await.says("Allowed.").says("Granted by");
     ada.get("/check?who=ann&permission=write&resource=record/41").await.says("Denied.").says("do not apply");
@@ -88,7 +89,8 @@ async fn a_role_on_a_resource_counts_only_there_and_undo_keeps_its_expiry() {
     ada.get("/check?permission=write&resource=record/42").await.says("<bdi>ann</bdi>");
     ada.get("/check?who=ann&permission=write&resource=record").await.answers(422, "a type and an ID");
 
-    let removed = ada.post(&unbind, &[("role", "writer"), ("on", "record/42")]).await.says("No roles yet");
+    let removed =
+        ada.post_and_confirm(&unbind, &[("role", "writer"), ("on", "record/42")]).await.says("No roles yet");
     undo(&mut ada, &removed).await.says(end);
 
     let mut own = Visitor::sign_in(&world, &account, "ann").await;

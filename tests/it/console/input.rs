@@ -75,7 +75,7 @@ async fn deleting_a_role_names_its_uses_and_leaves_the_settings_usable() {
         .is(201);
     let page =
         ada.get("/roles/member/delete").await.says("Registration assigns it").says("1 invitation assigns it");
-    assert!(!page.says("MFA is required of its members").text.contains("Nobody gains or loses anything"));
+    page.says("MFA is required of its members");
 
     account.ask(&world, 1, "DELETE", "/roles/member").await.is(204);
     let stored = account.ask(&world, 2, "GET", "/settings").await.is(200).json;

@@ -17,8 +17,9 @@ async fn who_loses_something_is_told_before_a_role_is_saved() {
 
     let revision = ada.get("/roles/clerk/edit").await.says("orders:write").field("revision");
     let change = [("revision", revision.as_str()), ("permissions", "orders:write")];
-    let page = ada.post("/roles/clerk/edit", &change).await.says("2 users have this role.");
-    let page = page.says("1 loses <code>orders:read</code>: <bdi>ann</bdi>");
+    let page = ada.post("/roles/clerk/edit", &change).await.says("<bdi>orders:read</bdi>");
+    let page =
+        page.says("1 user loses it</span> <bdi>ann</bdi>").says("through the role reader: <bdi>ben</bdi>");
     ada.get("/roles/clerk").await.says("?permission=orders:read");
     let told = page.field("told");
     let page = ada.post("/roles/clerk/edit", &[&change[..], &[("told", told.as_str())]].concat()).await;
@@ -32,7 +33,7 @@ async fn who_loses_something_is_told_before_a_role_is_saved() {
     let late = ada.post("/roles/clerk/restore", &[("revision", &undo)]).await;
     late.answers(412, "Someone else has changed this").answers(412, "/roles/clerk\">View current state");
 
-    let page = ada.get("/roles/clerk/delete").await.says("2 lose <code>orders:write</code>");
+    let page = ada.get("/roles/clerk/delete").await.says("<bdi>orders:write</bdi>").says("2 users lose it");
     let revision = page.field("revision");
     ada.post("/roles/clerk/delete", &[("revision", &revision)]).await.says("The role clerk was deleted");
     ada.get("/roles/clerk").await.answers(404, "There is no role");
@@ -78,12 +79,13 @@ async fn the_nearest_name_is_offered_for_a_misspelt_one() {
     ada.get("/roles/clrek").await.answers(404, "clerk");
     let page = ada.post("/roles/clerk/add", &[("members", "anikka")]).await.answers(422, "<bdi>annika</bdi>");
     let meant = page.field("members");
-    let page = ada.post("/roles/clerk/add", &[("members", &meant)]).await.says("clerk was assigned to");
-    let undo = [("members", page.field("members")), ("revision", page.field("revision"))];
+    let page =
+        ada.post_and_confirm("/roles/clerk/add", &[("members", &meant)]).await.says("clerk was assigned to");
+    let undo = ["members", "revision", "confirmed"].map(|name| (name, page.field(name)));
     let undo = undo.each_ref().map(|(name, value)| (*name, value.as_str()));
     ada.post("/roles/clerk/remove", &undo).await.says("clerk was removed from");
     // Somebody gives it once more: the old page does not take that back.
-    ada.post("/roles/clerk/add", &[("members", "annika")]).await.says("clerk was assigned to");
+    ada.post_and_confirm("/roles/clerk/add", &[("members", "annika")]).await.says("clerk was assigned to");
     ada.post("/roles/clerk/remove", &undo).await.answers(412, "Someone else has changed this");
 }
 

@@ -57,7 +57,7 @@ async fn a_program_gets_a_key_and_loses_it() {
     for key in [key, second] {
         assert_eq!(sign_in(&world, &account, &key).await, 401);
     }
-    ada.post(&at("remove-role"), &[("role", "clerk")]).await.says("clerk was removed from");
+    ada.post_and_confirm(&at("remove-role"), &[("role", "clerk")]).await.says("clerk was removed from");
     ada.post(&at("delete"), &[]).await.says("was deleted");
     ada.get(&page).await.answers(404, "This service account does not exist");
 }

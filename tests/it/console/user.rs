@@ -97,12 +97,14 @@ async fn roles_are_given_one_by_one_or_as_a_colleague_has_them() {
 
     let unknown = admin.post(&format!("{page}/add-role"), &[("role", "clrk")]).await;
     assert!(unknown.status == 422 && unknown.text.contains("Did you mean"), "{}", unknown.text);
-    let added =
-        admin.post(&format!("{page}/add-role"), &[("role", "clerk")]).await.says("clerk was assigned");
+    let added = admin
+        .post_and_confirm(&format!("{page}/add-role"), &[("role", "clerk")])
+        .await
+        .says("clerk was assigned");
     undo(&mut admin, &added).await.says("clerk was removed");
     admin.get(&asked).await.says("No role grants it");
 
-    let same = admin.post(&format!("{page}/same-roles"), &[("colleague", "ben")]).await;
+    let same = admin.post_and_confirm(&format!("{page}/same-roles"), &[("colleague", "ben")]).await;
     let same = same.says("has the same roles as");
     admin.get(&asked).await.says("Granted by clerk");
     undo(&mut admin, &same).await.says("The previous roles were restored");

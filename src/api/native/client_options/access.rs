@@ -38,7 +38,7 @@ impl AccessBody {
         }
     }
 
-    pub(super) fn changes(self, names: Names<'_>) -> Result<AccessChanges, Problem> {
+    pub(in crate::api::native) fn changes(self, names: Names<'_>) -> Result<AccessChanges, Problem> {
         if self == Self::default() {
             return Err(invalid("access", "must have `everyone`, `groups`, `roles`, `users` or `assurance`"));
         }

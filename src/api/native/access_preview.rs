@@ -1,0 +1,74 @@
+//! A dry run of changes to groups, roles and access rules: who would gain and lose what.
+
+mod step;
+mod view;
+
+use serde::Deserialize;
+use serde_json::json;
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::config::in_background;
+use super::export::begin_long_read;
+use super::{Answer, Api, Call, Operation, route};
+use crate::api::reply;
+use crate::api::signed::{Reader, Signed};
+use crate::app::permit::{ReadGroups, ReadRoles, ReadUsers};
+use crate::app::{App, Caller};
+use crate::domain::{MAX_TRANSACTION, Rejection};
+use step::PreviewStep;
+use view::PreviewView;
+
+pub(super) fn operations() -> Vec<Operation> {
+    let example = json!({"actions": [{"action": "create_role", "name": "reviewer", "permissions": ["orders:read"]},
+        {"action": "assign_role", "principal": "users/me", "role": "reviewer"}]});
+    vec![
+        route!(POST "/v1/accounts/{account}/access/preview", Reader<ReadUsers> => preview)
+            .read("previewAccess", "Shows who would gain and lose what by a change")
+            .about(
+                "Nothing is changed, and no permission to make the change is required. It also requires \
+                 `iam:groups:read` and `iam:roles:read`. Applications are listed, and can be named in an action, only \
+                 with `iam:clients:read`; to name a service account requires `iam:service-accounts:read`. An action \
+                 that the rules reject gets the error of its own route. Disabled users are counted.",
+            )
+            .takes::<PreviewRequest>(example)
+            .gives::<PreviewView>()
+            .refuses(&[409, 429]),
+    ]
+}
+
+/// A change to preview.
+#[derive(Deserialize, ToSchema)]
+#[schema(as = AccessPreviewRequest)]
+#[serde(deny_unknown_fields)]
+struct PreviewRequest {
+    /// 1 to 100 actions, in order. The preview compares the state after the last one with the current state.
+    actions: Vec<PreviewStep>,
+}
+
+async fn preview(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
+    let Signed { caller, now: rows, .. } = &by.signed;
+    // The result of a chosen change tells who is in a group or has a role.
+    caller.authorize::<ReadGroups>(rows, rows)?;
+    caller.authorize::<ReadRoles>(rows, rows)?;
+
+    let PreviewRequest { actions: steps } = call.json()?;
+    if steps.is_empty() || steps.len() > MAX_TRANSACTION {
+        return Err(Rejection::invalid("actions", "must have 1 to 100 actions").into());
+    }
+
+    let reading = begin_long_read(&api.app, caller)?;
+    let mut actions = Vec::new();
+    for step in steps {
+        step.authorize(caller, rows)?;
+        let parsed = step.parse(api, rows, caller, &actions)?;
+        actions.extend(parsed);
+    }
+    let preview = api.app.preview_access(caller, rows, actions).await?;
+    drop(reading);
+
+    let copy = rows.clone();
+    let describe = move |_: &App, caller: &Caller| PreviewView::new(&copy, caller, &preview);
+    let view = in_background(api, caller, describe).await?;
+    Ok(reply::at(rows.revision(), StatusCode::OK, &view))
+}
