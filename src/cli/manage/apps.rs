@@ -9,9 +9,10 @@ use serde_json::{Value, json};
 
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
+use super::preview::{self, DryRun};
 use super::print::{self, Columns, Listing, text};
 use crate::terminal::note;
-use crate::{Failure, secret_input};
+use crate::{BadInput, Failure, secret_input};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AppCommand {
@@ -31,6 +32,8 @@ pub(crate) enum AppCommand {
         app: AppArg,
         #[command(flatten)]
         fields: Fields,
+        #[command(flatten)]
+        preview: DryRun,
     },
     /// Delete an application, and revoke its tokens.
     Delete {
@@ -38,6 +41,8 @@ pub(crate) enum AppCommand {
         app: AppArg,
         #[command(flatten)]
         confirmation: Confirmation,
+        #[command(flatten)]
+        preview: DryRun,
     },
     /// Create, list or revoke client secrets. A new secret leaves the others valid.
     Secret(SecretArgs),
@@ -157,15 +162,22 @@ pub(super) async fn run(api: &mut Connection, command: AppCommand) -> Result<(),
             api.send(get(&["clients", &id])).await.and_then(|app| api.show(&app))
         }
         AppCommand::Create(args) => create(api, args).await,
-        AppCommand::Update { app, fields } => {
+        AppCommand::Update { app, fields, preview } if preview.dry_run => {
+            preview_update(api, &app, fields).await
+        }
+        AppCommand::Update { app, fields, .. } => {
             let id = app.id(api).await?;
             let request =
                 Request::new(Method::PATCH, &["clients", &id]).json(fields.finish(Body::default())?);
             api.change(request, &format!("Updated the application {id}")).await
         }
-        AppCommand::Delete { app, confirmation } => {
+        AppCommand::Delete { app, confirmation, preview } => {
             let id = app.id(api).await?;
-            api.confirm(confirmation, &format!("Delete the application {id}")).await?;
+            let action = json!({"action": "delete_client", "client": id});
+            if preview.dry_run {
+                return preview::show(api, action).await;
+            }
+            preview::confirm(api, confirmation, action, &format!("Delete the application {id}")).await?;
             api.change(
                 Request::new(Method::DELETE, &["clients", &id]),
                 &format!("Deleted the application {id}"),
@@ -185,6 +197,17 @@ pub(super) async fn run(api: &mut Connection, command: AppCommand) -> Result<(),
             )
         }
     }
+}
+
+async fn preview_update(api: &mut Connection, app: &AppArg, fields: Fields) -> Result<(), Failure> {
+    let changes = fields.finish(Body::default())?;
+    let is_about_access = |name: &String| name == "access" || name == "enabled";
+    if !changes.as_object().is_some_and(|fields| fields.keys().all(is_about_access)) {
+        return Err(BadInput("--dry-run previews only the fields access and enabled".to_owned()).into());
+    }
+
+    let id = app.id(api).await?;
+    preview::show(api, json!({"action": "update_client", "client": id, "changes": changes})).await
 }
 
 impl AppArg {

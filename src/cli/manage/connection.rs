@@ -33,7 +33,7 @@ pub(crate) struct Limit {
 pub(crate) struct Confirmation {
     /// Do not ask for confirmation.
     #[arg(short, long)]
-    yes: bool,
+    pub(super) yes: bool,
 }
 
 pub(super) struct Connection {

@@ -3,11 +3,12 @@
 use clap::{Args, Subcommand};
 use conclave_client::native::Request;
 use hyper::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::connection::{Confirmation, Connection, Limit, get};
 use super::fields::{Body, SetArgs};
+use super::preview::{self, DryRun};
 use super::print::{self, Columns, text};
 use super::users;
 use crate::Failure;
@@ -47,6 +48,8 @@ pub(crate) enum GroupCommand {
         group: String,
         #[command(flatten)]
         confirmation: Confirmation,
+        #[command(flatten)]
+        preview: DryRun,
     },
     /// Add a member to a group.
     Add(MembershipArgs),
@@ -70,6 +73,8 @@ pub(crate) struct MembershipArgs {
     parent: String,
     #[command(flatten)]
     member: MemberArgs,
+    #[command(flatten)]
+    preview: DryRun,
 }
 
 /// Who joins a group, or gets a role.
@@ -97,6 +102,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   conclave group create Platform --description 'Runs the infrastructure'
   conclave group add Platform maya
   conclave group add Engineering --group Platform
+  conclave group delete Platform --dry-run
   conclave user list --group Platform";
 
 const COLUMNS: Columns = &[
@@ -117,27 +123,36 @@ pub(super) async fn run(api: &mut Connection, command: GroupCommand) -> Result<(
             let request = Request::new(Method::PATCH, &["groups", &id(api, &group).await?]);
             (request.json(fields.body(name)?), format!("Updated the group {group}"))
         }
-        GroupCommand::Delete { group, confirmation } => {
+        GroupCommand::Delete { group, confirmation, preview } => {
             let id = id(api, &group).await?;
-            api.confirm(confirmation, &format!("Delete the group {group}")).await?;
+            let action = json!({"action": "delete_group", "group": id});
+            if preview.dry_run {
+                return preview::show(api, action).await;
+            }
+            preview::confirm(api, confirmation, action, &format!("Delete the group {group}")).await?;
             (Request::new(Method::DELETE, &["groups", &id]), format!("Deleted the group {group}"))
         }
-        GroupCommand::Add(MembershipArgs { parent, member }) => {
-            let member = member.resolve(api).await?;
-            (
-                member.request(Method::PUT, &id(api, &parent).await?),
-                format!("Added {} to {parent}", member.name),
-            )
-        }
-        GroupCommand::Remove(MembershipArgs { parent, member }) => {
-            let member = member.resolve(api).await?;
-            (
-                member.request(Method::DELETE, &id(api, &parent).await?),
-                format!("Removed {} from {parent}", member.name),
-            )
-        }
+        GroupCommand::Add(args) => return change_member(api, args, true).await,
+        GroupCommand::Remove(args) => return change_member(api, args, false).await,
     };
     api.change(request, &message).await
+}
+
+async fn change_member(api: &mut Connection, args: MembershipArgs, is_added: bool) -> Result<(), Failure> {
+    let MembershipArgs { parent, member, preview } = args;
+    let member = member.resolve(api).await?;
+    let group = id(api, &parent).await?;
+
+    let (action, method, message) = if is_added {
+        ("add_group_member", Method::PUT, format!("Added {} to {parent}", member.name))
+    } else {
+        ("remove_group_member", Method::DELETE, format!("Removed {} from {parent}", member.name))
+    };
+    if preview.dry_run {
+        return preview::show(api, json!({"action": action, "group": group, "member": member.reference()}))
+            .await;
+    }
+    api.change(member.request(method, &group), &message).await
 }
 
 impl Fields {
@@ -161,6 +176,11 @@ impl MemberArgs {
 }
 
 impl Member {
+    /// As the body of a request names it.
+    pub(super) fn reference(&self) -> String {
+        format!("{}/{}", self.collection, self.key)
+    }
+
     fn request(&self, method: Method, group: &str) -> Request {
         Request::new(method, &["groups", group, "members", self.collection, &self.key])
     }

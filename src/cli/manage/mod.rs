@@ -11,6 +11,7 @@ mod contexts;
 mod fields;
 mod groups;
 mod login;
+mod preview;
 mod print;
 mod roles;
 mod sign_in_failures;

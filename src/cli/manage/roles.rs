@@ -9,9 +9,11 @@ use serde_json::{Value, json};
 use super::connection::{Confirmation, Connection, Limit, get};
 use super::fields::{Body, SetArgs};
 use super::groups::{Member, MemberArgs};
+use super::preview::{self, DryRun};
 use super::print::{Columns, text};
 use crate::Failure;
 use crate::domain::delegation::Template;
+use crate::terminal::printable;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RoleCommand {
@@ -50,6 +52,8 @@ pub(crate) enum RoleCommand {
         remove: Vec<String>,
         #[command(flatten)]
         fields: Fields,
+        #[command(flatten)]
+        preview: DryRun,
     },
     /// Delete a role, and remove it from all who have it.
     Delete {
@@ -57,6 +61,8 @@ pub(crate) enum RoleCommand {
         role: String,
         #[command(flatten)]
         confirmation: Confirmation,
+        #[command(flatten)]
+        preview: DryRun,
     },
     /// Assign a role to a user, group or service account.
     Assign(Assignment),
@@ -79,13 +85,15 @@ pub(crate) struct Assignment {
     role: String,
     #[command(flatten)]
     member: MemberArgs,
+    #[command(flatten)]
+    preview: DryRun,
 }
 
 pub(super) const EXAMPLES: &str = "Examples:
   conclave role create engineer --permission deploy:staging,logs:read
   conclave role create support --template help-desk
   conclave role assign engineer maya
-  conclave role assign engineer --group Platform";
+  conclave role assign engineer --group Platform --dry-run";
 
 /// A group has a role through a binding on this resource.
 pub(super) const EVERYWHERE: &str = "*";
@@ -108,7 +116,7 @@ pub(super) async fn run(api: &mut Connection, command: RoleCommand) -> Result<()
             let body = fields.finish(body.list("permissions", &permissions))?;
             (Request::new(Method::POST, &["roles"]).json(body), format!("Created the role {role}"))
         }
-        RoleCommand::Update { role, add, remove, fields } => {
+        RoleCommand::Update { role, add, remove, fields, preview } => {
             let current = api.peek("role", &role).await?;
             // The API replaces `manages` as a whole.
             if current.is_none() && fields.set.objects().next().is_some() {
@@ -117,12 +125,26 @@ pub(super) async fn run(api: &mut Connection, command: RoleCommand) -> Result<()
             let body = Body::keeping(&current.unwrap_or_default(), fields.set.objects());
             let body =
                 fields.finish(body.list("add_permissions", &add).list("remove_permissions", &remove))?;
+            if preview.dry_run {
+                return preview::show(api, json!({"action": "update_role", "role": role, "changes": body}))
+                    .await;
+            }
             (Request::new(Method::PATCH, &["roles", &role]).json(body), format!("Updated the role {role}"))
         }
-        RoleCommand::Delete { role, confirmation } => {
+        RoleCommand::Delete { role, confirmation, preview } => {
             api.peek("role", &role).await?;
-            api.confirm(confirmation, &format!("Delete the role {role}")).await?;
+            let action = json!({"action": "delete_role", "role": role});
+            if preview.dry_run {
+                return preview::show(api, action).await;
+            }
+            preview::confirm(api, confirmation, action, &format!("Delete the role {role}")).await?;
             (Request::new(Method::DELETE, &["roles", &role]), format!("Deleted the role {role}"))
+        }
+        RoleCommand::Assign(assignment) if assignment.preview.dry_run => {
+            return preview_assignment(api, assignment, true).await;
+        }
+        RoleCommand::Unassign(assignment) if assignment.preview.dry_run => {
+            return preview_assignment(api, assignment, false).await;
         }
         RoleCommand::Assign(assignment) => return assign(api, assignment).await,
         RoleCommand::Unassign(assignment) => return unassign(api, assignment).await,
@@ -136,7 +158,27 @@ impl Fields {
     }
 }
 
-async fn assign(api: &mut Connection, Assignment { role, member }: Assignment) -> Result<(), Failure> {
+async fn preview_assignment(
+    api: &mut Connection,
+    assignment: Assignment,
+    is_assigned: bool,
+) -> Result<(), Failure> {
+    let Assignment { role, member, .. } = assignment;
+    api.peek("role", &role).await?;
+    if let Some(group) = &member.group
+        && !is_assigned
+        && find_binding(api, &role, group).await?.is_none()
+    {
+        return Err(printable(&format!("the role {role} is not assigned directly to {group}")).into());
+    }
+    let principal = member.resolve(api).await?.reference();
+
+    let action = if is_assigned { "create_binding" } else { "delete_binding" };
+    preview::show(api, json!({"action": action, "principal": principal, "role": role, "on": EVERYWHERE}))
+        .await
+}
+
+async fn assign(api: &mut Connection, Assignment { role, member, .. }: Assignment) -> Result<(), Failure> {
     api.peek("role", &role).await?;
     let (request, name) = if let Some(group) = member.group {
         let binding = json!({"principal": principal(&group), "role": role, "on": EVERYWHERE});
@@ -153,15 +195,19 @@ fn principal(group: &str) -> String {
     format!("groups/{group}")
 }
 
-async fn unassign(api: &mut Connection, Assignment { role, member }: Assignment) -> Result<(), Failure> {
+async fn find_binding(api: &mut Connection, role: &str, group: &str) -> Result<Option<Value>, Failure> {
+    let bindings = get(&["bindings"])
+        .query("principal", Some(principal(group)))
+        .query("role", Some(role))
+        .query("on", Some(EVERYWHERE));
+    Ok(api.all(bindings).await?.pop())
+}
+
+async fn unassign(api: &mut Connection, Assignment { role, member, .. }: Assignment) -> Result<(), Failure> {
     // A mistyped role must not pass as one that was not assigned.
     api.peek("role", &role).await?;
     let (request, name) = if let Some(group) = member.group {
-        let bindings = get(&["bindings"])
-            .query("principal", Some(principal(&group)))
-            .query("role", Some(&role))
-            .query("on", Some(EVERYWHERE));
-        let binding = api.all(bindings).await?.pop();
+        let binding = find_binding(api, &role, &group).await?;
         (binding.map(|binding| Request::new(Method::DELETE, &["bindings", &text(&binding, "id")])), group)
     } else {
         let Member { collection, key, name } = member.resolve(api).await?;

@@ -71,6 +71,27 @@ class Commands(unittest.TestCase):
         shell.run("role delete engineer --yes")
         self.assertEqual([len(shell.json(f"{kind} list")) for kind in ("group", "role")], [1, 0])
 
+    def test_a_dry_run_says_who_gains_and_loses_and_changes_nothing(self):
+        shell = self.shell
+        for line in ("user create maya", "group create Staff", "role create engineer --permission deploy",
+                     "role assign engineer --group Staff", """app create wiki --set 'access.groups=["Staff"]'"""):
+            shell.run(line)
+        self.says("group add Staff maya --dry-run", "Application wiki\n  1 user gains it: maya\nRole engineer")
+        self.says("group remove Staff maya --dry-run", "Nobody gains or loses")
+
+        shell.run("group add Staff maya")
+        for line in ("group remove Staff maya", "group delete Staff", "role unassign engineer --group Staff",
+                     "role update engineer --remove-permission deploy", "role delete engineer",
+                     "app update wiki --set access.groups=[]", "app delete wiki"):
+            self.says(f"{line} --dry-run", "1 user loses it: maya\nDry run: nothing was changed.")
+        self.says("role assign engineer me --dry-run", "1 user gains it")
+        self.says("app update wiki --name Docs --dry-run", "only the fields access and enabled", code=2)
+        self.assertTrue(shell.json("group delete Staff --dry-run")["complete"])
+
+        shell.run("role assign engineer maya")
+        self.says("role unassign engineer maya --dry-run", "1 user keeps it through the group Staff: maya")
+        Terminal(shell, "group delete Staff").answer("1 user loses it: maya", "n").ends("canceled", 1)
+
     def test_an_empty_or_mistyped_name_is_an_error(self):
         for flag in ("--role", "--group", "--search"):
             self.says(f"user list {flag} ''", "a value is required", code=2)

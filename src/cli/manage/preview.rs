@@ -1,0 +1,127 @@
+//! `--dry-run`, and the summary before a deletion: who would gain and lose what.
+
+use clap::Args;
+use conclave_client::Error;
+use conclave_client::native::{AccessDifference, AccessPreview, AccessTally, KeptAccess, Request};
+use hyper::Method;
+use serde_json::{Value, json};
+
+use super::connection::{Confirmation, Connection};
+use super::print;
+use crate::Failure;
+use crate::terminal::{note, number, printable};
+
+#[derive(Clone, Copy, Debug, Args)]
+pub(crate) struct DryRun {
+    /// Show who would gain and lose access, and change nothing.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+}
+
+/// Prints the preview of one action of `POST access/preview`.
+pub(super) async fn show(api: &mut Connection, action: Value) -> Result<(), Failure> {
+    let response = request(api, action).await?.map_err(|error| api.failure(&error))?;
+    if api.prints_json {
+        return print::json(&response);
+    }
+
+    describe(&serde_json::from_value(response)?).iter().try_for_each(|line| print::line(line))?;
+    print::line("Dry run: nothing was changed.")
+}
+
+/// Asks before an irreversible action, such as `Delete the group Finance`, after a summary of its effect.
+pub(super) async fn confirm(
+    api: &mut Connection,
+    confirmation: Confirmation,
+    action: Value,
+    question: &str,
+) -> Result<(), Failure> {
+    if !confirmation.yes {
+        // A caller may be allowed to delete without being allowed to read, and an older cluster has no preview.
+        match request(api, action).await? {
+            Ok(response) => {
+                let lines = describe(&serde_json::from_value(response)?);
+                note(&lines.iter().map(|line| printable(line)).collect::<Vec<_>>().join("\n"));
+            }
+            Err(error) => note(&format!("Who loses access is unknown: {}", api.failure(&error))),
+        }
+    }
+    api.confirm(confirmation, question).await
+}
+
+/// Not through [`Connection::send`], which takes a `POST` for a change whose outcome can be unknown.
+async fn request(api: &mut Connection, action: Value) -> Result<Result<Value, Error>, Failure> {
+    let request = Request::new(Method::POST, &["access", "preview"]).json(json!({"actions": [action]}));
+    let response = Box::pin(api.remote.try_call(|account| account.send(request.clone()))).await?;
+    Ok(response.and_then(|response| response.json()))
+}
+
+fn describe(preview: &AccessPreview) -> Vec<String> {
+    let mut lines = Vec::new();
+    for difference in &preview.differences {
+        lines.push(title(difference));
+        lines.extend(describe_tally(&difference.lost, "lose", "", preview.complete));
+        lines.extend(describe_tally(&difference.gained, "gain", "", preview.complete));
+        for kept in &difference.kept {
+            lines.extend(describe_tally(&kept.by, "keep", &way(kept), preview.complete));
+        }
+    }
+
+    if !preview.complete {
+        lines.push(
+            "Incomplete: the change is too large to compare. More users may gain or lose access.".to_owned(),
+        );
+    } else if lines.is_empty() {
+        let what = if preview.includes_applications { "an application, a role" } else { "a role" };
+        lines.push(format!("Nobody gains or loses {what} or a permission."));
+    }
+    if !preview.includes_applications {
+        lines.push("Applications are not listed: that requires the permission iam:clients:read.".to_owned());
+    }
+    lines
+}
+
+fn title(difference: &AccessDifference) -> String {
+    let name = difference.name.as_deref().unwrap_or_default();
+    match (difference.kind.as_str(), difference.on.as_deref()) {
+        ("administration", _) => "Administrator rights".to_owned(),
+        ("application", _) => format!("Application {name}"),
+        ("role", None | Some("*")) => format!("Role {name}"),
+        ("role", Some(on)) => format!("Role {name} on {on}"),
+        ("permission", _) => format!("Permission {name}"),
+        ("resource_permission", _) => format!("Permission {name} on some resources"),
+        (kind, _) => format!("{kind} {name}"),
+    }
+}
+
+fn way(kept: &KeptAccess) -> String {
+    match kept.through.as_str() {
+        "direct" => " by a direct assignment".to_owned(),
+        "everyone" => " as all users do".to_owned(),
+        kind => format!(" through the {kind} {}", kept.name.as_deref().unwrap_or_default()),
+    }
+}
+
+/// Such as "  7 users lose it: ann, ben and 5 more"; `None` for nobody.
+fn describe_tally(tally: &AccessTally, verb: &str, way: &str, is_complete: bool) -> Option<String> {
+    let counted = |count: u64, noun: &str| match count {
+        0 => None,
+        1 => Some(format!("1 {noun}")),
+        _ => Some(format!("{} {noun}s", number(count))),
+    };
+    let parts = [counted(tally.users, "user"), counted(tally.service_accounts, "service account")];
+    let who = parts.into_iter().flatten().reduce(|users, services| format!("{users} and {services}"))?;
+
+    let mut names: Vec<_> =
+        tally.first.iter().map(|one| one.name.clone().unwrap_or_else(|| one.id.to_string())).collect();
+    names.sort();
+    let total = tally.users.saturating_add(tally.service_accounts);
+    let more = match total.saturating_sub(names.len() as u64) {
+        0 => String::new(),
+        more => format!(" and {} more", number(more)),
+    };
+
+    let bound = if is_complete { "" } else { "At least " };
+    let ending = if total == 1 { "s" } else { "" };
+    Some(format!("  {bound}{who} {verb}{ending} it{way}: {}{more}", names.join(", ")))
+}
