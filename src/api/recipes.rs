@@ -67,6 +67,9 @@ pub struct Recipe {
     pub compared: Option<String>,
     /// What groups mean to the product with this configuration.
     pub groups: Option<String>,
+    /// The groups that this configuration names.
+    #[serde(default)]
+    pub group_names: Vec<String>,
     pub notes: Vec<String>,
     /// The members of a `createClient` request that differ between products.
     client: Map<String, Value>,
@@ -254,6 +257,8 @@ mod tests {
             let recipe = Recipe::parse(name, text).unwrap();
             assert!(recipe.example_url.iter().all(|url| BaseUrl::parse(url) == Some(recipe.example())));
             assert_eq!(recipe.is_saml(), recipe.client.contains_key("saml"), "{name}");
+            let groups = recipe.groups.unwrap_or_default();
+            assert!(recipe.group_names.iter().all(|group| groups.contains(&format!("`{group}`"))), "{name}");
         }
         let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/src/api/recipes")).unwrap();
         assert_eq!(files.count(), Recipe::all().len());

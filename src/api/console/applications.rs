@@ -2,19 +2,25 @@
 
 mod access;
 mod api_access;
-mod claims;
 mod compatibility;
 mod create;
 mod detail;
 mod edit;
 mod fields;
+mod form;
 mod kind;
 mod ldap;
 mod list;
+mod mappings;
+mod overview;
 mod proxy;
 mod recipes;
 mod saml;
 mod secrets;
+mod shared_groups;
+mod tab;
+mod tile;
+mod user_picker;
 mod users;
 
 use super::forms::{ask_first, by_api};
@@ -44,10 +50,14 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => edit::save_released),
         page!(POST "/console/{account}/applications/{client}/settings", permission::WRITE_CLIENTS => edit::save),
         page!(POST "/console/{account}/applications/{client}/access", permission::WRITE_CLIENTS => access::form::save),
-        page!(POST "/console/{account}/applications/{client}/icon", permission::WRITE_CLIENTS => access::form::upload_icon),
-        page!(POST "/console/{account}/applications/{client}/remove-icon", permission::WRITE_CLIENTS => access::form::remove_icon),
-        page!(POST "/console/{account}/applications/{client}/claims", permission::WRITE_CLIENTS => claims::save),
-        page!(POST "/console/{account}/applications/{client}/claims/arrange", permission::WRITE_CLIENTS => claims::arrange),
+        page!(POST "/console/{account}/applications/{client}/icon", permission::WRITE_CLIENTS => tile::upload_icon),
+        page!(POST "/console/{account}/applications/{client}/remove-icon", permission::WRITE_CLIENTS => tile::remove_icon),
+        page!(GET "/console/{account}/applications/{client}/claims", permission::WRITE_CLIENTS => mappings::editor::open_claim),
+        page!(POST "/console/{account}/applications/{client}/claims", permission::WRITE_CLIENTS => mappings::editor::save_claim),
+        page!(POST "/console/{account}/applications/{client}/claims/arrange", permission::WRITE_CLIENTS => mappings::arrange_claims),
+        page!(GET "/console/{account}/applications/{client}/attributes", permission::WRITE_CLIENTS => mappings::editor::open_attribute),
+        page!(POST "/console/{account}/applications/{client}/attributes", permission::WRITE_CLIENTS => mappings::editor::save_attribute),
+        page!(POST "/console/{account}/applications/{client}/attributes/remove", permission::WRITE_CLIENTS => mappings::remove_attribute),
         page!(POST "/console/{account}/applications/{client}/restore", by_apply => edit::restore),
         page!(POST "/console/{account}/applications/{client}/disable", permission::READ_CLIENTS => set_enabled, false),
         page!(POST "/console/{account}/applications/{client}/enable", permission::READ_CLIENTS => set_enabled, true),

@@ -7,8 +7,9 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use super::numbers::grouped;
+use super::picker::{MAX_PICKS, Pick};
 use crate::api::openid::named_languages;
-pub(super) use values::{Rejected, Values, field_error, words};
+pub(super) use values::{Rejected, Values, entries, field_error, words};
 
 /// One setting in a form.
 #[derive(Clone, Copy)]
@@ -56,6 +57,8 @@ pub(super) enum Input {
     /// Any of the options.
     Checks(Options),
     Roles,
+    /// Any groups, by ID or name. [`Controls::with_groups`] gives the choices.
+    Groups,
     Language,
 }
 
@@ -94,6 +97,8 @@ struct Control {
     default: Option<String>,
     /// The value and the label of each option, and whether it is selected.
     options: Vec<(String, String, bool)>,
+    /// Whether the options are all groups that exist. Otherwise, a name can be typed.
+    lists_all: bool,
 }
 
 impl Field {
@@ -130,6 +135,7 @@ impl Field {
                 text.lines().map(|one| label(options, one)).collect::<Vec<_>>().join(", ")
             }
             Input::Lines(_) | Input::Roles => words(text).collect::<Vec<_>>().join(", "),
+            Input::Groups => entries(text).collect::<Vec<_>>().join(", "),
             Input::Text(_)
             | Input::Code(_)
             | Input::Json(_)
@@ -185,6 +191,26 @@ impl Controls {
         self
     }
 
+    /// Offers these groups, the selected ones first. A selected group that is not among them is shown as it was given.
+    pub(super) fn with_groups(mut self, picks: &[Pick]) -> Self {
+        let controls = self.groups.iter_mut().flat_map(|group| &mut group.controls);
+        for control in controls.filter(|control| matches!(control.field.input, Input::Groups)) {
+            let selected: Vec<&str> = entries(&control.value).collect();
+            let known = picks.iter().map(|pick| (pick.value.as_str(), pick.name.as_str()));
+            let others = selected.iter().filter(|one| !picks.iter().any(|pick| pick.value == **one));
+            let option =
+                |(value, name): (&str, &str)| (value.to_owned(), name.to_owned(), selected.contains(&value));
+            control.options = known.chain(others.map(|one| (*one, *one))).map(option).collect();
+            control.options.sort_by_key(|(_, _, is_selected)| !is_selected);
+            control.lists_all = (1..MAX_PICKS).contains(&picks.len());
+        }
+
+        for text in self.theirs.iter_mut().flat_map(|(_, saved, own)| [saved, own]) {
+            *text = picks.iter().fold(text.clone(), |text, pick| text.replace(&pick.value, &pick.name));
+        }
+        self
+    }
+
     /// For a user who may only read.
     pub(super) fn disabled_unless(self, may_write: bool) -> Self {
         Self { is_disabled: !may_write, ..self }
@@ -218,6 +244,7 @@ impl Control {
             | Input::Duration(_)
             | Input::Number(..)
             | Input::Switch(..)
+            | Input::Groups
             | Input::Roles => Vec::new(),
         };
         let option = |(value, label): (&str, &str)| {
@@ -226,7 +253,7 @@ impl Control {
         let options = all.into_iter().map(option).collect();
         let is_role_list = matches!(field.input, Input::Roles);
         let value = if is_role_list { words(text).collect::<Vec<_>>().join(", ") } else { text.to_owned() };
-        Self { field, value, error, default: None, options }
+        Self { field, value, error, default: None, options, lists_all: false }
     }
 
     fn has_boxes(&self) -> bool {

@@ -1,4 +1,4 @@
-//! The tab Access of an application: its access rule, the groups that it is told about, and its tile in My apps.
+//! The tab Access of an application: its access rule.
 
 pub(super) mod form;
 
@@ -6,13 +6,11 @@ use std::time::Duration;
 
 use askama::Template;
 use askama::filters::HtmlSafe;
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 use tokio::time::Instant;
 
-use super::page_of;
+use super::{page_of, shared_groups};
 use crate::api::console::audit::{self as audit_page, Day};
 use crate::api::console::controls::{Controls, Rejected};
 use crate::api::console::members::quoted;
@@ -25,9 +23,8 @@ use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::authority::permission;
 use crate::domain::openid::access::Access;
 use crate::domain::openid::assurance::Assurance;
-use crate::domain::openid::client::{Client, GroupsClaim};
-use crate::domain::openid::mapping::Source;
-use crate::domain::openid::options::{self, SharedGroups};
+use crate::domain::openid::client::Client;
+use crate::domain::openid::options;
 use crate::domain::settings::{self, Registration};
 use crate::domain::{AccountId, Stored, federation};
 use crate::http::problem::Problem;
@@ -46,13 +43,11 @@ pub(super) struct AccessTab {
     may_edit: bool,
     /// The heading and the text of each.
     warnings: Vec<(&'static str, &'static str)>,
+    group_warnings: Vec<shared_groups::Warning>,
     /// The user to test, as it was typed.
     tested: String,
     /// The CSS class, the result and the reason.
     result: Option<(&'static str, &'static str, String)>,
-    /// The icon as a `data:` URL.
-    icon: Option<String>,
-    has_url: bool,
     /// `None` if the signed-in user may not read the audit log.
     denials: Option<Vec<Day>>,
     /// The query of the audit log for all denials.
@@ -83,9 +78,6 @@ impl AccessTab {
         let (Stored { revision, value: client }, account) = (client, page.account);
         let (options, Test { user }) = (options::of(rows, account, &client.id)?, page.call.query::<Test>()?);
         let stored = form::Shown::new(page, rows, &options)?.values;
-        let icon = options.launcher.icon.as_ref().and_then(|icon| {
-            Some(format!("data:{};base64,{}", icon.content_type()?, STANDARD.encode(icon.bytes())))
-        });
         let target = format!("client/{}", client.id);
         let all_denials = encode(&[("trail", "checks"), ("action", DENIAL_EVENT), ("target", &target)]);
         let denials = denials(page, target).await?;
@@ -96,13 +88,10 @@ impl AccessTab {
             controls: Controls::new(&form::FIELDS, &stored, rejected, &[]).disabled_unless(may_edit),
             revision,
             may_edit,
-            warnings: warnings(rows, account, client, &options)?,
+            warnings: warnings(rows, account, &options)?,
+            group_warnings: shared_groups::warnings(page, rows, client)?,
             result: (!user.is_empty()).then(|| test(page, rows, client, &user)).transpose()?,
             tested: user,
-            icon,
-            has_url: client.home_page.is_some()
-                || options.proxy.is_some()
-                || options.saml.is_some_and(|saml| saml.is_idp_initiated),
             denials,
             all_denials,
         })
@@ -131,7 +120,6 @@ fn test(
 fn warnings(
     rows: &View,
     account: AccountId,
-    client: &Client,
     options: &options::Options,
 ) -> Result<Vec<(&'static str, &'static str)>, Problem> {
     let rule = options.access.clone().unwrap_or_else(Access::open);
@@ -160,17 +148,6 @@ fn warnings(
     }
     if !rule.everyone && rule.groups.is_empty() && rule.roles.is_empty() && rule.users.is_empty() {
         warnings.push(("Nobody can use this application.", "Its access rule has no group, role or user."));
-    }
-    let gets_groups = client.groups_claim == GroupsClaim::Groups
-        || options.proxy.is_some()
-        || options.saml.iter().flat_map(|saml| &saml.attributes).any(|one| one.source == Source::Groups)
-        || options.ldap.is_some()
-        || options.shared_groups.is_some();
-    if gets_groups && options::shared_groups(rows, account, &client.id)? == SharedGroups::All {
-        warnings.push((
-            "This application is told about all groups.",
-            "Anyone who may create a group named “admins” gets what the application grants to that name.",
-        ));
     }
     Ok(warnings)
 }

@@ -25,10 +25,6 @@ pub(super) const PERMISSIONS: Field = Field::new(
     "The most that it may do for a user. A token has only those that its user holds. One per line.",
 );
 
-pub(super) fn is_field(field: &Field) -> bool {
-    [SERVICE.name, USERS.name, PERMISSIONS.name].contains(&field.name)
-}
-
 /// Sets the values of these fields from a client as the API shows it.
 pub(super) fn show(values: &mut Values, client: &Value) {
     let flag = |is_on| if is_on { ON } else { "" };

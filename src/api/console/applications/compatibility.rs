@@ -84,11 +84,6 @@ const KEYCLOAK: &str = "keycloak";
 const OF_KEYCLOAK: [Field; 7] =
     [SCOPES, AUDIENCES, ROLES, GROUPS_CLAIM, GROUPS_IN, GROUP_PATHS, RESOLVE_AUDIENCES];
 
-pub(super) fn is_field(field: &Field) -> bool {
-    let others = [REDIRECT_PREFIXES, LOGOUT_PREFIXES, SUBJECT, TOKEN_FORMAT];
-    others.iter().chain(&OF_KEYCLOAK).any(|one| one.name == field.name)
-}
-
 /// Fills in the format from a client's JSON. Another format shows the defaults that a change to Keycloak's would bring.
 pub(super) fn show(values: &mut Values, client: &Value) {
     let defaults = json!({

@@ -5,8 +5,9 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use super::detail::show;
-use super::fields::{self, ALLOW_HTTP, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, Tab, values_of};
-use super::{api_access, compatibility, existing, ldap, page_of, proxy};
+use super::fields::{self, ALLOW_HTTP, CONSENT, JWKS, JWKS_URI, SERVICE_ACCOUNT, values_of};
+use super::tab::Tab;
+use super::{api_access, compatibility, existing, ldap, page_of, proxy, shared_groups, tile};
 use crate::api::Answer;
 use crate::api::console::controls::{Field, ON, Rejected, Values};
 use crate::api::console::forms::{Change, undo_of};
@@ -17,7 +18,7 @@ use crate::app::permit::ReadClients;
 use crate::app::{Done, Failure};
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
 use crate::domain::openid::{OpenIdCommand, access, pattern};
-use crate::domain::{Action, Noun, Rejection, Reply, Resource};
+use crate::domain::{Action, Noun, Rejection, Reply, Resource, Stored};
 use crate::http::problem::Problem;
 use crate::http::{form, query};
 
@@ -34,8 +35,11 @@ struct Hidden {
 
 impl Hidden {
     fn of(page: &Page<'_>) -> Result<Self, Problem> {
-        let rest = query::split_off(page.call.form_text()?, "grant_types").1;
-        form::parse(query::split_off(&rest, compatibility::GROUPS_IN.name).1.as_bytes())
+        let mut rest = page.call.form_text()?.to_owned();
+        for repeated in ["grant_types", compatibility::GROUPS_IN.name, shared_groups::SELECTED.name] {
+            rest = query::split_off(&rest, repeated).1;
+        }
+        form::parse(rest.as_bytes())
     }
 }
 
@@ -55,17 +59,59 @@ pub(super) async fn save_released(page: &Page<'_>) -> Answer {
     save_fields(page, &hidden, &fields, &typed).await
 }
 
+/// The patch for the shared groups and the tile, which the Access form of earlier releases has. It is empty for other forms.
+pub(super) fn moved_from_access(
+    page: &Page<'_>,
+    rows: &View,
+    client: &Stored<Client>,
+    revision: u64,
+) -> Result<Map<String, Value>, Problem> {
+    let fields = [shared_groups::FIELDS, tile::FIELDS].concat();
+    let typed = Values::typed(&fields, page.call.form_text()?);
+    if typed.text("share").is_empty() {
+        return Ok(Map::new());
+    }
+    if overwrites(page, rows, client, revision, (&fields, &typed))? {
+        return Err(Problem::conflict(
+            "conflict",
+            "Someone else has changed this application. Reload its page.",
+        ));
+    }
+
+    let stored = values_of(page, rows, &client.value)?;
+    let mut patch = typed.parse_changes(&fields, &stored, Ok).map_err(|_| Problem::internal())?;
+    shared_groups::nest(&mut patch, &typed);
+    tile::nest(&mut patch);
+    Ok(patch)
+}
+
+/// Whether a form that showed this revision would overwrite a later change of its fields.
+fn overwrites(
+    page: &Page<'_>,
+    rows: &View,
+    client: &Stored<Client>,
+    revision: u64,
+    (fields, typed): (&[Field], &Values),
+) -> Result<bool, Problem> {
+    if revision == client.revision {
+        return Ok(false);
+    }
+
+    let mut shown = None;
+    if let Ok(then) = rows.as_of(revision)
+        && let Some(row) = client::find(&then, page.account, &client.value.id)?
+    {
+        shown = Some(values_of(page, &then, &row.value)?);
+    }
+    Ok(typed.overwrites(fields, &values_of(page, rows, &client.value)?, shown.as_ref()))
+}
+
 async fn save_fields(page: &Page<'_>, hidden: &Hidden, fields: &[Field], typed: &Values) -> Answer {
     let (rows, tab) = (page.rows()?, Tab::named(&hidden.tab));
     let row = existing(&page.permit_at(&rows)?, page.call)?;
     let (before, stored) = (&row.value, values_of(page, &rows, &row.value)?);
-    if hidden.revision != row.revision {
-        let then = rows.as_of(hidden.revision).ok();
-        let shown = then.map(|then| client::find(&then, page.account, &before.id)).transpose()?.flatten();
-        let shown = shown.map(|shown| values_of(page, &rows, &shown.value)).transpose()?;
-        if typed.overwrites(fields, &stored, shown.as_ref()) {
-            return show(page, &rows, tab, Some(&typed.stale())).await;
-        }
+    if overwrites(page, &rows, &row, hidden.revision, (fields, typed))? {
+        return show(page, &rows, tab, Some(&typed.stale())).await;
     }
     let settings = match validate(page, &rows, before, fields, (typed, &stored)) {
         Ok(settings) => settings,
@@ -120,6 +166,8 @@ fn validate(
         api_access::nest(&mut patch, typed)?;
         compatibility::nest(&mut patch, typed);
         ldap::nest(&mut patch, typed, access::of(rows, page.account, &before.id)?.is_some());
+        shared_groups::nest(&mut patch, typed);
+        tile::nest(&mut patch);
         let patch = proxy::nested(patch);
         let settings =
             client_changes(&Value::Object(patch), allows_http, rows, page.caller).map_err(|problem| {

@@ -3,8 +3,8 @@
 use conclave_cluster::state::View;
 
 use super::kind::Kind;
-use super::proxy;
-use super::{api_access, compatibility, ldap};
+use super::tab::Tab;
+use super::{api_access, compatibility, ldap, proxy, shared_groups, tile};
 use crate::api::console::controls::Input::{
     Checks, Choice, Code, Duration, Json, Lines, Roles, Switch, Text,
 };
@@ -16,114 +16,35 @@ use crate::domain::openid::client::{Client, ClientType, GrantType};
 use crate::domain::{level, service};
 use crate::http::problem::Problem;
 
-/// A tab of an application's page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Tab {
-    Settings,
-    /// The instructions of its recipe.
-    Setup,
-    Access,
-    Saml,
-    Attributes,
-    SamlKeys,
-    Proxy,
-    Ldap,
-    Flows,
-    Tokens,
-    Claims,
-    Scopes,
-    Keys,
-    Consents,
-}
+/// Each setting is on one tab: the first if the type of the application needs it, else that of its topic. Settings that this
+/// client or a cluster of this level cannot have are left out.
+pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32) -> Vec<Field> {
+    let main = kind.main_fields();
+    let is_here =
+        |(own, field): &&(Tab, Field)| *own == tab && !main.iter().any(|one| one.name == field.name);
+    let mut fields: Vec<Field> = if tab == Tab::Settings {
+        main.to_vec()
+    } else if tab == Tab::Proxy {
+        proxy::FIELDS.to_vec()
+    } else if tab == Tab::Ldap {
+        ldap::FIELDS.to_vec()
+    } else {
+        ALL.iter().filter(is_here).map(|(_, field)| *field).collect()
+    };
 
-impl Tab {
-    pub(super) const ALL: [Self; 14] = [
-        Self::Settings,
-        Self::Setup,
-        Self::Access,
-        Self::Saml,
-        Self::Attributes,
-        Self::SamlKeys,
-        Self::Proxy,
-        Self::Ldap,
-        Self::Flows,
-        Self::Tokens,
-        Self::Claims,
-        Self::Scopes,
-        Self::Keys,
-        Self::Consents,
-    ];
-
-    /// The first tab if the name is unknown.
-    pub(super) fn named(name: &str) -> Self {
-        Self::ALL.into_iter().find(|tab| tab.name() == name).unwrap_or(Self::Settings)
+    if client.client_type == ClientType::Public {
+        let confidential =
+            [PKCE.name, ALLOW_HTTP.name, SERVICE_ACCOUNT.name, api_access::SERVICE.name, EXCHANGE_TO.name];
+        fields.retain(|field| tab != Tab::Keys && !confidential.contains(&field.name));
     }
 
-    /// The name in URLs, the label, and the heading of the form.
-    const fn described(self) -> (&'static str, &'static str, &'static str) {
-        match self {
-            Self::Settings => ("settings", "Settings", "Main settings"),
-            Self::Setup => ("setup", "Setup", ""),
-            Self::Access => ("access", "Access", ""),
-            Self::Saml => ("saml", "SAML", ""),
-            Self::Attributes => ("attributes", "Attributes", ""),
-            Self::SamlKeys => ("saml-keys", "SAML keys", ""),
-            Self::Proxy => ("proxy", "Forward auth", "Forward auth"),
-            Self::Ldap => ("ldap", "LDAP", "LDAP"),
-            Self::Flows => ("flows", "Flows", "How it gets tokens"),
-            Self::Tokens => ("tokens", "Tokens", "Lifetimes and claims"),
-            Self::Claims => ("claims", "Claims", ""),
-            Self::Scopes => ("scopes", "Scopes and APIs", "What its tokens allow"),
-            Self::Keys => ("keys", "Keys", "Authentication with private_key_jwt"),
-            Self::Consents => ("consents", "Consents", ""),
-        }
-    }
-
-    pub(super) const fn name(self) -> &'static str {
-        self.described().0
-    }
-
-    pub(super) const fn label(self) -> &'static str {
-        self.described().1
-    }
-
-    pub(super) const fn heading(self) -> &'static str {
-        self.described().2
-    }
-
-    /// Each setting is on one tab: the first if the type of the application needs it, else that of its topic. Settings that this
-    /// client or a cluster of this level cannot have are left out.
-    pub(super) fn fields(self, kind: Kind, client: &Client, level: u32) -> Vec<Field> {
-        let main = kind.main_fields();
-        let is_here =
-            |(tab, field): &&(Self, Field)| *tab == self && !main.iter().any(|one| one.name == field.name);
-        let mut fields: Vec<Field> = if self == Self::Settings {
-            main.to_vec()
-        } else if self == Self::Proxy {
-            proxy::FIELDS.to_vec()
-        } else if self == Self::Ldap {
-            ldap::FIELDS.to_vec()
-        } else {
-            ALL.iter().filter(is_here).map(|(_, field)| *field).collect()
-        };
-        if client.client_type == ClientType::Public {
-            let confidential = [
-                PKCE.name,
-                ALLOW_HTTP.name,
-                SERVICE_ACCOUNT.name,
-                api_access::SERVICE.name,
-                EXCHANGE_TO.name,
-            ];
-            fields.retain(|field| self != Self::Keys && !confidential.contains(&field.name));
-        }
-        fields.retain(|field| field.name != GROUPS_CLAIM.name || level >= level::CLIENT_SESSIONS);
-        let options = [ALLOW_HTTP.name, REFRESH_IDLE_SECONDS.name, ALWAYS_SCOPES.name];
-        fields.retain(|field| !options.contains(&field.name) || level >= level::CLIENT_OPTIONS);
-        fields.retain(|field| !api_access::is_field(field) || level >= level::CLIENT_OPTIONS);
-        fields.retain(|field| !compatibility::is_field(field) || level >= level::IMPORTS);
-        fields.retain(|field| field.name != proxy::ALLOW_PREFLIGHT.name || level >= level::GUARDS);
-        fields
-    }
+    let options = [ALLOW_HTTP.name, REFRESH_IDLE_SECONDS.name, ALWAYS_SCOPES.name];
+    fields.retain(|field| field.name != GROUPS_CLAIM.name || level >= level::CLIENT_SESSIONS);
+    fields.retain(|field| !options.contains(&field.name) || level >= level::CLIENT_OPTIONS);
+    fields.retain(|_| tab != Tab::ApiAccess || level >= level::CLIENT_OPTIONS);
+    fields.retain(|_| tab != Tab::Compatibility || level >= level::IMPORTS);
+    fields.retain(|field| field.name != proxy::ALLOW_PREFLIGHT.name || level >= level::GUARDS);
+    fields
 }
 
 /// The settings with these names.
@@ -132,6 +53,8 @@ pub(super) fn named(names: &str) -> Vec<Field> {
         .map(|(_, field)| *field)
         .chain(proxy::FIELDS)
         .chain(ldap::FIELDS)
+        .chain(shared_groups::FIELDS)
+        .chain(tile::FIELDS)
         .filter(|field| names.split(' ').any(|name| name == field.name))
         .collect()
 }
@@ -144,6 +67,8 @@ pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result
     compatibility::show(&mut values, &json);
     proxy::add_values(&mut values, &json);
     ldap::add_values(&mut values, &json);
+    shared_groups::add_values(&mut values, &json);
+    tile::add_values(&mut values, &json);
     if let Some(id) = client.acts_as
         && page.holds(permission::READ_SERVICES)?
         && let Some(service) = service::find(rows, page.account, id)?
@@ -160,8 +85,6 @@ const ALL: [(Tab, Field); 43] = [
     (Tab::Flows, HOME_PAGE),
     (Tab::Flows, REDIRECT_URIS),
     (Tab::Flows, LOGOUT_URIS),
-    (Tab::Flows, compatibility::REDIRECT_PREFIXES),
-    (Tab::Flows, compatibility::LOGOUT_PREFIXES),
     (Tab::Flows, BACKCHANNEL_LOGOUT_URI),
     (Tab::Flows, PKCE),
     (Tab::Flows, CONSENT),
@@ -174,15 +97,17 @@ const ALL: [(Tab, Field); 43] = [
     (Tab::Tokens, GROUPS_CLAIM),
     (Tab::Tokens, ID_TOKEN_CLAIMS),
     (Tab::Tokens, REQUIRE_DPOP),
-    (Tab::Tokens, compatibility::SUBJECT),
-    (Tab::Tokens, compatibility::TOKEN_FORMAT),
-    (Tab::Tokens, compatibility::SCOPES),
-    (Tab::Tokens, compatibility::AUDIENCES),
-    (Tab::Tokens, compatibility::ROLES),
-    (Tab::Tokens, compatibility::GROUPS_CLAIM),
-    (Tab::Tokens, compatibility::GROUPS_IN),
-    (Tab::Tokens, compatibility::GROUP_PATHS),
-    (Tab::Tokens, compatibility::RESOLVE_AUDIENCES),
+    (Tab::Compatibility, compatibility::REDIRECT_PREFIXES),
+    (Tab::Compatibility, compatibility::LOGOUT_PREFIXES),
+    (Tab::Compatibility, compatibility::SUBJECT),
+    (Tab::Compatibility, compatibility::TOKEN_FORMAT),
+    (Tab::Compatibility, compatibility::SCOPES),
+    (Tab::Compatibility, compatibility::AUDIENCES),
+    (Tab::Compatibility, compatibility::ROLES),
+    (Tab::Compatibility, compatibility::GROUPS_CLAIM),
+    (Tab::Compatibility, compatibility::GROUPS_IN),
+    (Tab::Compatibility, compatibility::GROUP_PATHS),
+    (Tab::Compatibility, compatibility::RESOLVE_AUDIENCES),
     (Tab::Scopes, SCOPES),
     (Tab::Scopes, DEFAULT_SCOPES),
     (Tab::Scopes, ALWAYS_SCOPES),
@@ -190,9 +115,9 @@ const ALL: [(Tab, Field); 43] = [
     (Tab::Scopes, EXCHANGE_TO),
     (Tab::Scopes, RESOURCES),
     (Tab::Scopes, OPEN_SCOPES),
-    (Tab::Scopes, api_access::SERVICE),
-    (Tab::Scopes, api_access::USERS),
-    (Tab::Scopes, api_access::PERMISSIONS),
+    (Tab::ApiAccess, api_access::SERVICE),
+    (Tab::ApiAccess, api_access::USERS),
+    (Tab::ApiAccess, api_access::PERMISSIONS),
     (Tab::Keys, JWKS_URI),
     (Tab::Keys, JWKS),
     (Tab::Keys, ASSERTION_AUDIENCE),
@@ -227,7 +152,7 @@ pub(super) const HOME_PAGE: Field = Field::new(
     "home_page",
     "Home page URL",
     Code("https://orders.example.com"),
-    "Hosted pages and emails lead back here. Default: the origin of the redirect URI.",
+    "Where users open the application. Its tile in My apps, hosted pages and emails lead here.",
 );
 pub(super) const REDIRECT_URIS: Field = Field::new(
     "redirect_uris",

@@ -18,7 +18,7 @@ const ENABLED: Field = Field::new(
     "ldap",
     "Serve LDAP",
     FLAG,
-    "Its secrets can then read all users that the Access tab admits. Turning it off revokes its app passwords.",
+    "Its secrets can then read all users that the access rule allows. Turning it off revokes its app passwords.",
 );
 pub(super) const POSIX: Field = Field::new(
     "posix",
@@ -75,7 +75,7 @@ pub(super) fn add_values(values: &mut Values, client: &Value) {
     values.set(POSIX.name, switch(client.pointer("/ldap/posix") == Some(&Value::Bool(true))));
 }
 
-/// Turns the switches of a form into the member `ldap` of its patch. A client without an access rule admits all users, and LDAP
+/// Turns the switches of a form into the member `ldap` of its patch. A client without an access rule allows all users, and LDAP
 /// requires a rule that says so.
 pub(super) fn nest(patch: &mut Map<String, Value>, typed: &Values, has_access_rule: bool) {
     if FIELDS.map(|field| patch.remove(field.name)) == [None, None] {

@@ -1,9 +1,7 @@
 //! SAML: the tabs of an application that gets assertions, and the values to enter on its side.
 
-mod attributes;
 pub(super) mod connection;
-mod keys;
-mod preview;
+pub(super) mod keys;
 mod settings;
 
 use askama::Template;
@@ -12,13 +10,12 @@ use conclave_cluster::state::View;
 use serde_json::Value;
 
 use super::access::recent_checks;
-use super::detail::show;
-use super::fields::Tab;
-use super::kind::Kind;
-use super::{edit, page_of};
+use super::detail::{Context, show};
+use super::edit;
+use super::tab::Tab;
 use crate::api::console::controls::{Controls, Field, Rejected, Values};
 use crate::api::console::page::{Page, Saved, page};
-use crate::api::console::saml_keys::{KeyRow, KeysPanel};
+use crate::api::console::saml_keys::KeyRow;
 use crate::api::console::time::Moment;
 use crate::api::native::{client_json, client_settings, fetch_saml_metadata};
 use crate::api::{Answer, Route};
@@ -27,11 +24,11 @@ use crate::app::saml::check_encryption;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientSetting};
 use crate::domain::openid::{self, OpenIdCommand, access};
-use crate::domain::saml::application::{self, Saml};
+use crate::domain::saml::application;
 use crate::domain::{Action, Resource, Stored, level};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
-use attributes::AttributesTab;
+pub(super) use settings::SamlForm;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -41,8 +38,6 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/applications/{client}/saml-metadata", permission::WRITE_CLIENTS => connection::import),
         page!(GET "/console/{account}/applications/{client}/remove-saml", permission::WRITE_CLIENTS => connection::ask_to_remove),
         page!(POST "/console/{account}/applications/{client}/remove-saml", permission::WRITE_CLIENTS => connection::remove),
-        page!(POST "/console/{account}/applications/{client}/attributes", permission::WRITE_CLIENTS => attributes::save),
-        page!(POST "/console/{account}/applications/{client}/attributes/remove", permission::WRITE_CLIENTS => attributes::remove),
         page!(POST "/console/{account}/applications/{client}/saml-keys", permission::WRITE_CLIENTS => keys::add),
         page!(GET "/console/{account}/applications/{client}/saml-keys/{key}/certificate.pem", permission::READ_CLIENTS => keys::download),
         page!(POST "/console/{account}/applications/{client}/saml-keys/{key}/activate", permission::WRITE_CLIENTS => keys::activate),
@@ -59,15 +54,6 @@ pub(super) enum Status {
     /// It lacks the entity ID or an ACS URL, so nobody can sign in yet.
     Incomplete,
     Ready,
-}
-
-/// What SAML adds to one tab of an application's page.
-#[derive(Default)]
-pub(super) struct Parts {
-    pub(super) details: Option<Details>,
-    pub(super) settings: Option<SamlTab>,
-    pub(super) attributes: Option<AttributesTab>,
-    pub(super) keys: Option<KeysPanel>,
 }
 
 /// The identity provider, as the application must be told about it.
@@ -89,14 +75,16 @@ pub(super) struct SamlTab {
     here: String,
     /// The idempotency key of the forms.
     once: String,
-    revision: u64,
     may_edit: bool,
-    /// `None` for an application without SAML, whose `controls` add it.
-    details: Option<Details>,
+    /// `None` for an application without SAML.
+    connected: Option<(Details, SamlForm)>,
+    /// The form that imports metadata or, without SAML, the one that adds it.
     controls: Controls,
-    importer: Controls,
+    /// The import is folded away, unless it is needed or has failed.
+    shows_import: bool,
     has_metadata_url: bool,
-    has_access_rule: bool,
+    /// Who can sign in after SAML is added.
+    access_note: &'static str,
     /// The cause, the time and the count of each; `None` if the signed-in user may not read the audit log.
     rejections: Option<Vec<(String, Moment, u32)>>,
     /// The URL of the audit log with all rejections.
@@ -122,94 +110,57 @@ impl Status {
     pub(super) const fn is_used(self) -> bool {
         matches!(self, Self::Incomplete | Self::Ready)
     }
-
-    /// The tabs of SAML. The one that adds it appears only once it is `selected`, from the menu.
-    pub(super) fn tabs(self, selected: Tab) -> &'static [Tab] {
-        match self {
-            Self::Incomplete | Self::Ready => &[Tab::Saml, Tab::Attributes, Tab::SamlKeys],
-            Self::Available if selected == Tab::Saml => &[Tab::Saml],
-            Self::Available | Self::Unavailable => &[],
-        }
-    }
-}
-
-impl Parts {
-    pub(super) async fn new(
-        page: &Page<'_>,
-        rows: &View,
-        client: Stored<&Client>,
-        (kind, tab): (Kind, Tab),
-        rejected: Option<&Rejected>,
-        may_edit: bool,
-    ) -> Result<Self, Problem> {
-        let (saml, mut parts) = (application::of(rows, page.account, &client.value.id)?, Self::default());
-        if tab == Tab::Saml {
-            parts.settings = Some(SamlTab::new(page, rows, client, saml.as_ref(), rejected, may_edit).await?);
-        } else if tab == Tab::Attributes {
-            parts.attributes = Some(AttributesTab::new(page, rows, &client, rejected)?);
-        } else if tab == Tab::SamlKeys {
-            parts.keys = Some(keys::of(page, &client.value.id).panel(page, rows).await?);
-        } else if let Some(saml) = saml
-            && (tab == Tab::Setup || (kind, tab) == (Kind::Saml, Tab::Settings))
-        {
-            parts.details = Some(Details::new(page, rows, client.value, &saml).await?);
-        }
-        Ok(parts)
-    }
 }
 
 impl Details {
-    async fn new(page: &Page<'_>, rows: &View, client: &Client, saml: &Saml) -> Result<Self, Problem> {
+    /// `None` for an application without SAML.
+    pub(super) async fn of(context: &Context<'_>) -> Result<Option<Self>, Problem> {
+        let Context { page, rows, client, .. } = *context;
+        let Some(saml) = application::of(rows, page.account, &client.id)? else { return Ok(None) };
         let base = openid::base(rows)?.ok_or_else(Problem::internal)?;
         let active = keys::of(page, &client.id).list(page, rows).await?.into_iter().next();
-        Ok(Self {
-            here: page_of(page.account, &client.id),
+
+        Ok(Some(Self {
+            here: context.here(),
             entity_id: application::issuer(&base, page.account, &client.id),
             is_idp_initiated: saml.is_idp_initiated,
             key: active.ok_or_else(Problem::internal)?,
-        })
+        }))
     }
 }
 
 impl SamlTab {
-    async fn new(
-        page: &Page<'_>,
-        rows: &View,
-        client: Stored<&Client>,
-        saml: Option<&Saml>,
-        rejected: Option<&Rejected>,
-        may_edit: bool,
-    ) -> Result<Self, Problem> {
-        let (Stored { revision, value: client }, account) = (client, page.account);
+    pub(super) async fn new(context: &Context<'_>) -> Result<Self, Problem> {
+        let Context { page, rows, client, rejected, may_edit, .. } = *context;
+        let saml = application::of(rows, page.account, &client.id)?;
         let target = format!("client/{}", client.id);
         let query = encode(&[("trail", "checks"), ("action", REJECTION_EVENT), ("target", &target)]);
-        let (details, controls, records) = if let Some(saml) = saml {
-            let rejected = rejected.filter(|rejected| !rejected.has(&connection::METADATA));
-            let controls =
-                Controls::new(&settings::FIELDS, &settings::values_of(page, rows, client)?, rejected, &[]);
-            let details = Details::new(page, rows, client, saml).await?;
-            (Some(details), controls, recent_checks(page, REJECTION_EVENT, target).await?)
-        } else {
-            (None, Controls::new(&connection::FIELDS, &connection::blank(), rejected, &[]), None)
-        };
-        let of_import = rejected.filter(|rejected| rejected.has(&connection::METADATA));
+
+        let details = Details::of(context).await?;
+        let records = if saml.is_some() { recent_checks(page, REJECTION_EVENT, target).await? } else { None };
+        let rejections = records.map(|records| {
+            records.into_iter().map(|one| (one.detail, Moment::new(one.at, page.now()), one.count)).collect()
+        });
+
+        let rejected = rejected.filter(|rejected| rejected.has(&connection::METADATA));
+        let fields: &[Field] = if saml.is_some() { &connection::IMPORT } else { &connection::FIELDS };
         Ok(Self {
-            here: page_of(account, &client.id),
-            once: page.app.draw_id(&page.call.request_once())?.to_string(),
-            revision,
+            here: context.here(),
+            once: context.once()?,
             may_edit,
-            details,
-            controls: controls.disabled_unless(may_edit),
-            importer: Controls::new(&connection::IMPORT, &Values::default(), of_import, &[]),
+            connected: details
+                .map(|details| SamlForm::new(context).map(|form| (details, form)))
+                .transpose()?,
+            controls: Controls::new(fields, &connection::blank(), rejected, &[]).disabled_unless(may_edit),
+            shows_import: rejected.is_some() || Status::of(page, rows, client)? == Status::Incomplete,
             has_metadata_url: saml.is_some_and(|saml| saml.metadata_url.is_some()),
-            has_access_rule: access::of(rows, account, &client.id)?.is_some(),
-            rejections: records.map(|records| {
-                records
-                    .into_iter()
-                    .map(|one| (one.detail, Moment::new(one.at, page.now()), one.count))
-                    .collect()
-            }),
-            all_rejections: format!("/console/{account}/audit?{query}"),
+            rejections,
+            access_note: if access::of(rows, page.account, &client.id)?.is_some() {
+                "Its access rule applies to SAML too."
+            } else {
+                "It has no access rule, so all users can sign in with SAML too."
+            },
+            all_rejections: format!("/console/{}/audit?{query}", page.account),
         })
     }
 }
@@ -266,7 +217,7 @@ impl Submitted<'_> {
 }
 
 /// The member `saml` of a client, as the API shows it.
-fn json_of(page: &Page<'_>, rows: &View, client: &Client) -> Result<Value, Problem> {
+pub(super) fn json_of(page: &Page<'_>, rows: &View, client: &Client) -> Result<Value, Problem> {
     let missing = || Problem::not_found("This application does not use SAML. It may have been removed.");
     let shown = client_json(rows, page.account, client)?;
     shown.get("saml").filter(|saml| saml.is_object()).cloned().ok_or_else(missing)

@@ -69,7 +69,7 @@ impl Values {
     /// Whether a field means something else here than in `other`. Separators and the order of checkboxes do not count.
     pub(super) fn differs(&self, other: &Self, field: &Field) -> bool {
         let [own, other] = [self, other].map(|values| values.text(field.name).trim());
-        if matches!(field.input, Input::Checks(_) | Input::Roles) {
+        if matches!(field.input, Input::Checks(_) | Input::Roles | Input::Groups) {
             return words(own).collect::<BTreeSet<_>>() != words(other).collect::<BTreeSet<_>>();
         }
         to_json(field, own) != to_json(field, other)
@@ -182,6 +182,11 @@ pub(in crate::api::console) fn words(text: &str) -> impl Iterator<Item = &str> {
         .filter(|word| !word.is_empty())
 }
 
+/// The entries of a list that has one per line, because they may contain spaces and commas.
+pub(in crate::api::console) fn entries(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(str::trim).filter(|line| !line.is_empty())
+}
+
 /// The message of a problem as a sentence, without the API's name of the field.
 pub(in crate::api::console) fn field_error(problem: &Problem) -> String {
     let field = problem.extra().get("field").and_then(Value::as_str).unwrap_or_default();
@@ -198,6 +203,7 @@ fn to_json(field: &Field, text: &str) -> Result<Value, String> {
     Ok(match field.input {
         Input::Switch(ON, _) => json!(text == ON),
         Input::Lines(_) | Input::Checks(_) | Input::Roles => words(text).collect(),
+        Input::Groups => entries(text).collect(),
         _ if text.is_empty() => Value::Null,
         Input::Json(_) => {
             serde_json::from_str(text).map_err(|error| format!("This is not valid JSON: {error}."))?

@@ -1,33 +1,27 @@
 //! The forms of the tab Access. Lists have one entry per line, because the name of a group may contain spaces and commas.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use conclave_cluster::state::View;
 use serde_json::{Map, Value, json};
 
 use crate::api::Answer;
 use crate::api::console::applications::detail::show;
-use crate::api::console::applications::edit::done;
+use crate::api::console::applications::edit::{done, moved_from_access};
 use crate::api::console::applications::existing;
-use crate::api::console::applications::fields::Tab;
-use crate::api::console::branding::logo_of;
-use crate::api::console::controls::Input::{Choice, Lines, Text};
-use crate::api::console::controls::{FLAG, Field, ON, Rejected, Values, words};
+use crate::api::console::applications::tab::Tab;
+use crate::api::console::controls::Input::{Choice, Lines};
+use crate::api::console::controls::{Field, ON, Rejected, Values, words};
 use crate::api::console::forms::Change;
 use crate::api::console::page::{Page, Saved};
 use crate::api::native::client_settings;
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::access::Access;
-use crate::domain::openid::brand::Logo;
 use crate::domain::openid::client::{ClientId, ClientSetting};
-use crate::domain::openid::launcher::LauncherSetting;
-use crate::domain::openid::options::{self, ClientOption, Options, SharedGroups};
+use crate::domain::openid::options::{self, Options};
 use crate::domain::{Action, GroupId, Resource, group, user};
 use crate::http::problem::Problem;
-use crate::http::query::split_off;
 
-pub(super) const FIELDS: [Field; 9] = [
+pub(super) const FIELDS: [Field; 5] = [
     Field::new(
         "everyone",
         "Who may use it",
@@ -43,19 +37,6 @@ pub(super) const FIELDS: [Field; 9] = [
         Choice(&[("aal1", "Any sign-in"), ("aal2", "MFA"), ("phr", "Passkey")]),
         "A remembered device does not count as MFA. Users without a factor are asked to add one.",
     ),
-    Field::new(
-        "share",
-        "Groups that it is told about",
-        Choice(&[
-            ("rule", "Those of the access rule"),
-            ("only", "The shared groups below"),
-            ("all", "All groups"),
-        ]),
-        "If the access rule has no groups, the first choice shares all groups.",
-    ),
-    Field::new("shared_groups", "Shared groups", Lines(""), "One name per line."),
-    Field::new("description", "Description in My apps", Text(""), "Shown below the name of the application."),
-    Field::new("hidden", "Hide in My apps", FLAG, "This does not restrict access."),
 ];
 
 /// The stored options as the form shows them.
@@ -70,11 +51,6 @@ impl Shown {
     /// Names that the signed-in user may not read are replaced by IDs.
     pub(super) fn new(page: &Page<'_>, rows: &View, options: &Options) -> Result<Self, Problem> {
         let rule = options.access.clone().unwrap_or_else(Access::open);
-        let (share, shared) = match &options.shared_groups {
-            None => ("rule", Vec::new()),
-            Some(SharedGroups::All) => ("all", Vec::new()),
-            Some(SharedGroups::Only(ids)) => ("only", group_names(page, rows, ids)?),
-        };
         let groups = group_names(page, rows, &rule.groups)?;
         let (mut users, may_read) = (Vec::new(), page.holds(permission::READ_USERS)?);
         for id in &rule.users {
@@ -84,19 +60,14 @@ impl Shown {
         let lines = |list: &[(String, String)]| {
             list.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join("\n")
         };
-        let launcher = &options.launcher;
         let values = [
             ("everyone", rule.everyone.to_string()),
             ("groups", lines(&groups)),
             ("roles", rule.roles.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")),
             ("users", lines(&users)),
             ("assurance", rule.assurance.name().to_owned()),
-            ("share", share.to_owned()),
-            ("shared_groups", lines(&shared)),
-            ("description", launcher.description.as_ref().map(ToString::to_string).unwrap_or_default()),
-            ("hidden", if launcher.is_hidden { ON.to_owned() } else { String::new() }),
         ];
-        Ok(Self { values: values.into_iter().collect(), groups: [groups, shared].concat(), users })
+        Ok(Self { values: values.into_iter().collect(), groups, users })
     }
 
     /// The request of the API for the options that were changed.
@@ -107,14 +78,11 @@ impl Shown {
             let id = |line: &str| known.iter().find(|(shown, _)| shown == line).map(|(_, id)| id.clone());
             lines(typed.text(name)).map(|line| id(line).unwrap_or_else(|| line.to_owned())).collect()
         };
-        let (everyone, share) = (typed.text("everyone") == ON, typed.text("share"));
+        let everyone = typed.text("everyone") == ON;
         if everyone && ["groups", "roles", "users"].into_iter().any(is_added) {
             return Err(
                 typed.invalid("everyone", "The lists below have no effect while all users are admitted.")
             );
-        }
-        if share != "only" && is_added("shared_groups") {
-            return Err(typed.invalid("share", "The shared groups below have no effect with this choice."));
         }
         let mut patch = Map::new();
         if ["everyone", "groups", "roles", "users", "assurance"].into_iter().any(is_changed) {
@@ -126,19 +94,6 @@ impl Shown {
                 "assurance": typed.text("assurance"),
             });
             patch.insert("access".to_owned(), rule);
-        }
-        if is_changed("share") || is_changed("shared_groups") {
-            let shared = match share {
-                "all" => json!("all"),
-                "only" => json!(ids("shared_groups", &self.groups)),
-                _ => Value::Null,
-            };
-            patch.insert("shared_groups".to_owned(), shared);
-        }
-        if is_changed("description") || is_changed("hidden") {
-            let launcher =
-                json!({"hidden": typed.text("hidden") == ON, "description": typed.text("description")});
-            patch.insert("launcher".to_owned(), launcher);
         }
         Ok(patch)
     }
@@ -169,7 +124,9 @@ pub(in crate::api::console::applications) async fn save(page: &Page<'_>) -> Answ
             return show(page, &rows, Tab::Access, Some(&typed.stale())).await;
         }
     }
-    let settings = stored.patch(&typed).and_then(|patch| {
+    let moved = moved_from_access(page, &rows, &row, revision)?;
+    let settings = stored.patch(&typed).and_then(|mut patch| {
+        patch.extend(moved);
         client_settings(&Value::Object(patch), &rows, page.caller)
             .map_err(|problem| typed.invalid_in(&FIELDS, &problem))
     });
@@ -187,27 +144,6 @@ pub(in crate::api::console::applications) async fn save(page: &Page<'_>) -> Answ
             show(page, &rows, Tab::Access, Some(&rejected)).await
         }
     }
-}
-
-pub(in crate::api::console::applications) async fn upload_icon(page: &Page<'_>) -> Answer {
-    let (files, _) = split_off(page.call.form_text()?, "logo");
-    let bytes = files.first().and_then(|file| STANDARD.decode(file).ok()).unwrap_or_default();
-    match logo_of(bytes) {
-        Ok(icon) => set_icon(page, Some(icon)).await,
-        Err(error) => show(page, page.view, Tab::Access, Some(&Values::default().invalid("", error))).await,
-    }
-}
-
-pub(in crate::api::console::applications) async fn remove_icon(page: &Page<'_>) -> Answer {
-    set_icon(page, None).await
-}
-
-async fn set_icon(page: &Page<'_>, icon: Option<Logo>) -> Answer {
-    let rows = page.rows()?;
-    let id = existing(&page.permit_at(&rows)?, page.call)?.value.id;
-    let setting = ClientSetting::Option(ClientOption::Launcher(LauncherSetting::Icon(icon)));
-    let saved = page.execute(update(&id, vec![setting])).await?;
-    done(page, &id, Tab::Access, &saved, &rows)
 }
 
 fn update(client: &ClientId, settings: Vec<ClientSetting>) -> Action {

@@ -7,9 +7,10 @@ use super::settings::{ACS_URLS, ENTITY_ID, METADATA_URL};
 use super::{Submitted, json_of};
 use crate::api::Answer;
 use crate::api::console::applications::detail::show;
-use crate::api::console::applications::fields::{ID, NAME, Tab};
+use crate::api::console::applications::fields::{ID, NAME};
 use crate::api::console::applications::kind::Kind;
 use crate::api::console::applications::proxy::{EVERYONE, first_access};
+use crate::api::console::applications::tab::Tab;
 use crate::api::console::applications::{create, existing, page_of};
 use crate::api::console::controls::Input::{Block, Choice, File};
 use crate::api::console::controls::{Field, ON, Rejected, Values};
@@ -130,7 +131,7 @@ async fn new_client(
     Ok(NewClient { id: id.unwrap_or(drawn), client_type: Kind::Saml.client_type(), settings, secret: None })
 }
 
-/// SAML requires an access rule. An application without one admits everyone, and goes on doing so.
+/// SAML requires an access rule. An application without one allows everyone, and goes on doing so.
 pub(super) async fn add(page: &Page<'_>) -> Answer {
     let (rows, typed) = (page.rows()?, typed(page, &FIELDS)?);
     let row = existing(&page.permit_at(&rows)?, page.call)?;
