@@ -10,7 +10,8 @@
 //! | `{client}`, `{directory}`, `{provider}`, `{group}`, `{role}`, `{webhook}`, `{node}`, `{recipient}` | these objects in the target |
 //! | `{parent}`, `{child}` | the first and the second group in the target |
 //! | `{the group}` and so on | the same after their noun: "the group On-call" |
-//! | others | texts from the record, see the console's `Sentence` |
+//! | `{changes}`, `{admission}` | what has changed; `{admission}` only if that is who may use an application |
+//! | others | texts from the record, see `Sentence` |
 
 mod account;
 mod applications;
@@ -38,6 +39,8 @@ pub struct Event {
     pub done: Option<&'static str>,
     /// The sentence for a failure, or for a warning that is recorded as a success.
     pub failed: Option<&'static str>,
+    /// Set if the detail lists changes: the field of the entries that it adds and removes without naming one.
+    pub changes: Option<&'static str>,
 }
 
 /// The events under one heading of the reference.
@@ -63,7 +66,7 @@ pub const SECTIONS: [Section; 11] = [
 
 impl Event {
     const fn new(name: &'static str, label: &'static str, icon: &'static str) -> Self {
-        Self { name, label, icon, target: "", done: None, failed: None }
+        Self { name, label, icon, target: "", done: None, failed: None, changes: None }
     }
 
     const fn target(self, target: &'static str) -> Self {
@@ -72,6 +75,14 @@ impl Event {
 
     const fn done(self, sentence: &'static str) -> Self {
         Self { done: Some(sentence), ..self }
+    }
+
+    const fn changes(self) -> Self {
+        self.changes_of("entries")
+    }
+
+    const fn changes_of(self, field: &'static str) -> Self {
+        Self { changes: Some(field), ..self }
     }
 
     const fn failed(self, sentence: &'static str) -> Self {
@@ -117,6 +128,8 @@ mod tests {
         for event in all() {
             assert!(names.insert(event.name), "{} is declared twice", event.name);
             assert!(symbol(event.icon).is_some(), "{} has an unknown icon", event.name);
+            let is_update = event.name.rsplit('.').next() == Some("update");
+            assert!(event.changes.is_some() || !is_update, "{} does not show its changes", event.name);
             assert!(event.done.or(event.failed).is_some(), "{} has no sentence", event.name);
         }
     }

@@ -28,6 +28,7 @@ pub mod routes;
 pub mod saml;
 pub mod scim;
 pub mod seen;
+mod sentence;
 pub mod signed;
 mod slugs;
 mod typed;

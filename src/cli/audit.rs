@@ -1,4 +1,4 @@
-//! `conclave audit`: exports an audit log to a file, and verifies such a file.
+//! `conclave audit`: lists the records of an audit log, exports it to a file, and verifies such a file.
 //!
 //! # Why a separate file
 //! A hash chain proves nothing if one must trust the node that stores it. So the audit log is exported unchanged, with
@@ -17,6 +17,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
+use super::manage::AuditListArgs;
 use super::{Failure, PlaceArgs};
 use crate::app::record::{FORMAT, FirstLine, Lost, LostLine};
 use crate::config::Config;
@@ -24,6 +25,9 @@ use crate::config::Config;
 /// What can be done with a trail.
 #[derive(Debug, Subcommand)]
 pub(super) enum AuditCommand {
+    /// List the audit log of the account that you are signed in to, newest first. This works from any machine.
+    #[command(alias = "ls")]
+    List(Box<AuditListArgs>),
     /// Export an audit log from the node on this machine, with one JSON object per line.
     Export(ExportArgs),
     /// Verify that an exported audit log is complete and unchanged. This needs no node. If the only missing records
@@ -38,7 +42,7 @@ pub(super) struct ExportArgs {
     /// Account ID [default: the cluster's own audit log, for events that belong to no account].
     #[arg(long, value_name = "ID")]
     account: Option<String>,
-    /// Which records to export: changes and sign-ins (acts), or permission checks (checks).
+    /// Which records to export: changes and sign-ins (acts), or access decisions (checks).
     #[arg(long, value_parser = ["acts", "checks"], default_value = "acts")]
     trail: String,
     /// File to create [default: standard output].
@@ -64,16 +68,17 @@ pub(super) struct VerifyArgs {
 #[error("the audit log is incomplete: the cluster has lost some of its records")]
 pub(super) struct NotWhole;
 
-/// Returns the settings that the command needs: verifying needs none.
+/// Returns the settings that the command needs: only an export needs any.
 pub(super) fn place(command: &AuditCommand) -> Option<&PlaceArgs> {
     match command {
         AuditCommand::Export(args) => Some(&args.place),
-        AuditCommand::Verify(_) => None,
+        AuditCommand::List(_) | AuditCommand::Verify(_) => None,
     }
 }
 
 pub(super) async fn run(command: AuditCommand, config: Option<&Config>) -> Result<(), Failure> {
     match (command, config) {
+        (AuditCommand::List(args), _) => Box::pin(args.run()).await,
         (AuditCommand::Export(args), Some(config)) => export::export(&args, config).await,
         (AuditCommand::Export(_), None) => Err("the settings are missing".into()),
         (AuditCommand::Verify(args), _) => {

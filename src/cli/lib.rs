@@ -155,7 +155,7 @@ enum Command {
     /// Manage the roles, groups, applications and settings of an account as code. This works from any machine.
     #[command(subcommand)]
     Config(configuration::ConfigCommand),
-    /// Export an audit log, or verify an exported one.
+    /// List or export an audit log, or verify an exported one.
     #[command(subcommand)]
     Audit(audit::AuditCommand),
     /// Save, verify, restore and list backups.

@@ -11,6 +11,7 @@
 
 mod access_preview;
 mod at_rest;
+mod audit_changes;
 mod backups;
 mod bad_input;
 mod cli;

@@ -1,13 +1,12 @@
 //! `/console/{account}/audit`: the audit log as sentences, newest first.
 
+mod changes;
 mod event;
 mod export;
 mod filters;
-mod names;
-pub(super) mod phrases;
+mod pages;
 mod query;
 mod record;
-mod sentence;
 mod verify;
 
 use askama::Template;
@@ -17,6 +16,8 @@ use super::numbers::grouped;
 use super::page::{Page, page};
 use super::signed_in::{LONGEST, is_refresh};
 use crate::api::native::events;
+pub(super) use crate::api::sentence::names::{Names, capitalized};
+pub(super) use crate::api::sentence::{Sentence, phrases};
 use crate::api::{Answer, Route};
 use crate::app::feed::{Listener, Position};
 use crate::app::permit::ReadAudit;
@@ -27,10 +28,8 @@ use crate::domain::authority::permission;
 use crate::http::problem::Problem;
 pub(super) use event::{Day, days};
 use filters::Filters;
-pub(super) use names::{Names, capitalized};
 use query::AuditQuery;
 pub(super) use query::FAILED_SIGN_INS;
-pub(super) use sentence::Sentence;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -53,6 +52,8 @@ struct Audit {
     empty: Option<(&'static str, &'static str)>,
     /// The users that a search has found, if there are several: a label, and the list of each.
     candidates: Vec<(String, String)>,
+    /// The denials of the user by whom the log is filtered, which are in the other log.
+    denials: Option<String>,
     /// Records that no node has any more.
     lost: Option<(u64, u64)>,
     /// How many events the page shows.
@@ -71,7 +72,7 @@ const PAGE: usize = 30;
 
 /// The names that the signed-in user may see.
 pub(super) fn names<'p>(page: &Page<'p>) -> Result<Names<'p>, Problem> {
-    Ok(Names::new(page.view, page.account, page.caller.principal())?)
+    Ok(Names::new(page.view, page.account, page.caller)?)
 }
 
 async fn list(page: &Page<'_>) -> Answer {
@@ -111,9 +112,15 @@ async fn list(page: &Page<'_>) -> Answer {
     let mut candidates = Vec::new();
     for user in users {
         let name = names.of_principal(&user)?;
-        let label = format!("{} ({})", name.label(), name.login);
+        // Several deleted users may have had the same login.
+        let label = format!(
+            "{} ({})",
+            name.label(),
+            if name.is_kept_login { name.short_id() } else { name.login.clone() }
+        );
         candidates.push((label, query.list("involves", &user.to_string())));
     }
+    let denials = query.link_to_denials(page, &filter)?;
     // The API and the event stream take IDs.
     let exact = query.with_about(filter.about);
     let trail = if query.is_checks() { "?trail=checks" } else { "" };
@@ -125,6 +132,7 @@ async fn list(page: &Page<'_>) -> Answer {
         days: days(&names, &found.records, page.now(), &filtered, &record)?,
         empty,
         candidates,
+        denials,
         lost,
         count: count(found.records.len() as u64, &head, query.is_filtered()),
         next: found.next.map(|next| query.link(&path, "after", &next.to_string())),

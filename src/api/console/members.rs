@@ -9,6 +9,7 @@ use super::picker::{self, Pick, Picker, Texts};
 use super::search::users_named;
 use super::users::with;
 use crate::api::permissions::nearest;
+pub(super) use crate::api::sentence::names::called;
 use crate::api::signed::role_and_group;
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
@@ -16,7 +17,7 @@ use crate::domain::role::{self, Role};
 use crate::domain::search::Search;
 use crate::domain::service::{self, ServiceAccount};
 use crate::domain::user::{self, User, UserStatus};
-use crate::domain::{AccountId, Label, Principal, RoleName, Stored};
+use crate::domain::{AccountId, Principal, RoleName, Stored};
 use crate::http::problem::Problem;
 
 /// A user or service account in a list.
@@ -252,13 +253,6 @@ impl Cursor {
     pub(super) fn principal(&self) -> Option<Principal> {
         self.after.as_deref().and_then(by_key)
     }
-}
-
-/// The display name of a user.
-pub(super) fn called(user: &User) -> String {
-    let names = [&user.first_name, &user.last_name].into_iter().flatten().map(Label::as_str);
-    let name = names.collect::<Vec<_>>().join(" ");
-    if name.trim().is_empty() { crate::domain::readable(&user.login()) } else { name }
 }
 
 /// What is shown below the display name.

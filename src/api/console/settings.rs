@@ -235,6 +235,11 @@ fn known_at(rows: &View, account: AccountId, revision: u64) -> Result<Option<Kno
 
 /// The form behind "Undo", if the user may run it. The settings are saved even if it cannot be offered.
 pub(super) fn undo(page: &Page<'_>, saved: &Done, part: Part, before: &Known) -> Option<Undo> {
+    // Erased logins do not come back.
+    if part == Part::DeletedUsers {
+        return None;
+    }
+
     let action = format!("/console/{}/settings/{}/restore", page.account, part.name());
     offered(page, &saved.view, &restoring(part, before, page).ok()?, undo_of(saved, action), None)
 }

@@ -35,10 +35,12 @@ const EVENTS: &[Event] = &[
         .done("{actor} uploaded a part of a backup"),
     Event::new("account.update", "Slug or main account changed", "building")
         .target("slug fernway")
-        .done("{actor} changed the account: {target} | {actor} changed the account"),
+        .done("{actor} changed the account: {target} | {actor} changed the account")
+        .changes(),
     Event::new("audit.continue", "More changes", "log")
         .target("client/ID")
-        .done("{actor} made more changes than fit into the record before"),
+        .done("{actor} made more changes than fit into the record before")
+        .changes(),
     Event::new("audit.lose", "Events dropped by an overloaded node", "log")
         .failed("An overloaded node dropped events"),
     Event::new("openid-key.add", "OIDC signing keys created", "key")
@@ -49,10 +51,12 @@ const EVENTS: &[Event] = &[
     Event::new("openid-key.rotate", "OIDC signing keys rotated", "key")
         .done("{actor} rotated the OIDC signing keys"),
     Event::new("openid-settings.update", "OIDC settings or branding changed", "settings")
-        .done("{actor} changed the {topic} | {actor} changed the OIDC settings"),
+        .done("{actor} changed the {topic} | {actor} changed the OIDC settings: {changes} | {actor} changed the OIDC settings")
+        .changes(),
     Event::new("settings.update", "Settings changed", "settings")
         .target("settings")
-        .done("{actor} changed the {topic} | {actor} changed the settings"),
+        .done("{actor} changed the {topic} | {actor} changed the settings: {changes} | {actor} changed the settings")
+        .changes(),
     Event::new("signing-key.reseal", "Signing key re-encrypted", "key")
         .target("signing-key/ID")
         .done("{actor} re-encrypted a signing key"),

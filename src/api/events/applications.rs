@@ -35,7 +35,8 @@ const EVENTS: &[Event] = &[
         .done("{client} signed in as {the user} | {client} signed in with client credentials"),
     Event::new("client.refresh-certificates", "SAML certificates updated from metadata", "apps")
         .target("client/ID")
-        .done("{actor} updated the SAML certificates of {client} from its metadata"),
+        .done("{actor} updated the SAML certificates of {client} from its metadata")
+        .changes(),
     Event::new("client.request-device", "Device flow started", "apps")
         .target("client/ID")
         .done("A device asked to sign in to {client}"),
@@ -44,7 +45,8 @@ const EVENTS: &[Event] = &[
         .done("{user} signed in to {client} | {actor} signed in to {client}"),
     Event::new("client.update", "Application changed", "apps")
         .target("client/ID")
-        .done("{actor} changed {the client}"),
+        .done("{actor} changed who may use {client}: {admission} | {actor} changed {the client}: {changes} | {actor} changed {the client}")
+        .changes(),
     Event::new("client.void-tokens", "Tokens revoked", "apps")
         .target("session/ID")
         .done("The tokens of a session of {user} were revoked | The tokens of a session were revoked"),

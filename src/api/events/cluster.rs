@@ -45,10 +45,12 @@ const EVENTS: &[Event] = &[
     Event::new("mail-password.reseal", "SMTP password re-encrypted", "mail")
         .done("{actor} re-encrypted the SMTP password"),
     Event::new("mail-server.remove", "SMTP server removed", "mail")
-        .done("{actor} removed the SMTP server"),
+        .done("{actor} removed the SMTP server")
+        .changes(),
     Event::new("mail-server.set", "SMTP server set", "mail")
         .target("smtps://smtp.example.com")
-        .done("{actor} set the SMTP server to {target}"),
+        .done("{actor} set the SMTP server to {target}")
+        .changes(),
     Event::new("mail-token.rotate", "SMTP refresh token rotated", "mail")
         .done("The OAuth refresh token for SMTP was rotated"),
     Event::new("node.admit", "Node admitted", "server")
@@ -68,20 +70,24 @@ const EVENTS: &[Event] = &[
         .done("{actor} removed {node}"),
     Event::new("openid-base.set", "Cluster URL set", "globe")
         .target("https://id.example.com")
-        .done("{actor} set the cluster’s URL to {target} | {actor} removed the cluster’s URL"),
+        .done("{actor} set the cluster’s URL to {target} | {actor} removed the cluster’s URL")
+        .changes(),
     Event::new("operator.order", "Cluster operation requested", "user")
         .target("remove node/2")
         .done("{actor} asked to {order}"),
     Event::new("operator.remove", "Operator rights revoked", "user")
         .target("user/ID")
-        .done("{actor} revoked the operator rights of {user}"),
+        .done("{actor} revoked the operator rights of {user}")
+        .changes(),
     Event::new("operator.set", "Operator rights granted", "user")
         .target("user/ID may operate")
-        .done("{actor} allowed {user} to {value} the cluster"),
+        .done("{actor} allowed {user} to {value} the cluster")
+        .changes(),
     Event::new("config.apply", "Configuration applied", "branch")
         .target("NAME")
         .done("{actor} applied the configuration {target}"),
     Event::new("sign-up.update", "Sign-up settings changed", "settings")
         .target("accounts closed, key accounts closed")
-        .done("{actor} changed sign-up: {target}"),
+        .done("{actor} changed sign-up: {target}")
+        .changes(),
 ];

@@ -20,7 +20,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} reset the email template {template}"),
     Event::new("mail-text.set", "Email template changed", "mail")
         .target("mail-text/invitation/en")
-        .done("{actor} changed the email template {template}"),
+        .done("{actor} changed the email template {template}")
+        .changes(),
     Event::new("support-address.confirm", "Support address confirmed", "mail")
         .done("The support address was confirmed"),
     Event::new("support-address.remove", "Support address removed", "mail")
@@ -55,7 +56,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} sent a test event to {the webhook}"),
     Event::new("webhook.update", "Webhook changed", "bolt")
         .target("webhook/ID")
-        .done("{actor} changed {the webhook}"),
+        .done("{actor} changed {the webhook}: {changes} | {actor} changed {the webhook}")
+        .changes(),
     Event::new("webhook-secret.reseal", "Webhook secret re-encrypted", "bolt")
         .target("webhook/ID")
         .done("{actor} re-encrypted the secret of {the webhook}"),

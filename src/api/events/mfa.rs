@@ -50,7 +50,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} re-encrypted the secret of the SMS gateway"),
     Event::new("sms-gateway.set", "SMS gateway set", "chat")
         .target("HOST")
-        .done("{actor} set the SMS gateway"),
+        .done("{actor} set the SMS gateway: {changes} | {actor} set the SMS gateway")
+        .changes(),
     Event::new("sms-gateway.test", "Test SMS requested", "chat")
         .done("{actor} requested a test SMS"),
 ];

@@ -8,7 +8,8 @@ pub(super) const SECTION: Section = Section { title: "Groups and roles", events:
 const EVENTS: &[Event] = &[
     Event::new("binding.create", "Role binding created", "role")
         .target("group/ID role/editor on record/42")
-        .done("{actor} assigned {the role} on {resource} to {user} | {actor} assigned {the role} on {resource} to {the group} | {actor} assigned {the role} to {the group}"),
+        .done("{actor} assigned {the role} on {resource} to {user} | {actor} assigned {the role} on {resource} to {the group} | {actor} assigned {the role} to {the group}")
+        .changes(),
     Event::new("binding.delete", "Role binding deleted", "role")
         .target("group/ID role/editor on record/42")
         .done("{actor} removed {the role} on {resource} from {user} | {actor} removed {the role} on {resource} from {the group} | {actor} removed {the role} from {the group}"),
@@ -29,32 +30,40 @@ const EVENTS: &[Event] = &[
         .done("{actor} set the members of {the group} to {user} | {actor} removed all members from {the group}"),
     Event::new("group.update", "Group changed", "group")
         .target("group/ID")
-        .done("{actor} changed {the group}"),
+        .done("{actor} changed {the group}: {changes} | {actor} changed {the group}")
+        .changes(),
     Event::new("role.assign", "Role assigned", "role")
         .target("role/editor to user/ID")
         .done("{actor} assigned {the role} to {user}"),
     Event::new("role.create", "Role created", "role")
         .target("role/editor")
-        .done("{actor} created {the role}"),
+        .done("{actor} created {the role}")
+        .changes_of("permissions"),
     Event::new("role.delete", "Role deleted", "role")
         .target("role/editor")
-        .done("{actor} deleted {the role}"),
+        .done("{actor} deleted {the role}")
+        .changes_of("permissions"),
     Event::new("role.grant", "Permission added to a role", "role")
         .target("role/editor docs:write")
-        .done("{actor} added the permission {value} to {the role}"),
+        .done("{actor} added the permission {value} to {the role}")
+        .changes_of("permissions"),
     Event::new("role.set", "Roles replaced", "role")
         .target("role/editor to user/ID")
-        .done("{actor} set the roles of {user} to {role} | {actor} removed all roles from {user}"),
+        .done("{actor} set the roles of {user} to {role} | {actor} removed all roles from {user}")
+        .changes_of("roles"),
     Event::new("role.set-manages", "Delegation of a role changed", "role")
         .target("role/editor")
-        .done("{actor} changed which roles and groups {the role} manages"),
+        .done("{actor} changed which roles and groups {the role} manages")
+        .changes_of("manages"),
     Event::new("role.unassign", "Role removed", "role")
         .target("role/editor from user/ID")
         .done("{actor} removed {the role} from {user}"),
     Event::new("role.update", "Role changed", "role")
         .target("role/editor")
-        .done("{actor} changed {the role}"),
+        .done("{actor} changed {the role}: {changes} | {actor} changed {the role}")
+        .changes_of("permissions"),
     Event::new("role.withdraw", "Permission removed from a role", "role")
         .target("role/editor docs:write")
-        .done("{actor} removed the permission {value} from {the role}"),
+        .done("{actor} removed the permission {value} from {the role}")
+        .changes_of("permissions"),
 ];

@@ -26,7 +26,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} released {user} from their directory | {actor} released {the group} from its directory"),
     Event::new("directory.update", "Directory changed", "tree")
         .target("directory/ID")
-        .done("{actor} changed {the directory}"),
+        .done("{actor} changed {the directory}: {changes} | {actor} changed {the directory}")
+        .changes(),
     Event::new("service-account.create", "Service account created", "bot")
         .target("service-account/ID")
         .done("{actor} created {the user}"),
@@ -41,5 +42,6 @@ const EVENTS: &[Event] = &[
         .done("{actor} enabled {the user}"),
     Event::new("service-account.update", "Service account changed", "bot")
         .target("service-account/ID")
-        .done("{actor} changed {the user}"),
+        .done("{actor} changed {the user}: {changes} | {actor} changed {the user}")
+        .changes(),
 ];

@@ -17,7 +17,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} deleted {the provider}"),
     Event::new("identity-provider.refresh-certificates", "Identity provider certificates refreshed", "link")
         .target("identity-provider/ID")
-        .done("The certificates of {the provider} were refreshed from its metadata"),
+        .done("The certificates of {the provider} were refreshed from its metadata")
+        .changes(),
     Event::new("identity-provider.refuse", "SAML response rejected", "link")
         .target("identity-provider/ID")
         .done("A SAML response of {the provider} was rejected"),
@@ -32,7 +33,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} synced {the provider}"),
     Event::new("identity-provider.update", "Identity provider changed", "link")
         .target("identity-provider/ID")
-        .done("{actor} changed {the provider}"),
+        .done("{actor} changed {the provider}: {changes} | {actor} changed {the provider}")
+        .changes(),
     Event::new("identity.add", "Identity linked", "link")
         .target("user/ID identity-provider/ID")
         .done("{actor} linked an identity at {provider} to {other} | {user} linked an identity at {provider}"),

@@ -66,7 +66,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} re-encrypted the secret of the password source"),
     Event::new("password-source.set", "Password source set", "lock")
         .target("HOST")
-        .done("{actor} set the password source"),
+        .done("{actor} set the password source: {changes} | {actor} set the password source")
+        .changes(),
     Event::new("recovery.complete", "User recovered after a takeover", "lock")
         .target("user/ID")
         .done("{actor} recovered {user} after a takeover"),
@@ -117,7 +118,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} deleted {the other} | {actor} deleted their own user"),
     Event::new("user.set-attributes", "Attributes changed", "user")
         .target("user/ID")
-        .done("{actor} changed the attributes of {other} | {actor} changed their attributes"),
+        .done("{actor} changed the attributes of {other}: {changes} | {actor} changed the attributes of {other} | {actor} changed their attributes")
+        .changes(),
     Event::new("user.set-language", "Language changed", "user")
         .target("user/ID")
         .done("{actor} changed the language of {other} | {actor} changed their language"),
@@ -129,5 +131,6 @@ const EVENTS: &[Event] = &[
         .done("{actor} unlocked {user}"),
     Event::new("user.update", "Profile changed", "user")
         .target("user/ID")
-        .done("{actor} changed the {fields} of {other} | {actor} changed their {fields}"),
+        .done("{actor} changed the {fields} of {other} | {actor} changed their {fields}")
+        .changes(),
 ];

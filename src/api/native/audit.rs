@@ -10,13 +10,19 @@ use warp::http::StatusCode;
 
 use super::{Answer, Api, Call, Operation, not_named, route};
 use crate::api::reply::{self, Page, PageQuery};
+use crate::api::sentence::names::Names;
+use crate::api::sentence::{Sentence, changes};
 use crate::api::signed::Reader;
+use crate::app::Caller;
 use crate::app::permit::ReadAudit;
-use crate::app::record::{HeadView, RecordView, TrailName};
+use crate::app::record::{ChangeView, HeadView, RecordView, TrailName};
 use crate::clock::{DATE_LENGTH, parse_rfc3339};
 use crate::domain::audit::search::{Order, Pattern, Wanted, page};
-use crate::domain::audit::{self, Chain, Observation};
-use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, Timestamp, account, named};
+use crate::domain::audit::{self, AuditRecord, Chain, Observation};
+use crate::domain::authority::permission;
+use crate::domain::named::{self, NotNamed};
+use crate::domain::user::deleted_logins;
+use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, Timestamp, UserId, account};
 use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -58,7 +64,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct AuditQuery {
-    /// `acts` (the default): changes and sign-ins. `checks`: permission checks.
+    /// `acts` (the default): changes and sign-ins. `checks`: access decisions.
     #[param(inline)]
     trail: Option<TrailName>,
     /// An event type, such as `user.create`; a trailing `*` is a wildcard.
@@ -69,6 +75,9 @@ struct AuditQuery {
     /// `key-holder`. If a user and a service account have the same name, write `user/by-name/NAME` or
     /// `service-account/by-name/NAME`.
     by: Option<String>,
+    /// A user who is the actor or is named in the target: an ID, a username or an email address. With the setting
+    /// `keep_deleted_logins`, also those of a deleted user.
+    user: Option<String>,
     /// Whether it succeeded, or for a permission check, whether it is allowed.
     success: Option<bool>,
     /// Only records from this time on (RFC 3339).
@@ -86,6 +95,8 @@ struct AuditQuery {
     address: Option<String>,
     /// Adds `hashed` to each record: the bytes that its hash covers.
     raw: Option<bool>,
+    /// Adds `description` and `changes` to each record. The hash does not cover them.
+    describe: Option<bool>,
     /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<usize>)]
     limit: Option<String>,
@@ -110,7 +121,7 @@ enum OrderName {
 struct OperatorAuditQuery {
     /// The account ID. Default: the cluster's own audit log.
     account: Option<String>,
-    /// `acts` (the default): changes and sign-ins. `checks`: permission checks.
+    /// `acts` (the default): changes and sign-ins. `checks`: access decisions.
     #[param(inline)]
     trail: Option<TrailName>,
     /// An event type, such as `account.create`; a trailing `*` is a wildcard.
@@ -179,6 +190,7 @@ impl OperatorAuditQuery {
             limit,
             cursor,
             after,
+            ..AuditQuery::default()
         };
         (account, query)
     }
@@ -188,7 +200,7 @@ impl OperatorAuditQuery {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct HeadQuery {
-    /// `acts` (the default): changes and sign-ins. `checks`: permission checks.
+    /// `acts` (the default): changes and sign-ins. `checks`: access decisions.
     #[param(inline)]
     trail: Option<TrailName>,
 }
@@ -199,7 +211,7 @@ struct HeadQuery {
 struct OperatorHeadQuery {
     /// The account ID. Default: the cluster's own audit log.
     account: Option<String>,
-    /// `acts` (the default): changes and sign-ins. `checks`: permission checks.
+    /// `acts` (the default): changes and sign-ins. `checks`: access decisions.
     #[param(inline)]
     trail: Option<TrailName>,
 }
@@ -211,7 +223,7 @@ async fn list(api: &Api, call: &Call, by: &Reader<ReadAudit>) -> Answer {
     let context = QueryContext {
         rows: permit.rows(),
         account: permit.account(),
-        caller: Some(signed.caller.principal()),
+        caller: Some(&signed.caller),
         deadline: call.context.deadline,
     };
     let found = query.find(api, &context, &parsed).await?;
@@ -271,7 +283,7 @@ struct ParsedQuery {
 struct QueryContext<'r> {
     rows: &'r View,
     account: AccountId,
-    caller: Option<Principal>,
+    caller: Option<&'r Caller>,
     deadline: Instant,
 }
 
@@ -316,7 +328,10 @@ impl AuditQuery {
             about: self.about.as_deref(),
             address: self.address.as_deref(),
         };
-        let wanted = filters.wanted(rows, account, caller)?;
+        let user = self.user.as_deref().zip(caller);
+        let involves = user.map(|(text, caller)| find_user(rows, account, caller, text)).transpose()?;
+        let wanted = Wanted { involves, ..filters.wanted(rows, account, caller.map(Caller::principal))? };
+
         let chain = Chain { account, trail: self.trail().into() };
         let head = audit::head(rows, account, chain.trail)?;
         let (at, limit) = ((parsed.order, parsed.after), parsed.limit);
@@ -324,11 +339,66 @@ impl AuditQuery {
             page(records, &head, &wanted, at, limit)
         });
         let found = read.await?;
-        let is_raw = self.raw == Some(true);
-        let view = |record| if is_raw { RecordView::whole(chain, record) } else { RecordView::new(record) };
-        let items = found.records.into_iter().map(view).collect();
-        Ok(Page { items, next: found.next.map(reply::cursor) })
+
+        let viewer = caller.filter(|_| self.describe == Some(true));
+        let names = viewer.map(|viewer| Names::new(rows, account, viewer)).transpose()?;
+        let items = found.records.into_iter().map(|record| self.view(chain, record, names.as_ref()));
+        Ok(Page { items: items.collect::<Result<_, _>>()?, next: found.next.map(reply::cursor) })
     }
+
+    fn view(
+        &self,
+        chain: Chain,
+        record: AuditRecord,
+        names: Option<&Names<'_>>,
+    ) -> Result<RecordView, Rejection> {
+        let sentence = names.map(|names| Sentence::new(names, &record)).transpose()?;
+        let description = sentence.as_ref().map(Sentence::text);
+        let changes = sentence.map(|sentence| {
+            let texts = sentence.changes.changes.iter().map(changes::to_text);
+            let stored = changes::read(&record).changes.into_iter();
+            stored.zip(texts).map(|(change, text)| ChangeView::new(change, text)).collect()
+        });
+
+        let view =
+            if self.raw == Some(true) { RecordView::whole(chain, record) } else { RecordView::new(record) };
+        Ok(RecordView { description, changes, ..view })
+    }
+}
+
+/// The one user, present or deleted, whom the text names.
+fn find_user(rows: &View, account: AccountId, caller: &Caller, text: &str) -> Result<Principal, Problem> {
+    let mut found = deleted_users(rows, account, caller, text)?;
+    match named::user(rows, account, Some(caller.principal()), text) {
+        Ok(user) => found.extend(Some(user).filter(|user| !found.contains(user))),
+        Err(NotNamed::Missing) => {}
+        Err(other) => return Err(not_named(other)),
+    }
+
+    match found.as_slice() {
+        [] => Err(Rejection::NotFound(Noun::User).into()),
+        [user] => Ok(Principal::User(*user)),
+        [_, _, ..] => {
+            let ids = found.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+            Err(Problem::conflict(
+                "ambiguous_name",
+                format!("Several users have had this login. Use an ID: {ids}."),
+            ))
+        }
+    }
+}
+
+/// The deleted users who had this login, if the account keeps them and the caller may read users.
+pub(in crate::api) fn deleted_users(
+    rows: &View,
+    account: AccountId,
+    caller: &Caller,
+    login: &str,
+) -> Result<Vec<UserId>, Rejection> {
+    if !caller.holds(rows, permission::READ_USERS)? {
+        return Ok(Vec::new());
+    }
+    deleted_logins::with_login(rows, account, login)
 }
 
 /// The filters for audit records, from an API request or a page.

@@ -19,6 +19,8 @@ use crate::domain::session::limits::{self, SessionLimits};
 use crate::domain::settings::{self, Registration, Retention, Settings, SettingsChanges};
 use crate::domain::sign_in::{self, Demand, Kind, SignInPolicy, SignInSetting};
 use crate::domain::status_list::{self, StatusListCommand};
+use crate::domain::user::deleted_logins;
+use crate::domain::user::deletion::DeletionCommand;
 use crate::domain::{AccountId, Action, Lifetime, Read, Rejection, Resource, RoleName, level, openid, role};
 use crate::http::Patch;
 use crate::http::json::or_default;
@@ -96,6 +98,9 @@ pub(super) struct SettingsView {
     strict_delegation: bool,
     /// Whether access tokens refer to a Token Status List, so that services that validate them offline see revocations.
     status_lists: bool,
+    /// Whether the username and email address of a deleted user are kept for the retention period of the audit log, so
+    /// that the log still shows and finds the user.
+    keep_deleted_logins: bool,
     /// The retention of the audit log.
     retention: RetentionRule,
 }
@@ -181,6 +186,11 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     status_lists: Patch<bool>,
+    /// Whether the username and email address of a deleted user are kept for the retention period of the audit log.
+    /// Disabling it erases those that were kept.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    keep_deleted_logins: Patch<bool>,
     /// Must be `true` to require MFA for everyone, because the older APIs do not support it.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -291,6 +301,7 @@ impl SettingsView {
             users_change_names: own.changes_names,
             users_change_email: own.changes_email,
             strict_delegation: delegation::is_strict(rows, account)?,
+            keep_deleted_logins: deleted_logins::are_kept(rows, account)?,
             status_lists: status_list::is_enabled(rows, account)?,
             retention: RetentionRule {
                 acts_for_s: settings.retention.acts.seconds(),
@@ -303,6 +314,7 @@ impl SettingsView {
 impl SettingsPatch {
     pub(super) fn actions(self, rows: &dyn Read, account: AccountId) -> Result<Vec<Action>, Problem> {
         let mut is_strict = self.strict_delegation.or(false);
+        let mut keeps_logins = self.keep_deleted_logins.or(false);
         let mut has_lists = self.status_lists.or(false);
         let (settings, mut sign_in) = self.parse(&sign_in::of(rows, account)?)?;
         // During a rolling upgrade, a client that sends back what it has read must not fail on the defaults of newer settings.
@@ -315,6 +327,9 @@ impl SettingsPatch {
         }
         if level::of(rows)? < level::STATUS_LISTS {
             has_lists = has_lists.filter(|is_on| *is_on);
+        }
+        if level::of(rows)? < level::AUDIT_CHANGES {
+            keeps_logins = keeps_logins.filter(|is_on| *is_on);
         }
         if level::of(rows)? < level::GUARDS {
             let defaults = [
@@ -335,6 +350,7 @@ impl SettingsPatch {
         }
         actions.extend(is_strict.map(|is_on| Action::Delegation(DelegationCommand::SetStrict(is_on))));
         actions.extend(has_lists.map(|is_on| Action::StatusList(StatusListCommand::SetEnabled(is_on))));
+        actions.extend(keeps_logins.map(|is_on| Action::from(DeletionCommand::KeepLogins(is_on))));
         if actions.is_empty() || settings != SettingsChanges::default() {
             actions.insert(0, Action::ChangeSettings(settings));
         }
@@ -522,6 +538,8 @@ mod tests {
             (json!({"second_factor_kinds": ["totp", "unknown"]}), false),
             (json!({"second_factor_kinds": ["totp", "sms"]}), true),
             (json!({"status_lists": true}), true),
+            (json!({"keep_deleted_logins": false}), false),
+            (json!({"keep_deleted_logins": true}), true),
             (json!({"passkeys_enable_mfa": false}), false),
             (json!({"passkeys_enable_mfa": null}), false),
             (json!({"passkeys_enable_mfa": true}), true),

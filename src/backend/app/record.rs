@@ -9,6 +9,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::clock::{LogTime, rfc3339};
+use crate::domain::audit::changes::{Change, Difference};
 use crate::domain::audit::{AuditHead, AuditRecord, Chain, Trail};
 use crate::domain::{AccountId, Actor};
 
@@ -58,6 +59,51 @@ pub struct RecordView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub hashed: Option<String>,
+    /// The record as a sentence, with the current names that you may read; only with `describe=true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub description: Option<String>,
+    /// The changes that `detail` lists; only with `describe=true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub changes: Option<Vec<ChangeView>>,
+}
+
+/// The change of one field. It has no values if they are secret or personal data, or if only the order of a list has changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = AuditChange)]
+pub struct ChangeView {
+    /// The field, such as `access.groups`.
+    pub field: String,
+    /// The old value, if there was one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub from: Option<String>,
+    /// The new value, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub to: Option<String>,
+    /// The entries that a list has gained, such as `group/<id>`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub added: Vec<String>,
+    /// The entries that a list has lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub removed: Vec<String>,
+    /// The change for people, with names in place of IDs.
+    pub text: String,
+}
+
+impl ChangeView {
+    pub fn new(Change { field, difference }: Change, text: String) -> Self {
+        let named = Self { field, text, ..Self::default() };
+        match difference {
+            Difference::Withheld => named,
+            Difference::Value { from, to } => Self { from, to, ..named },
+            Difference::List { added, removed } => Self { added, removed, ..named },
+        }
+    }
 }
 
 /// The first and the last record of an audit log.
@@ -141,6 +187,8 @@ impl RecordView {
             previous: hex(&record.previous),
             hash: hex(&record.hash),
             hashed: None,
+            description: None,
+            changes: None,
         }
     }
 

@@ -49,6 +49,12 @@ pub(super) fn get(segments: &[&str]) -> Request {
     Request::new(Method::GET, segments)
 }
 
+impl Limit {
+    pub(super) const fn at_most(count: NonZeroUsize) -> Self {
+        Self { limit: Some(count) }
+    }
+}
+
 impl Connection {
     pub(super) async fn open(args: &ConnectionArgs) -> Result<Self, Failure> {
         Ok(Self { remote: Remote::connect(&args.remote).await?, prints_json: args.json })

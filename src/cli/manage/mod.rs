@@ -6,6 +6,7 @@
 mod account;
 mod api;
 mod apps;
+mod audit;
 mod connection;
 mod contexts;
 mod fields;
@@ -22,6 +23,7 @@ use clap::{Args, Subcommand};
 
 use crate::Failure;
 pub(super) use account::RemoteAccountCommand;
+pub(super) use audit::AuditListArgs;
 use connection::{Connection, ConnectionArgs};
 pub(super) use print::ClosedPipe;
 

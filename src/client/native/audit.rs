@@ -2,9 +2,10 @@
 
 use std::time::SystemTime;
 
+use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
-use super::{Account, Answer, Call, Page, Read};
+use super::{Account, Answer, Call, Page, Read, Write};
 use crate::path::Target;
 use crate::wire;
 
@@ -45,6 +46,44 @@ pub struct AuditRecord {
     pub previous: String,
     /// The hash of this record, which covers that of the previous one.
     pub hash: String,
+}
+
+/// A record with what the console shows of it.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct DescribedRecord {
+    #[serde(flatten)]
+    pub record: AuditRecord,
+    /// A sentence, with the current names that the caller may read.
+    #[serde(default)]
+    pub description: String,
+    #[serde(default)]
+    pub changes: Vec<AuditChange>,
+}
+
+/// The change of one field. It has no values if they are secret or personal data.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AuditChange {
+    /// The field, such as `access.groups`.
+    pub field: String,
+    pub from: Option<String>,
+    pub to: Option<String>,
+    /// The entries that a list has gained, such as `group/<id>`.
+    pub added: Vec<String>,
+    pub removed: Vec<String>,
+    /// The change for people, with names in place of IDs.
+    pub text: String,
+}
+
+/// The settings of an account that are about deleted users.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct DeletedLoginSettings {
+    /// Whether the audit log shows and finds deleted users by their logins.
+    pub keep_deleted_logins: bool,
 }
 
 /// The two audit logs of an account.
@@ -134,6 +173,16 @@ impl Audit {
         self.0.get(query.ask(self.0.below("audit")))
     }
 
+    /// The same with a sentence and the changes of each record. `user` selects the records by or about one user: an ID, a
+    /// username or an email address.
+    pub fn describe(
+        &self,
+        query: &AuditQuery,
+        user: Option<&str>,
+    ) -> Call<Answer<Page<DescribedRecord>>, Read> {
+        self.0.get(query.ask(self.0.below("audit")).query("user", user).query("describe", Some(true)))
+    }
+
     /// Returns the ends of an audit log.
     pub fn head(&self, trail: Trail) -> Call<Answer<AuditHead>, Read> {
         self.0.get(self.0.below("audit").word("head").query("trail", Some(trail.name())))
@@ -143,5 +192,20 @@ impl Audit {
     /// with the first. For the next page, pass the number of the last record.
     pub fn list(&self, after: u64, limit: Option<u16>) -> Call<Answer<Page<AuditRecord>>, Read> {
         self.0.get(self.0.below("audit").query("after", Some(after)).query("limit", limit))
+    }
+}
+
+impl Account {
+    /// Shows whether the logins of deleted users are kept.
+    pub fn deleted_login_settings(&self) -> Call<Answer<DeletedLoginSettings>, Read> {
+        self.get(self.below("settings"))
+    }
+
+    /// Enables or disables `keep_deleted_logins`. Disabling it erases the logins that were kept.
+    pub fn set_keep_deleted_logins(
+        &self,
+        keep_deleted_logins: bool,
+    ) -> Call<Answer<DeletedLoginSettings>, Write> {
+        self.write(Method::PATCH, self.below("settings")).json(&DeletedLoginSettings { keep_deleted_logins })
     }
 }

@@ -66,7 +66,9 @@ pub use applications::{
     ListedSecret, NewApplication, NewApplicationSecret, OpenIdBase, OpenIdSettings, OpenIdSettingsChanges,
     TokenPreview,
 };
-pub use audit::{Audit, AuditHead, AuditQuery, AuditRecord, Trail};
+pub use audit::{
+    Audit, AuditChange, AuditHead, AuditQuery, AuditRecord, DeletedLoginSettings, DescribedRecord, Trail,
+};
 pub use bindings::{Binding, BindingFilter, Bindings, Grantee, NewBinding};
 pub use checks::{
     Checks, Holder, Holders, Question, ResourceQuestion, Run, Runners, Verdict, WorkflowQuestion,

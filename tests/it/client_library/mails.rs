@@ -60,6 +60,15 @@ pub(super) async fn links(client: &Client, root: &Session) {
     assert!(account.set_passkeys_enable_mfa(true).await.unwrap().value.passkeys_enable_mfa);
     account.set_passkeys_enable_mfa(false).await.unwrap();
     assert!(!account.passkey_settings().await.unwrap().value.passkeys_enable_mfa);
+    assert!(account.set_keep_deleted_logins(true).await.unwrap().value.keep_deleted_logins);
+    assert!(account.deleted_login_settings().await.unwrap().value.keep_deleted_logins);
+    let newest = conclave_client::native::AuditQuery {
+        action: Some("settings.update".to_owned()),
+        newest_first: true,
+        ..Default::default()
+    };
+    let described = account.audit().describe(&newest, Some("me")).await.unwrap().value;
+    assert_eq!(described.items[0].changes[0].text, "keep_deleted_logins: from false to true");
     let mut sessions = account.session_settings().await.unwrap().value;
     sessions.keep_signed_in_days = 7;
     assert_eq!(account.set_session_settings(&sessions).await.unwrap().value, sessions);

@@ -90,7 +90,8 @@ async fn events_name_what_still_exists_and_mark_what_was_deleted() {
     assert!(account.ask(&world, 0, "DELETE", &format!("/groups/{group}")).await.status < 300);
     ada.get("/audit").await.says("set the members of a deleted group to a deleted user");
     let file = ada.get("/audit/export").await;
-    let file = file.says("\"hash\",\"actor_name\",\"actor_login\",\"target_names\",\"description\"\r\n");
+    let file =
+        file.says("\"hash\",\"actor_name\",\"actor_login\",\"target_names\",\"description\",\"changes\"\r\n");
     let file = file.says(&format!("\"Deleted user {}\"", &ann.id[..8])).says("\"'=1+1 <ben>\"");
     file.says("\"'=1+1\",\"ben\",").says("\"'=1+1 signed in with a password\"");
 }

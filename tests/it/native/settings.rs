@@ -24,6 +24,7 @@ fn defaults() -> Value {
         "users_change_email": true,
         "strict_delegation": false,
         "status_lists": false,
+        "keep_deleted_logins": false,
         "retention": {"acts_for_s": 400 * 86_400, "checks": 10_000},
     })
 }
@@ -73,6 +74,7 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
         (0, "lockout", json!({"failures": 0, "lock_for_s": 60})),
         (1, "strict_users", json!(true)),
         (2, "registration", json!({"open": true, "roles": ["member"]})),
+        (1, "keep_deleted_logins", json!(true)),
         (0, "retention", json!({"acts_for_s": 86_400, "checks": 0})),
         (1, "registration_domains", json!(["stories.test", "acme.example"])),
         (2, "registration_needs_approval", json!(true)),

@@ -13,11 +13,12 @@ use tokio::time::{Instant, timeout};
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
 use super::Sentence;
-use super::names::{Name, Names};
 use super::query::AuditQuery;
 use crate::api::Answer;
 use crate::api::console::csv;
 use crate::api::console::page::Page;
+use crate::api::sentence::changes;
+use crate::api::sentence::names::{Name, Names};
 use crate::app::admit::reads::LongRead;
 use crate::app::feed::SLOWEST;
 use crate::app::permit::ReadAudit;
@@ -129,7 +130,7 @@ impl Export {
                 }
                 Err(failure) => return Err(io::Error::other(failure)),
             };
-            let names = Names::new(&rows, account, caller.principal()).map_err(io::Error::other)?;
+            let names = Names::new(&rows, account, &caller).map_err(io::Error::other)?;
             for record in
                 found.records.into_iter().filter(|record| record.sequence <= end && self.query.keeps(record))
             {
@@ -186,7 +187,7 @@ impl Export {
 }
 
 /// Scripts may read columns by position, so new ones go at the end.
-const COLUMNS: [&str; 17] = [
+const COLUMNS: [&str; 18] = [
     "sequence",
     "at",
     "by",
@@ -204,6 +205,7 @@ const COLUMNS: [&str; 17] = [
     "actor_login",
     "target_names",
     "description",
+    "changes",
 ];
 
 fn row(record: &RecordView, sentence: &Sentence) -> String {
@@ -227,6 +229,7 @@ fn row(record: &RecordView, sentence: &Sentence) -> String {
         &sentence.actor.login,
         &sentence.targets.iter().map(with_login).collect::<Vec<_>>().join(", "),
         &sentence.text(),
+        &sentence.changes.changes.iter().map(changes::to_text).collect::<Vec<_>>().join("; "),
     ])
 }
 

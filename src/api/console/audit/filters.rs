@@ -1,9 +1,9 @@
 //! The filter bar of the audit log: chips whose links apply one filter and keep the others.
 
-use super::names::Names;
 use super::query::{AuditQuery, FAILED_SIGN_INS, moment};
 use crate::api::console::calendar::Date;
 use crate::api::events;
+use crate::api::sentence::names::Names;
 use crate::domain::{Lifetime, Principal, Timestamp};
 use crate::http::problem::Problem;
 
@@ -70,7 +70,7 @@ impl Filters {
         });
         let results = [("", "Any result"), ("true", "Succeeded"), ("false", "Failed")];
         let result = query.success.map(|success| if success { "Succeeded" } else { "Failed" });
-        let logs = [("", "Changes and sign-ins"), ("checks", "Permission checks")];
+        let logs = [("", "Changes and sign-ins"), ("checks", "Access decisions")];
         let mut hidden = query.pairs();
         hidden.extend(query.live.then(|| ("live", "true".to_owned())));
         Ok(Self {
@@ -78,7 +78,7 @@ impl Filters {
                 dates(query, now)?,
                 menu("action", "Event", event, &kinds),
                 menu("success", "Result", result, &results),
-                menu("trail", "Log", query.is_checks().then_some("Permission checks"), &logs),
+                menu("trail", "Log", query.is_checks().then_some("Access decisions"), &logs),
             ],
             chips: chips(query, names)?,
             hidden,

@@ -4,17 +4,17 @@ use std::net::IpAddr;
 
 use serde::Deserialize;
 
-use super::names::{Kind, principal};
 use crate::api::console::calendar::DAY;
 use crate::api::console::page::Page;
-use crate::api::native::audit::Filters;
+use crate::api::native::audit::{Filters, deleted_users};
 use crate::api::reply;
+use crate::api::sentence::names::{Kind, principal};
 use crate::app::permit::ReadUsers;
 use crate::app::record::TrailName;
 use crate::app::{Failure, user_list};
 use crate::clock::{self, DATE_LENGTH};
 use crate::domain::audit::AuditRecord;
-use crate::domain::audit::search::Wanted;
+use crate::domain::audit::search::{By, Wanted};
 use crate::domain::authority::permission;
 use crate::domain::openid::client;
 use crate::domain::search::Search;
@@ -185,23 +185,60 @@ impl AuditQuery {
         };
         if text.parse::<IpAddr>().is_ok() {
             self.address = Some(text);
-        } else if let Some(one) = exact_principal(page, &text)? {
-            self.involves = Some(one.to_string());
-        } else if let Some(word) = object(page, &text)? {
-            self.about = Some(word);
-        } else {
-            let users = users(page, &text).await?;
-            match users.as_slice() {
-                // It may be the ID of a session or a key, or a role.
-                [] => self.about = Some(text),
-                [one] => self.involves = Some(one.to_string()),
-                [_, _, ..] => {
-                    self.q = Some(text);
-                    return Ok(users);
-                }
+            return Ok(Vec::new());
+        }
+
+        // A deleted user's login may have been given to somebody else since.
+        let mut found: Vec<Principal> = exact_principal(page, &text)?.into_iter().collect();
+        for deleted in deleted_users(page.view, page.account, page.caller, &text)? {
+            found.extend(Some(Principal::User(deleted)).filter(|one| !found.contains(one)));
+        }
+        if found.is_empty() {
+            if let Some(word) = object(page, &text)? {
+                self.about = Some(word);
+                return Ok(Vec::new());
+            }
+            found = users(page, &text).await?;
+        }
+
+        match found.as_slice() {
+            // It may be the ID of a session or a key, or a role.
+            [] => self.about = Some(text),
+            [one] => self.involves = Some(one.to_string()),
+            [_, _, ..] => {
+                self.q = Some(text);
+                return Ok(found);
             }
         }
         Ok(Vec::new())
+    }
+
+    /// If the log of changes is filtered by a user: the list of what that user was denied in the same period.
+    pub(super) fn link_to_denials(
+        &self,
+        page: &Page<'_>,
+        filter: &Wanted,
+    ) -> Result<Option<String>, Problem> {
+        let actors = if let Some(By::Principals(actors)) = &filter.by { actors.as_slice() } else { &[] };
+        let about = filter.about.as_deref().and_then(|text| text.trim_start_matches("user/").parse().ok());
+        let named =
+            filter.involves.into_iter().chain(actors.iter().copied()).chain(about.map(Principal::User));
+
+        for one in named.filter(|_| !self.is_checks()) {
+            if let Principal::User(id) = one
+                && user::find(page.view, page.account, id)?.is_some()
+            {
+                let denials = Self {
+                    trail: Some(TrailName::Checks),
+                    success: Some(false),
+                    since: self.since.clone(),
+                    until: self.until.clone(),
+                    ..Self::default()
+                };
+                return Ok(Some(denials.list("involves", &one.to_string())));
+            }
+        }
+        Ok(None)
     }
 }
 

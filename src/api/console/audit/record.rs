@@ -5,14 +5,14 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 
 use super::Sentence;
-use super::event::{Change, changes};
-use super::names::{self, Name};
+use super::changes::ChangeTable;
 use crate::api::Answer;
 use crate::api::console::calendar::Date;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::numbers::grouped;
 use crate::api::console::page::Page;
 use crate::api::events;
+use crate::api::sentence::names::{self, Name};
 use crate::app::permit::ReadAudit;
 use crate::app::record::{RecordView, TrailName};
 use crate::domain::authority::permission;
@@ -33,7 +33,7 @@ struct Record {
     /// Each name with the URL of its page.
     actor: (String, Option<String>),
     targets: Vec<(String, Option<String>)>,
-    changes: Vec<Change>,
+    changes: Option<ChangeTable>,
     list: String,
     before: Option<String>,
     after: Option<String>,
@@ -92,7 +92,7 @@ pub(super) async fn record(page: &Page<'_>, sequence: &str) -> Answer {
         number: grouped(sequence),
         actor: linked(&sentence.actor),
         targets: sentence.targets.iter().map(linked).collect(),
-        changes: changes(&found),
+        changes: ChangeTable::of(&sentence),
         sentence,
         before: (sequence > head.first).then(|| url_of(sequence - 1)),
         after: (sequence < head.sequence).then(|| url_of(sequence + 1)),

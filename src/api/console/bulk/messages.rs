@@ -66,7 +66,8 @@ pub(super) fn warning(change: &Change, lasting: usize) -> String {
         Change::Enable => "They can sign in again.",
         Change::Disable => "They cannot sign in, and their sessions are revoked.",
         Change::Delete => {
-            "They cannot sign in, and their sessions are revoked. After 7 days, they are deleted permanently."
+            "They cannot sign in, and their sessions are revoked. After 7 days, they are deleted permanently. \
+             The audit log then loses their names, unless the account keeps the logins of deleted users."
         }
         Change::Restore => {
             "They get back the status, roles and groups that they had, and must sign in again."

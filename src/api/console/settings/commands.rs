@@ -21,6 +21,7 @@ use crate::domain::policy::{CharacterClasses, PasswordPolicy};
 use crate::domain::settings::{PasswordRule, Registration, Retention, SettingsChanges};
 use crate::domain::sign_in::{Kind, SignInSetting};
 use crate::domain::status_list::StatusListCommand;
+use crate::domain::user::deletion::DeletionCommand;
 use crate::domain::{Action, Label, Lifetime, RoleName, level};
 use crate::http::problem::Problem;
 
@@ -124,6 +125,7 @@ impl Form<'_> {
                 let retention = Some(Retention { acts, checks: self.number("checks") });
                 Action::ChangeSettings(SettingsChanges { retention, ..unchanged })
             }
+            Part::DeletedUsers => DeletionCommand::KeepLogins(self.is_on("keep_deleted_logins")).into(),
             Part::Compatibility => Action::ChangeSettings(SettingsChanges {
                 strict_users: Some(self.is_on("strict_users")),
                 ..unchanged

@@ -284,12 +284,21 @@ pub(super) static RETENTION: [Setting; 2] = [
     ),
     setting(
         "checks",
-        "Keep permission checks",
+        "Keep access decisions",
         Number(0, 1_000_000, "records"),
         "The newest ones are kept.",
         |known| known.settings.retention.checks.to_string(),
     ),
 ];
+
+pub(super) static DELETED_USERS: [Setting; 1] = [setting(
+    "keep_deleted_logins",
+    "Keep the logins of deleted users",
+    FLAG,
+    "The audit log then shows and finds a deleted user by username and email address, for as long as it keeps changes. \
+     Turning this off erases the kept logins, which cannot be undone.",
+    |known| switch(known.keeps_deleted_logins),
+)];
 
 pub(super) static COMPATIBILITY: [Setting; 1] = [setting(
     "strict_users",

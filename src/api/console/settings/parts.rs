@@ -12,10 +12,12 @@ use crate::domain::self_service::{self, SelfService};
 use crate::domain::session::limits::{self, SessionLimits};
 use crate::domain::settings::{self, Settings};
 use crate::domain::sign_in::{self, SignInPolicy};
+use crate::domain::user::deleted_logins;
 use crate::domain::{AccountId, Rejection, Resource, delegation, openid, status_list};
 
 /// The stored settings of an account.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 pub(in crate::api::console) struct Known {
     pub(super) settings: Settings,
     pub(super) policy: SignInPolicy,
@@ -23,6 +25,7 @@ pub(in crate::api::console) struct Known {
     pub(super) limits: SessionLimits,
     pub(super) is_strict: bool,
     pub(super) has_status_lists: bool,
+    pub(super) keeps_deleted_logins: bool,
     pub(super) passkeys_enable_mfa: bool,
     pub(in crate::api::console) openid: OpenIdSettings,
 }
@@ -42,6 +45,7 @@ pub(in crate::api::console) enum Part {
     Revocation,
     Delegation,
     Retention,
+    DeletedUsers,
     Compatibility,
     /// It has a page of its own.
     Branding,
@@ -74,6 +78,7 @@ impl Known {
             own: self_service::of(rows, account)?,
             limits: limits::of(rows, account)?,
             is_strict: delegation::is_strict(rows, account)?,
+            keeps_deleted_logins: deleted_logins::are_kept(rows, account)?,
             has_status_lists: status_list::is_enabled(rows, account)?,
             passkeys_enable_mfa: sign_in::passkeys_enable_mfa(rows, account),
             openid: openid::settings::of(rows, account)?,
@@ -87,7 +92,7 @@ impl Known {
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 14] = [
+    pub(super) const ALL: [Self; 15] = [
         Self::Mfa,
         Self::SignIn,
         Self::Sessions,
@@ -100,6 +105,7 @@ impl Part {
         Self::Revocation,
         Self::Delegation,
         Self::Retention,
+        Self::DeletedUsers,
         Self::Compatibility,
         Self::Branding,
     ];
@@ -124,6 +130,9 @@ impl Part {
                 ("delegation", "advanced", "Delegated administration", Account(&list::DELEGATION))
             }
             Self::Retention => ("retention", "advanced", "Audit log retention", Account(&list::RETENTION)),
+            Self::DeletedUsers => {
+                ("deleted-users", "advanced", "Deleted users", Account(&list::DELETED_USERS))
+            }
             Self::Compatibility => {
                 ("compatibility", "advanced", "Compatible APIs", Account(&list::COMPATIBILITY))
             }

@@ -17,7 +17,7 @@ use crate::api::console::undo::{Irreversible, Reversible};
 use crate::app::console::bulk::restoring;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::factor::{self, FactorCommand};
-use crate::domain::user::{self, UserStatus, deletion};
+use crate::domain::user::{self, UserStatus, deleted_logins, deletion};
 use crate::domain::{AccountId, Action, FactorId, Resource, UserId};
 use crate::http::problem::Problem;
 use crate::http::query;
@@ -38,6 +38,7 @@ struct DeletePage {
     closes: Option<String>,
     /// The name that must be typed.
     name: String,
+    keeps_login: bool,
     input: Option<String>,
 }
 
@@ -55,6 +56,8 @@ pub(super) struct Leaving {
     pub(super) by: Option<String>,
     pub(super) due: Moment,
     pub(super) may_restore: bool,
+    /// Whether the audit log will still show the user's login afterwards.
+    pub(super) keeps_login: bool,
 }
 
 /// The maximum number of users that are counted in the account.
@@ -134,7 +137,8 @@ impl Leaving {
             None => Some("the cluster".to_owned()),
         };
         let may_restore = about.may(&status(user, UserStatus::Active))?;
-        Ok(Some(Self { by, due: about.moment(deletion.due), may_restore }))
+        let keeps_login = deleted_logins::are_kept(about.permit.rows(), about.permit.account())?;
+        Ok(Some(Self { by, due: about.moment(deletion.due), may_restore, keeps_login }))
     }
 }
 
@@ -206,6 +210,7 @@ fn delete_page(page: &Page<'_>, input: Option<String>) -> Answer {
         back: page_of(page, about.user.id),
         closes,
         name: about.user.login(),
+        keeps_login: deleted_logins::are_kept(page.view, page.account)?,
         input,
     };
     page.render(status, &template)

@@ -1,27 +1,35 @@
 //! Turns an audit record into a sentence with names: "Ben Novak added Amara Okafor to the group On-call".
 
+pub(super) mod changes;
+pub(super) mod names;
+pub(super) mod phrases;
 #[cfg(test)]
 mod tests;
 
 use askama::Template;
 use askama::filters::HtmlSafe;
 
-use super::names::{Kind, Name, Named, Names, capitalized};
-use super::phrases;
 use crate::api::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
+use crate::domain::audit::changes::Changes;
 use crate::domain::audit::search::things;
+use names::{Kind, Name, Named, Names, capitalized};
 
 /// A record for people. In a template, it renders as HTML with the names in bold.
 #[derive(Template)]
-#[template(path = "sentence.html", config = "src/api/console/pages/askama.toml")]
-pub(in crate::api::console) struct Sentence {
+#[template(
+    ext = "html",
+    source = "{% for part in parts %}{% if part.is_name %}<b><bdi>{{ part.text }}</bdi></b>{% else %}{{ part.text }}{% endif %}{% endfor %}"
+)]
+pub(in crate::api) struct Sentence {
     parts: Vec<Part>,
-    pub(in crate::api::console) icon: &'static str,
-    pub(in crate::api::console) is_failure: bool,
-    pub(in crate::api::console) actor: Name,
-    pub(in crate::api::console) targets: Vec<Name>,
+    pub(in crate::api) icon: &'static str,
+    pub(in crate::api) is_failure: bool,
+    pub(in crate::api) actor: Name,
+    pub(in crate::api) targets: Vec<Name>,
+    /// With names in place of IDs.
+    pub(in crate::api) changes: Changes,
 }
 
 impl HtmlSafe for Sentence {}
@@ -35,6 +43,7 @@ struct Part {
 struct Values<'r> {
     record: &'r AuditRecord,
     named: &'r Named,
+    changes: &'r Changes,
 }
 
 /// The most names in a list. The rest are counted.
@@ -43,12 +52,14 @@ const LISTED: usize = 3;
 const FILLERS: [&str; 6] = ["for", "of", "may", "nobody", "all", "..."];
 
 impl Sentence {
-    pub(in crate::api::console) fn new(names: &Names<'_>, record: &AuditRecord) -> Result<Self, Rejection> {
-        Ok(Self::compose(record, names.of_record(record)?))
+    pub(in crate::api) fn new(names: &Names<'_>, record: &AuditRecord) -> Result<Self, Rejection> {
+        let mut found = changes::read(record);
+        changes::insert_names(names, &mut found)?;
+        Ok(Self::compose(record, names.of_record(record)?, found))
     }
 
-    fn compose(record: &AuditRecord, named: Named) -> Self {
-        let values = Values { record, named: &named };
+    fn compose(record: &AuditRecord, named: Named, changes: Changes) -> Self {
+        let values = Values { record, named: &named, changes: &changes };
         let (phrase, states_failure) = phrases::of(record).unwrap_or_default();
         let mut alternatives = phrase.split(" | ").filter(|phrase| !phrase.is_empty());
         let filled = alternatives.find_map(|phrase| values.fill(phrase));
@@ -71,11 +82,11 @@ impl Sentence {
             (true, false) => "ban",
             (false, _) => events::find(&record.action).map_or("log", |event| event.icon),
         };
-        Self { parts, icon, is_failure, actor: named.actor, targets: named.targets }
+        Self { parts, icon, is_failure, actor: named.actor, targets: named.targets, changes }
     }
 
     /// The sentence without markup.
-    pub(in crate::api::console) fn text(&self) -> String {
+    pub(in crate::api) fn text(&self) -> String {
         self.parts.iter().map(|part| part.text.as_str()).collect()
     }
 }
@@ -104,6 +115,8 @@ impl Values<'_> {
         let group = |index: usize| targets.iter().filter(|name| name.kind == Kind::Group).nth(index);
         match placeholder {
             "actor" => Some(self.name(actor, false)),
+            "changes" => changes::summarize(self.changes),
+            "admission" => changes::summarize_admission(self.changes),
             "user" => list(&Name::is_principal),
             "other" => list(&|name| name.is_principal() && name.id != actor.id),
             "client" => list(&|name| name.kind == Kind::Client),
@@ -168,7 +181,7 @@ impl Values<'_> {
                 count => format!("{count} emails"),
             },
             "fields" => fields(detail),
-            "topic" => topic(&self.record.action, detail)?.to_owned(),
+            "topic" => topic(&self.record.action, self.changes)?.to_owned(),
             "order" => {
                 let name = |word: &str| {
                     let (_, id) = Kind::of_word(word)?;
@@ -266,7 +279,7 @@ fn fields(detail: &str) -> String {
 }
 
 /// The subject of changed settings, if all have the same.
-fn topic(action: &str, detail: &str) -> Option<&'static str> {
+fn topic(action: &str, changes: &Changes) -> Option<&'static str> {
     const TOPICS: [(&str, &str); 11] = [
         ("second_factor", "MFA settings"),
         ("remember_days", "MFA settings"),
@@ -282,7 +295,7 @@ fn topic(action: &str, detail: &str) -> Option<&'static str> {
     ];
     let of =
         |change: &str| TOPICS.iter().find(|(prefix, _)| change.starts_with(prefix)).map(|(_, topic)| *topic);
-    let mut topics = detail.split(", ").filter(|change| change.contains(": ")).map(of);
+    let mut topics = changes.changes.iter().map(|change| of(&change.field));
     let first = topics.next()??;
     // In the OIDC settings, `registration` is about applications.
     let is_about_clients = action == "openid-settings.update" && first == "registration settings";

@@ -3,44 +3,46 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::console::members::called;
+use crate::app::Caller;
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::search::things;
-use crate::domain::authority::{self, permission};
+use crate::domain::authority::permission;
 use crate::domain::factor::{self, FactorKind};
 use crate::domain::federation::{ProviderId, parse_detail, provider};
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::MAX_AT_ONCE;
 use crate::domain::mail::outbox::{self, Content};
 use crate::domain::openid::client::{self, ClientId};
-use crate::domain::user::{self, UserStatus, deletion};
+use crate::domain::user::{self, User, UserStatus, deleted_logins, deletion};
 use crate::domain::{
-    AccountId, Actor, Principal, Rejection, RoleName, UserId, directory, group, readable, role, service,
-    session, subject, webhook,
+    AccountId, Actor, Label, Principal, Rejection, RoleName, UserId, directory, group, readable, role,
+    service, session, subject, webhook,
 };
 
 /// The names in an account, as one viewer may see them.
-pub(in crate::api::console) struct Names<'r> {
+pub(in crate::api) struct Names<'r> {
     rows: &'r View,
-    account: AccountId,
+    pub(in crate::api) account: AccountId,
     viewer: Option<Principal>,
     readable: Vec<Kind>,
 }
 
 /// An actor or a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::api::console) struct Name {
-    pub(super) kind: Kind,
-    pub(in crate::api::console) id: String,
+pub(in crate::api) struct Name {
+    pub(in crate::api) kind: Kind,
+    pub(in crate::api) id: String,
     /// `None` if the viewer may not read the name, or if it is gone.
-    pub(super) text: Option<String>,
+    pub(in crate::api) text: Option<String>,
     /// The username or email address of a user.
-    pub(super) login: String,
-    pub(super) is_deleted: bool,
+    pub(in crate::api) login: String,
+    pub(in crate::api) is_deleted: bool,
+    /// The user is gone for good, and the account has kept the login.
+    pub(in crate::api) is_kept_login: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(in crate::api) enum Kind {
     User,
     Service,
     /// A user of an account that a key owns.
@@ -60,11 +62,11 @@ pub(super) enum Kind {
 }
 
 /// All that a record refers to.
-pub(super) struct Named {
-    pub(super) actor: Name,
-    pub(super) targets: Vec<Name>,
+pub(in crate::api) struct Named {
+    pub(in crate::api) actor: Name,
+    pub(in crate::api) targets: Vec<Name>,
     /// The kind of MFA method, if it is known: `a passkey`.
-    pub(super) factor: Option<&'static str>,
+    pub(in crate::api) factor: Option<&'static str>,
 }
 
 const PERMISSIONS: [(Kind, &str); 10] = [
@@ -83,30 +85,30 @@ const PERMISSIONS: [(Kind, &str); 10] = [
 const SHORT_ID: usize = 8;
 
 impl<'r> Names<'r> {
-    pub(in crate::api::console) fn new(
+    pub(in crate::api) fn new(
         rows: &'r View,
         account: AccountId,
-        viewer: Principal,
+        viewer: &Caller,
     ) -> Result<Self, Rejection> {
         let mut readable = Vec::new();
         for (kind, permission) in PERMISSIONS {
-            if authority::holds(rows, account, &viewer, permission)? {
+            if viewer.holds(rows, permission)? {
                 readable.push(kind);
             }
         }
-        Ok(Self { rows, account, viewer: Some(viewer), readable })
+        Ok(Self { rows, account, viewer: Some(viewer.principal()), readable })
     }
 
     /// For the cluster's own log, in which users are operators.
-    pub(in crate::api::console) fn of_operators(rows: &'r View) -> Self {
+    pub(in crate::api) fn of_operators(rows: &'r View) -> Self {
         Self { rows, account: AccountId::DEFAULT, viewer: None, readable: vec![Kind::User] }
     }
 
-    fn may_read(&self, kind: Kind) -> bool {
+    pub(in crate::api) fn may_read(&self, kind: Kind) -> bool {
         self.readable.contains(&kind)
     }
 
-    pub(super) fn of_record(&self, record: &AuditRecord) -> Result<Named, Rejection> {
+    pub(in crate::api) fn of_record(&self, record: &AuditRecord) -> Result<Named, Rejection> {
         let mut targets = Vec::new();
         if record.action == "user.invite" {
             targets = self.invited(record)?;
@@ -137,7 +139,7 @@ impl<'r> Names<'r> {
     }
 
     /// What a word of a target refers to, such as `group/<id>`. `None` for other words.
-    pub(in crate::api::console) fn of_word(&self, word: &str) -> Result<Option<Name>, Rejection> {
+    pub(in crate::api) fn of_word(&self, word: &str) -> Result<Option<Name>, Rejection> {
         if let Some(principal) = principal(word) {
             return self.of_principal(&principal).map(Some);
         }
@@ -196,7 +198,7 @@ impl<'r> Names<'r> {
         }))
     }
 
-    pub(in crate::api::console) fn of_principal(&self, principal: &Principal) -> Result<Name, Rejection> {
+    pub(in crate::api) fn of_principal(&self, principal: &Principal) -> Result<Name, Rejection> {
         let (rows, account) = (self.rows, self.account);
         Ok(match principal {
             Principal::User(id) if self.may_read_user(*id) => {
@@ -209,7 +211,19 @@ impl<'r> Names<'r> {
                         is_deleted: deletion::find(rows, account, *id)?.is_some(),
                         ..name
                     },
-                    None => name.with(None),
+                    None => match deleted_logins::find(rows, account, *id)? {
+                        Some(kept) => {
+                            let login = readable(kept.login());
+                            Name {
+                                text: Some(login.clone()),
+                                login,
+                                is_deleted: true,
+                                is_kept_login: true,
+                                ..name
+                            }
+                        }
+                        None => name.with(None),
+                    },
                 }
             }
             Principal::Service(id) if self.may_read(Kind::Service) => {
@@ -262,26 +276,33 @@ impl<'r> Names<'r> {
 }
 
 impl Name {
-    pub(super) fn new(kind: Kind, id: &str) -> Self {
-        Self { kind, id: id.to_owned(), text: None, login: String::new(), is_deleted: false }
+    pub(in crate::api) fn new(kind: Kind, id: &str) -> Self {
+        Self {
+            kind,
+            id: id.to_owned(),
+            text: None,
+            login: String::new(),
+            is_deleted: false,
+            is_kept_login: false,
+        }
     }
 
     /// The same with the result of a lookup.
-    pub(super) fn with(self, text: Option<String>) -> Self {
+    pub(in crate::api) fn with(self, text: Option<String>) -> Self {
         Self { is_deleted: text.is_none(), text, ..self }
     }
 
-    pub(super) const fn is_principal(&self) -> bool {
+    pub(in crate::api) const fn is_principal(&self) -> bool {
         matches!(self.kind, Kind::User | Kind::Service | Kind::Subject)
     }
 
     /// The name of a user, for an avatar.
-    pub(in crate::api::console) fn person(&self) -> Option<&str> {
+    pub(in crate::api) fn person(&self) -> Option<&str> {
         self.text.as_deref().filter(|_| self.kind == Kind::User)
     }
 
     /// The name outside a sentence: `Ben Novak`, `Deleted user 3f2a91c0`, or `User 3f2a91c0` if it is hidden.
-    pub(in crate::api::console) fn label(&self) -> String {
+    pub(in crate::api) fn label(&self) -> String {
         let noun = self.kind.noun();
         match (&self.text, self.is_deleted) {
             (Some(text), false) => text.clone(),
@@ -295,12 +316,12 @@ impl Name {
         }
     }
 
-    pub(super) fn short_id(&self) -> String {
+    pub(in crate::api) fn short_id(&self) -> String {
         self.id.chars().take(SHORT_ID).collect()
     }
 
     /// The query parameter that finds all records of it.
-    pub(super) fn filter(&self) -> (&'static str, String) {
+    pub(in crate::api) fn filter(&self) -> (&'static str, String) {
         let id = &self.id;
         match self.kind {
             Kind::User => ("involves", format!("user/{id}")),
@@ -320,35 +341,9 @@ impl Name {
     }
 }
 
-impl Names<'_> {
-    /// The page of an object, if it exists and the viewer may open it.
-    pub(in crate::api::console) fn page_of(&self, name: &Name) -> Option<String> {
-        let list = match name.kind {
-            Kind::User => "users",
-            Kind::Service => "service-accounts",
-            Kind::Client => "applications",
-            Kind::Directory => "directories",
-            Kind::Provider => "identity-providers",
-            Kind::Group => "groups",
-            Kind::Role => "roles",
-            Kind::Webhook => "webhooks",
-            Kind::Subject
-            | Kind::Recipient
-            | Kind::Node
-            | Kind::System
-            | Kind::AccountKey
-            | Kind::Anonymous => {
-                return None;
-            }
-        };
-        let exists = name.text.is_some() && (!name.is_deleted || name.kind == Kind::User);
-        (exists && self.may_read(name.kind)).then(|| format!("/console/{}/{list}/{}", self.account, name.id))
-    }
-}
-
 impl Kind {
     /// The kind and the ID in a word such as `group/<id>`. A part of the object may follow the ID.
-    pub(super) fn of_word(word: &str) -> Option<(Self, &str)> {
+    pub(in crate::api) fn of_word(word: &str) -> Option<(Self, &str)> {
         let (prefix, rest) = word.split_once('/')?;
         let kind = match prefix {
             "user" => Self::User,
@@ -367,7 +362,7 @@ impl Kind {
         Some((kind, rest.split('/').next().filter(|id| !id.is_empty())?))
     }
 
-    pub(super) const fn noun(self) -> &'static str {
+    pub(in crate::api) const fn noun(self) -> &'static str {
         match self {
             Self::User | Self::Subject => "user",
             Self::Service => "service account",
@@ -395,7 +390,7 @@ fn own_objects(record: &AuditRecord) -> &str {
 }
 
 /// The user or service account in a word of a record, such as `user/<id>`.
-pub(super) fn principal(word: &str) -> Option<Principal> {
+pub(in crate::api) fn principal(word: &str) -> Option<Principal> {
     match Kind::of_word(word)? {
         (Kind::User, id) => id.parse().ok().map(Principal::User),
         (Kind::Service, id) => id.parse().ok().map(Principal::Service),
@@ -404,11 +399,18 @@ pub(super) fn principal(word: &str) -> Option<Principal> {
 }
 
 /// What follows `prefix` in a word of a target.
-pub(super) fn id_in<'t>(target: &'t str, prefix: &str) -> Option<&'t str> {
+pub(in crate::api) fn id_in<'t>(target: &'t str, prefix: &str) -> Option<&'t str> {
     target.split(' ').find_map(|word| word.strip_prefix(prefix))
 }
 
-pub(in crate::api::console) fn capitalized(text: &str) -> String {
+pub(in crate::api) fn capitalized(text: &str) -> String {
     let mut letters = text.chars();
     letters.next().map(|first| first.to_ascii_uppercase()).into_iter().chain(letters).collect()
+}
+
+/// The display name of a user.
+pub(in crate::api) fn called(user: &User) -> String {
+    let names = [&user.first_name, &user.last_name].into_iter().flatten().map(Label::as_str);
+    let name = names.collect::<Vec<_>>().join(" ");
+    if name.trim().is_empty() { readable(&user.login()) } else { name }
 }

@@ -84,7 +84,7 @@ fn said(record: &AuditRecord, name: fn(Kind, &str) -> Name) -> Sentence {
     } else {
         known(Kind::User, "ben")
     };
-    Sentence::compose(record, Named { actor, targets, factor: Some("a passkey") })
+    Sentence::compose(record, Named { actor, targets, factor: Some("a passkey") }, changes::read(record))
 }
 
 fn gone(kind: Kind, id: &str) -> Name {
@@ -147,6 +147,15 @@ fn sentences_say_what_happened() {
         ("session.refuse", "login/ab12", "unknown user", known, "A sign-in failed: unknown user"),
         ("session.refuse", "user/2", "wrong password; locked", known, "Amara Okafor was locked out after too many failed attempts"),
         ("settings.update", "sign-in", "second_factor: not required -> required of all after 7 days", known, "Ben Novak changed the MFA settings"),
+        ("client.update", "client/1", "access.groups: +Finance -Platform", known, "Ben Novak changed who may use Grafana: added Finance, removed Platform"),
+        ("client.update", "client/1", "access.everyone: true -> false, access: false -> true, access.roles: +a +b +c +d", known, "Ben Novak changed who may use Grafana: added role a, role b and 2 more, removed everyone"),
+        ("client.update", "client/1", "access.groups: +Finance, pkce: required -> optional, claims.a.value, claims: +a", known, "Ben Novak changed the application Grafana: access rule, PKCE and claims"),
+        ("client.update", "client/1", "pkce: required -> optional", known, "Ben Novak changed the application Grafana: PKCE from required to optional"),
+        ("client.update", "client/1", "access.users: +a, (continued)", known, "Ben Novak changed the application Grafana: access rule and more"),
+        ("identity-provider.update", "identity-provider/1", "trust_mfa: false -> true", known, "Ben Novak changed the identity provider Google: trust MFA turned on"),
+        ("role.update", "role/ops", "-a, +b", known, "Ben Novak changed the role ops: permissions (added b, removed a)"),
+        ("user.set-attributes", "user/2", "scim; attributes.cost_center", known, "Ben Novak changed the attributes of Amara Okafor: cost_center"),
+        ("group.update", "group/1", "scim", known, "Ben Novak changed the group On-call"),
         ("mail.settle", "mail/1-0 refused", "", known, "The SMTP server rejected an email to elif@example.com"),
         ("mail.settle", "mail/1-0 sent,mail/1-1 sent", "", hidden, "The SMTP server accepted 2 emails"),
         ("new.thing", "thing/1", "", known, "Ben Novak: new.thing"),

@@ -1,0 +1,30 @@
+//! Links from the names in audit records to their pages.
+
+use crate::api::sentence::names::{Kind, Name, Names};
+
+impl Names<'_> {
+    /// The page of an object, if it exists and the viewer may open it.
+    pub(in crate::api::console) fn page_of(&self, name: &Name) -> Option<String> {
+        let list = match name.kind {
+            Kind::User => "users",
+            Kind::Service => "service-accounts",
+            Kind::Client => "applications",
+            Kind::Directory => "directories",
+            Kind::Provider => "identity-providers",
+            Kind::Group => "groups",
+            Kind::Role => "roles",
+            Kind::Webhook => "webhooks",
+            Kind::Subject
+            | Kind::Recipient
+            | Kind::Node
+            | Kind::System
+            | Kind::AccountKey
+            | Kind::Anonymous => {
+                return None;
+            }
+        };
+        let exists =
+            name.text.is_some() && (!name.is_deleted || (name.kind == Kind::User && !name.is_kept_login));
+        (exists && self.may_read(name.kind)).then(|| format!("/console/{}/{list}/{}", self.account, name.id))
+    }
+}

@@ -1,0 +1,115 @@
+//! `conclave audit list`. The other `audit` commands run on a node, or need none.
+
+use std::num::NonZeroUsize;
+
+use clap::Args;
+use serde_json::Value;
+
+use super::connection::{Connection, ConnectionArgs, Limit, get};
+use super::print::{Columns, text};
+use crate::Failure;
+use crate::clock::DATE_LENGTH;
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct AuditListArgs {
+    #[command(flatten)]
+    filters: Filters,
+    /// Add a column with every changed field, from and to.
+    #[arg(long)]
+    changes: bool,
+    /// List the oldest records first.
+    #[arg(long)]
+    oldest_first: bool,
+    /// List at most this many.
+    #[arg(short = 'L', long, value_name = "COUNT", default_value = "50")]
+    limit: NonZeroUsize,
+    /// List all matching records.
+    #[arg(long, conflicts_with = "limit")]
+    all: bool,
+    #[command(flatten)]
+    connection: ConnectionArgs,
+}
+
+#[derive(Debug, Args)]
+struct Filters {
+    /// Which log: changes and sign-ins (acts), or access decisions (checks).
+    #[arg(long, value_parser = ["acts", "checks"], default_value = "acts")]
+    trail: String,
+    /// Event type. A final `*` matches any ending.
+    #[arg(long, value_name = "EVENT")]
+    action: Option<String>,
+    /// Records by or about this user: a username, an email address or an ID.
+    #[arg(long, value_name = "USER")]
+    user: Option<String>,
+    /// Actor: a user, a service account, `me`, `anonymous` or `system`.
+    #[arg(long, value_name = "ACTOR")]
+    by: Option<String>,
+    /// An ID anywhere in the target, such as a client ID or the name of a role.
+    #[arg(long, value_name = "ID")]
+    about: Option<String>,
+    /// The whole target, such as `client/wiki`. A final `*` matches any ending.
+    #[arg(long)]
+    target: Option<String>,
+    /// IP address that the request came from.
+    #[arg(long, value_name = "IP")]
+    address: Option<String>,
+    /// Only successes (true), or only failures and denials (false).
+    #[arg(long, value_name = "BOOL")]
+    success: Option<bool>,
+    /// Only records from this time on: an RFC 3339 time, or a date for its start in UTC.
+    #[arg(long, value_name = "TIME")]
+    since: Option<String>,
+    /// Only records before this time.
+    #[arg(long, value_name = "TIME")]
+    until: Option<String>,
+}
+
+const EXAMPLES: &str = "Examples:
+  conclave audit list --user maya
+  conclave audit list --about wiki --action client.update --changes
+  conclave audit list --trail checks --user maya --success false
+  conclave audit list --since 2026-01-01 --until 2026-04-01 --all --json";
+
+const COLUMNS: Columns = &[
+    ("RECORD", |record| text(record, "sequence")),
+    ("TIME", |record| text(record, "at")),
+    ("EVENT", |record| text(record, "action")),
+    ("DESCRIPTION", |record| text(record, "description")),
+    ("CHANGES", list_changes),
+];
+
+impl AuditListArgs {
+    pub(crate) async fn run(self) -> Result<(), Failure> {
+        let Filters { trail, action, user, by, about, target, address, success, since, until } = self.filters;
+        let request = get(&["audit"])
+            .query("describe", Some(true))
+            .query("order", Some(if self.oldest_first { "asc" } else { "desc" }))
+            .query("trail", Some(trail))
+            .query("action", action)
+            .query("user", user)
+            .query("by", by)
+            .query("about", about)
+            .query("target", target)
+            .query("address", address)
+            .query("success", success)
+            .query("since", since.map(complete_time))
+            .query("until", until.map(complete_time));
+        let limit = if self.all { Limit::default() } else { Limit::at_most(self.limit) };
+        let columns = match COLUMNS {
+            [others @ .., _] if !self.changes => others,
+            all => all,
+        };
+
+        Connection::open(&self.connection).await?.list(request, limit, columns).await
+    }
+}
+
+fn complete_time(text: String) -> String {
+    if text.len() == DATE_LENGTH { format!("{text}T00:00:00Z") } else { text }
+}
+
+fn list_changes(record: &Value) -> String {
+    let changes = record.get("changes").and_then(Value::as_array).into_iter().flatten();
+    changes.map(|change| text(change, "text")).collect::<Vec<_>>().join("; ")
+}
