@@ -10,6 +10,7 @@ use tokio::time::timeout;
 use super::Account;
 use crate::Error;
 use crate::call::stream;
+use crate::path::Target;
 
 /// What to export.
 #[derive(Clone, Debug, Default)]
@@ -45,6 +46,10 @@ impl Account {
             .query("format", options.format.as_ref())
             .query("passwords", options.passwords.then_some(true))
             .query("ldap_domain", options.ldap_domain.as_ref());
+        self.start_export(target).await
+    }
+
+    pub(super) async fn start_export(&self, target: Target) -> Result<Export, Error> {
         let response = stream(&self.client, &self.proof, target).await?;
         let revision = response.headers().get("conclave-revision");
         let revision = revision.and_then(|value| value.to_str().ok()?.parse().ok()).ok_or_else(|| {

@@ -16,6 +16,7 @@ mod cluster;
 mod config;
 mod delegation;
 mod directories;
+mod effective_access;
 mod events;
 mod export;
 mod factors;
@@ -80,6 +81,10 @@ pub use cluster::{
 pub use config::{ConfigChange, ConfigFieldChange, ConfigPlan, ConfigRequest};
 pub use delegation::{DelegationSettings, Manages, RoleDelegation, RoleTemplate};
 pub use directories::{Directories, Directory, DirectorySettings, DirectoryWithKey, ManagedBy};
+pub use effective_access::{
+    AccessEntry, AccessGrantor, AccessPath, AccessProfile, AccessStep, Audience, AudienceFilter,
+    EffectiveAccess, UserAccess, UserWithAccess,
+};
 pub use events::{Event, EventQuery, Events};
 pub use export::{Export, ExportOptions};
 pub use factors::{

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use reqwest::Method;
 use serde_json::Value;
 
-use super::{Account, Call};
+use super::{Account, Call, Export};
 use crate::call::{success, tag_of};
 use crate::path::Target;
 use crate::transport::Raw;
@@ -98,6 +98,15 @@ impl fmt::Debug for Response {
 }
 
 impl Account {
+    /// Starts to download the file that a `GET` of the request's path and query streams, such as a list with `format=csv`.
+    ///
+    /// # Errors
+    /// If no node responds, or the request is rejected.
+    pub async fn download(self, request: Request) -> Result<Export, Error> {
+        let target = if request.is_below_account { self.at().join(request.target) } else { request.target };
+        self.start_export(target).await
+    }
+
     /// Sends a request with the account's credentials. A write gets an idempotency key.
     ///
     /// # Errors
