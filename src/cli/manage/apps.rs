@@ -7,6 +7,7 @@ use conclave_client::native::Request;
 use hyper::Method;
 use serde_json::{Value, json};
 
+use super::access::{self, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
 use super::preview::{self, DryRun};
@@ -22,6 +23,14 @@ pub(crate) enum AppCommand {
     /// Show the settings of an application.
     #[command(alias = "view")]
     Show(AppArg),
+    /// List the users who may use an application, with why they may and who granted it.
+    #[command(after_help = access::HELP)]
+    Users {
+        #[command(flatten)]
+        app: AppArg,
+        #[command(flatten)]
+        args: UsersArgs,
+    },
     /// Create an application, and print its credentials.
     #[command(after_help = CREATE_EXAMPLES)]
     Create(CreateArgs),
@@ -132,6 +141,7 @@ pub(crate) struct SecretArgs {
 pub(super) const EXAMPLES: &str = "Examples:
   conclave app create grafana --redirect-uri https://grafana.example.com/login/generic_oauth
   conclave app update grafana --set access_token_seconds=300
+  conclave app users grafana --csv > grafana.csv
   conclave app preview grafana --user maya
   conclave app secret grafana --expires-in 90d > secret.txt";
 
@@ -160,6 +170,10 @@ pub(super) async fn run(api: &mut Connection, command: AppCommand) -> Result<(),
         AppCommand::Show(app) => {
             let id = app.id(api).await?;
             api.send(get(&["clients", &id])).await.and_then(|app| api.show(&app))
+        }
+        AppCommand::Users { app, args } => {
+            let id = app.id(api).await?;
+            access::list_users(api, &["clients", &id, "users"], args).await
         }
         AppCommand::Create(args) => create(api, args).await,
         AppCommand::Update { app, fields, preview } if preview.dry_run => {

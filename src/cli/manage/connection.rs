@@ -190,7 +190,7 @@ impl Connection {
         self.remote.failure(error).to_string().into()
     }
 
-    async fn each_page(
+    pub(super) async fn each_page(
         &mut self,
         request: Request,
         limit: Limit,

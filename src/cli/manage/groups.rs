@@ -6,6 +6,7 @@ use hyper::Method;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::access::{self, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get};
 use super::fields::{Body, SetArgs};
 use super::preview::{self, DryRun};
@@ -23,6 +24,14 @@ pub(crate) enum GroupCommand {
     Show {
         /// Name or ID of the group.
         group: String,
+    },
+    /// List the users of a group and of the groups in it, with who added them.
+    #[command(alias = "members", after_help = access::HELP)]
+    Users {
+        /// Name or ID of the group.
+        group: String,
+        #[command(flatten)]
+        args: UsersArgs,
     },
     /// Create a group.
     Create {
@@ -102,8 +111,8 @@ pub(super) const EXAMPLES: &str = "Examples:
   conclave group create Platform --description 'Runs the infrastructure'
   conclave group add Platform maya
   conclave group add Engineering --group Platform
-  conclave group delete Platform --dry-run
-  conclave user list --group Platform";
+  conclave group users Engineering
+  conclave group delete Platform --dry-run";
 
 const COLUMNS: Columns = &[
     ("NAME", |group| text(group, "name")),
@@ -115,6 +124,10 @@ pub(super) async fn run(api: &mut Connection, command: GroupCommand) -> Result<(
     let (request, message) = match command {
         GroupCommand::List(limit) => return api.list(get(&["groups"]), limit, COLUMNS).await,
         GroupCommand::Show { group } => return show(api, &group).await,
+        GroupCommand::Users { group, args } => {
+            let id = id(api, &group).await?;
+            return access::list_users(api, &["groups", &id, "users"], args).await;
+        }
         GroupCommand::Create { name, fields } => {
             let message = format!("Created the group {name}");
             (Request::new(Method::POST, &["groups"]).json(fields.body(Some(name))?), message)

@@ -3,6 +3,7 @@
 //! They must not know a node's configuration or key file. They pass the API's JSON through instead of the client's types,
 //! so `--json` and `--set` also cover the fields of a newer cluster.
 
+mod access;
 mod account;
 mod api;
 mod apps;

@@ -6,6 +6,7 @@ use conclave_client::native::Request;
 use hyper::Method;
 use serde_json::{Value, json};
 
+use super::access::{self, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get};
 use super::fields::{Body, SetArgs};
 use super::groups::{Member, MemberArgs};
@@ -25,6 +26,14 @@ pub(crate) enum RoleCommand {
     Show {
         /// Name of the role.
         role: String,
+    },
+    /// List the users who have a role, directly or through a group, with who granted it.
+    #[command(after_help = access::HELP)]
+    Users {
+        /// Name of the role.
+        role: String,
+        #[command(flatten)]
+        args: UsersArgs,
     },
     /// Create a role.
     Create {
@@ -93,7 +102,8 @@ pub(super) const EXAMPLES: &str = "Examples:
   conclave role create engineer --permission deploy:staging,logs:read
   conclave role create support --template help-desk
   conclave role assign engineer maya
-  conclave role assign engineer --group Platform --dry-run";
+  conclave role assign engineer --group Platform --dry-run
+  conclave role users engineer --without-mfa";
 
 /// A group has a role through a binding on this resource.
 pub(super) const EVERYWHERE: &str = "*";
@@ -110,6 +120,10 @@ pub(super) async fn run(api: &mut Connection, command: RoleCommand) -> Result<()
         RoleCommand::Show { role } => {
             let found = api.find(get(&["roles", &role])).await?;
             return api.show(&found.ok_or_else(|| api.unknown("role", &role))?);
+        }
+        RoleCommand::Users { role, args } => {
+            api.peek("role", &role).await?;
+            return access::list_users(api, &["roles", &role, "users"], args).await;
         }
         RoleCommand::Create { role, permissions, template, fields } => {
             let body = Body::default().with("name", Some(role.as_str())).with("template", template);

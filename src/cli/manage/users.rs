@@ -6,10 +6,12 @@ use conclave_client::native::Request;
 use hyper::Method;
 use serde_json::{Value, json};
 
+use super::access::{self, Filter, UserAccessArgs, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
 use super::print::{self, Columns, plain, text};
 use super::sign_in_failures::{self, FailuresArgs};
+use crate::terminal::note;
 use crate::{Failure, secret_input};
 
 #[derive(Debug, Subcommand)]
@@ -20,6 +22,12 @@ pub(crate) enum UserCommand {
     /// Show a user, with roles and groups.
     #[command(alias = "view")]
     Show(UserArg),
+    /// Show a user's applications, groups and roles, with why the user has them and who granted them.
+    #[command(after_help = access::HELP)]
+    Access(UserAccessArgs),
+    /// List the users with administrative rights, with their MFA and where the rights come from.
+    #[command(alias = "admins", after_help = access::HELP)]
+    Administrators(UsersArgs),
     /// Create a user. By default, a password is generated and printed.
     #[command(after_help = CREATE_EXAMPLES)]
     Create(CreateArgs),
@@ -76,20 +84,19 @@ pub(crate) struct ConfirmedUser {
 // The API ignores an empty filter, and a script with an unset variable must not get all users.
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
-    /// Only users with this text in a name or in the email address.
-    #[arg(short = 'S', long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
-    search: Option<String>,
     /// Only users to whom this role is assigned directly.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     role: Option<String>,
     /// Only direct members of this group.
     #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     group: Option<String>,
-    /// Only users without MFA.
+    /// With --role or --group, also list users who have it through a group.
     #[arg(long)]
-    without_mfa: bool,
+    effective: bool,
+    #[command(flatten)]
+    filter: Filter,
     /// Only users who have registered and wait for approval. `enable` approves them.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "status")]
     waiting: bool,
     #[command(flatten)]
     limit: Limit,
@@ -156,7 +163,9 @@ pub(crate) struct Access {
 }
 
 pub(super) const EXAMPLES: &str = "Examples:
-  conclave user list --group Platform
+  conclave user list --group Platform --effective
+  conclave user access maya
+  conclave user administrators --without-mfa
   conclave user invite maya@example.com --role engineer
   conclave user disable maya
   conclave user list --json | jq -r '.[].email'";
@@ -179,19 +188,10 @@ const COLUMNS: Columns = &[
 
 pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<(), Failure> {
     match command {
-        UserCommand::List(ListArgs { search, role, group, without_mfa, waiting, limit }) => {
-            if let Some(role) = &role {
-                api.peek("role", role).await?;
-            }
-            let request = get(&["users"])
-                .query("search", search)
-                .query("role", role)
-                .query("group", group)
-                .query("second_factor", without_mfa.then_some("none"))
-                .query("status", waiting.then_some("waiting"));
-            api.list(request, limit, COLUMNS).await
-        }
+        UserCommand::List(args) => list(api, args).await,
         UserCommand::Show(UserArg { user }) => show(api, &user).await,
+        UserCommand::Access(args) => access::show_user_access(api, args).await,
+        UserCommand::Administrators(args) => access::list_users(api, &["administrators"], args).await,
         UserCommand::Create(args) => create(api, args).await,
         UserCommand::Update { user: UserArg { user }, name, profile } => {
             api.peek("user", &user).await?;
@@ -270,6 +270,36 @@ impl Access {
     fn body(&self) -> Body {
         Body::default().list("roles", &self.roles).list("groups", &self.groups)
     }
+}
+
+async fn list(api: &mut Connection, args: ListArgs) -> Result<(), Failure> {
+    let ListArgs { role, group, effective, filter, waiting, limit } = args;
+    if let Some(role) = &role {
+        api.peek("role", role).await?;
+    }
+
+    let request = filter
+        .apply(get(&["users"]))
+        .query("role", role.as_ref())
+        .query("group", group.as_ref())
+        .query("effective", effective.then_some(true))
+        .query("status", waiting.then_some("waiting"));
+    api.list(request, limit, COLUMNS).await?;
+
+    if effective || api.prints_json {
+        return Ok(());
+    }
+    for (collection, name) in [("roles", role), ("groups", group)] {
+        if let Some(name) = name
+            && access::has_inherited_members(api, collection, &name).await?
+        {
+            note(
+                "Only direct members are listed. Add --effective to include those who are members through a group.",
+            );
+            break;
+        }
+    }
+    Ok(())
 }
 
 async fn show(api: &mut Connection, user: &str) -> Result<(), Failure> {
