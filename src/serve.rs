@@ -14,6 +14,7 @@ pub fn run() -> ExitCode {
         |config, stop| Box::pin(serve(config, stop)),
         |config, password| Box::pin(crate::sample::fill(config, password)),
         crate::api::native::config_schema,
+        crate::api::recipes::client_of,
     )
 }
 

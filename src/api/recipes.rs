@@ -236,6 +236,29 @@ impl Recipe {
     }
 }
 
+/// The body of the `createClient` request for a recipe's name and the URL of the product, or what is wrong with these.
+pub fn client_of(name: &str, url: Option<&str>) -> Result<Map<String, Value>, String> {
+    let names = || Recipe::all().iter().map(|recipe| recipe.name).collect::<Vec<_>>().join(", ");
+    let recipe =
+        Recipe::named(name).ok_or_else(|| format!("there is no such recipe: choose one of {}", names()))?;
+    let url = match (&recipe.example_url, url) {
+        (Some(example), url) => url.and_then(BaseUrl::parse).ok_or_else(|| {
+            format!("this recipe requires the URL of {}, such as --home-page {example}", recipe.label)
+        })?,
+        (None, Some(_)) => {
+            return Err(format!("{} has the same URL for everyone: omit --home-page", recipe.label));
+        }
+        (None, None) => recipe.example(),
+    };
+
+    let mut body = recipe.client(&url);
+    if !url.has_tls() {
+        // A loopback URL is valid for redirects, but not for logout tokens.
+        body.remove("backchannel_logout_uri");
+    }
+    Ok(body)
+}
+
 fn with_url(value: &Value, url: &str) -> Value {
     match value {
         Value::String(text) => Value::String(text.replace("@URL@", url)),

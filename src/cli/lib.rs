@@ -16,6 +16,7 @@ pub mod dev;
 mod doctor;
 mod export;
 mod health;
+mod help;
 mod import;
 mod join;
 mod keys;
@@ -50,7 +51,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, CommandFactory, Parser, Subcommand};
+use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use conclave_backend::{app, auth, clock, config, replica, secret, telemetry};
 use conclave_domain as domain;
 use conclave_http as http;
@@ -63,6 +64,7 @@ use crate::telemetry::Telemetry;
 use backup::BackupCommand;
 
 pub use configuration::ConfigSchema;
+pub use manage::RecipeClient;
 pub use stop::{Stop, end_in_time};
 
 /// Conclave, a self-hosted identity provider: single sign-on (OIDC), MFA and role-based access control.
@@ -106,9 +108,9 @@ enum Command {
     Certs(nodes::CertsCommand),
     /// Set up a new cluster: print a link to the setup page, or do the setup here with `--organization`.
     ///
-    /// The link works once and expires after 30 minutes. The setup creates the first administrator and closes sign-up.
+    /// The link works once and expires after 30 minutes. The setup creates the first administrator and closes tenant creation.
     Setup(setup::SetupArgs),
-    /// Show, open or close sign-up: whether anybody can create accounts.
+    /// Show, open or close tenant creation: whether anybody can create accounts.
     #[command(subcommand)]
     SignUp(sign_up::SignUpCommand),
     /// Create the files that the nodes of a new cluster share: a certificate authority and a key file.
@@ -301,13 +303,18 @@ pub fn check_export(bytes: &[u8]) {
 
 /// All commands and their arguments, from which the manual's reference is generated.
 pub fn command() -> clap::Command {
-    Cli::command()
+    help::with_headings(Cli::command())
 }
 
 /// Runs the command of the process's arguments.
-pub fn run(serve: Serve, fill_sample: dev::FillSample, config_schema: ConfigSchema) -> ExitCode {
+pub fn run(
+    serve: Serve,
+    fill_sample: dev::FillSample,
+    config_schema: ConfigSchema,
+    recipe_client: RecipeClient,
+) -> ExitCode {
     // For invalid arguments, this prints an error and exits with code 2.
-    let cli = Cli::parse();
+    let cli = Cli::from_arg_matches(&command().get_matches()).unwrap_or_else(|error| error.exit());
     allow_open_files();
     let mut builder = if matches!(cli.command, Command::Manage(_)) {
         // These send a few requests in turn, and should start quickly.
@@ -326,7 +333,7 @@ pub fn run(serve: Serve, fill_sample: dev::FillSample, config_schema: ConfigSche
     } else if let Command::Join(args) = &cli.command {
         join(args, &runtime, serve)
     } else {
-        runtime.block_on(execute(cli.command, fill_sample, config_schema))
+        runtime.block_on(execute(cli.command, fill_sample, config_schema, recipe_client))
     };
     // Tasks that still run have had their time to finish.
     runtime.shutdown_timeout(Duration::from_secs(1));
@@ -396,6 +403,7 @@ async fn execute(
     command: Command,
     fill_sample: dev::FillSample,
     config_schema: ConfigSchema,
+    recipe_client: RecipeClient,
 ) -> Result<(), Failure> {
     let settings = load_of_running;
     match command {
@@ -433,7 +441,7 @@ async fn execute(
         }
         Command::Operator(command) => operators::run(&settings(command.place())?, &command).await,
         Command::Mail(command) => mail::run(&settings(command.place())?, &command).await,
-        Command::Manage(command) => Box::pin(command.run()).await,
+        Command::Manage(command) => Box::pin(command.run(recipe_client)).await,
         Command::Account(AccountCommand::Remote(command)) => command.run().await,
         Command::Account(AccountCommand::Local(command)) => {
             account::run(&settings(command.place())?, &command).await

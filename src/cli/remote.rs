@@ -65,7 +65,7 @@ impl Remote {
             let source = Source::Environment { credentials, token: None };
             Self { account: cluster.client()?.account(&name), name, source }
         } else {
-            let (name, mut context) = args.select_context()?;
+            let (name, mut context) = args.select_context().await?;
             context.cluster = context.cluster.trusting(&args.trust);
             Self {
                 name: context.account.clone(),

@@ -82,6 +82,9 @@ async fn prepare(world: &World, things: &Things, route: &Route) {
         ("DELETE", "sms") => {
             account.send(world, 0, "PUT", "/sms", Gateway::open().settings("http")).await.is(200);
         }
+        ("DELETE", "deletion") => {
+            account.ask(world, 0, "PUT", &format!("{user}/deletion")).await.is(200);
+        }
         ("DELETE", "lockout") => {
             account.sign_in(world, 0, &things.user.name, "wrong").await.is(401);
         }

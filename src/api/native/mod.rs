@@ -72,6 +72,7 @@ pub(super) mod status_lists;
 mod tokens;
 mod transactions;
 pub(super) mod user_attributes;
+mod user_deletion;
 mod users;
 mod webhooks;
 pub(super) mod whole_user;
@@ -124,7 +125,7 @@ pub(super) fn operations() -> Vec<Section> {
         section("Accounts", "Accounts (tenants) and their signing keys.", accounts::operations()),
         section("Settings", "Settings of an account.", settings::operations()),
         section("Configuration", "Configuration as code.", config::operations()),
-        section("Registration", "Self-service registration of users.", registration::operations()),
+        section("Registration", "Self-registration of users.", registration::operations()),
         section(
             "Signing in",
             "With a password, MFA, a passkey, an emailed code or an API key.",
@@ -162,7 +163,7 @@ pub(super) fn operations() -> Vec<Section> {
         ),
         section(
             "Directories",
-            "Systems that provision users and groups over SCIM.",
+            "SCIM provisioning: each directory is a SCIM client that provisions users and groups.",
             directories::operations(),
         ),
         section(
@@ -225,8 +226,14 @@ pub(super) fn operations() -> Vec<Section> {
 }
 
 fn user_operations() -> Vec<Operation> {
-    [users::operations(), recovery::operations(), user_attributes::operations(), app_passwords::operations()]
-        .concat()
+    [
+        users::operations(),
+        user_deletion::operations(),
+        recovery::operations(),
+        user_attributes::operations(),
+        app_passwords::operations(),
+    ]
+    .concat()
 }
 
 fn cluster_operations() -> Vec<Operation> {

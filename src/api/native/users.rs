@@ -66,7 +66,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives_tagged::<UserView>()
             .refuses(&[409]),
         route!(DELETE "/v1/accounts/{account}/users/{user}", Writer<OrOwn<WriteUsers>> => remove, user)
-            .write("deleteUser", "Deletes a user and ends its sessions")
+            .write("deleteUser", "Deletes a user permanently, and ends the user's sessions")
             .about(
                 "The name and email address can be used again. The audit log keeps the ID. **A root user who \
                  deletes itself closes the whole account**: nobody can sign in, and all tokens are invalid. For \
@@ -298,7 +298,7 @@ async fn set_status<W>(api: &Api, call: &Call, by: &Writer<W>, text: &str, statu
     changed(caller, user, &done)
 }
 
-fn changed(caller: &Caller, user: UserId, done: &Done) -> Answer {
+pub(super) fn changed(caller: &Caller, user: UserId, done: &Done) -> Answer {
     let stored = user::find(&done.view, caller.account(), user)?.ok_or_else(bad_id)?;
     let body = UserView::new(&done.view, caller.account(), &stored.value)?;
     Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))

@@ -31,7 +31,8 @@ struct Form {
     /// Identifies the user and the code that the question was about.
     question: Option<String>,
     ui_locales: Option<String>,
-    /// `login` asks for a new sign-in with MFA, also in a remembered browser: the device needs step-up.
+    /// `login` asks for a new sign-in with MFA, also in a remembered browser: the device needs step-up. `recent` asks for
+    /// a sign-in unless there just was one, so that the user of a device for the API types the code only once.
     prompt: Option<String>,
 }
 
@@ -62,6 +63,9 @@ pub(super) async fn device(api: &Api, call: &Call, account: &str) -> Answer {
         let parameters: Vec<(&str, &str)> = [("page", "device")].into_iter().chain(code).collect();
         return visit.go_to("sign-in", &parameters);
     };
+    if prompt.as_deref() == Some("recent") && !has_just_signed_in(&visit, browser) {
+        return sign_in_again(&visit);
+    }
     match user_code {
         Some(typed) => ask(&visit, browser, &typed).await,
         None => code_page(&visit, StatusCode::OK, "", None),

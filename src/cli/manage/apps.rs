@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand, ValueEnum};
 use conclave_client::native::Request;
 use hyper::Method;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::access::{self, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
@@ -14,6 +14,9 @@ use super::preview::{self, DryRun};
 use super::print::{self, Columns, Listing, text};
 use crate::terminal::note;
 use crate::{BadInput, Failure, secret_input};
+
+/// Makes the body of a new client from the name of a recipe and the URL of the product. The error is for the user.
+pub type RecipeClient = fn(&str, Option<&str>) -> Result<Map<String, Value>, String>;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AppCommand {
@@ -85,6 +88,9 @@ pub(crate) struct CreateArgs {
     #[arg(long = "type", value_name = "TYPE", default_value = "web", hide_possible_values = true)]
     #[arg(requires_if("machine", "service_account"))]
     kind: Kind,
+    /// Use the settings for a known product, such as `grafana`. An unknown name lists all recipes.
+    #[arg(long, value_name = "NAME", conflicts_with = "kind")]
+    recipe: Option<String>,
     /// Read the client secret from standard input, instead of generating one.
     #[arg(long)]
     secret_stdin: bool,
@@ -107,6 +113,9 @@ pub(crate) struct Fields {
     /// Name that users see.
     #[arg(long)]
     name: Option<String>,
+    /// URL of the application, which its tile in My apps opens. A recipe derives its other URLs from this one.
+    #[arg(long, value_name = "URL")]
+    home_page: Option<String>,
     /// Redirect URI. Can be repeated.
     #[arg(long = "redirect-uri", value_name = "URI")]
     redirect_uris: Vec<String>,
@@ -147,6 +156,7 @@ pub(super) const EXAMPLES: &str = "Examples:
 
 const CREATE_EXAMPLES: &str = "Examples:
   conclave app create wiki --name Wiki --redirect-uri https://wiki.example.com/callback
+  conclave app create grafana --recipe grafana --home-page https://grafana.example.com
   conclave app create shop --type browser --redirect-uri https://shop.example.com/callback
   conclave app create billing --type machine --service-account billing";
 
@@ -164,7 +174,11 @@ const SECRET_COLUMNS: Columns = &[
     ("LABEL", |secret| text(secret, "label")),
 ];
 
-pub(super) async fn run(api: &mut Connection, command: AppCommand) -> Result<(), Failure> {
+pub(super) async fn run(
+    api: &mut Connection,
+    command: AppCommand,
+    recipe_client: RecipeClient,
+) -> Result<(), Failure> {
     match command {
         AppCommand::List(limit) => api.list(get(&["clients"]), limit, COLUMNS).await,
         AppCommand::Show(app) => {
@@ -175,7 +189,7 @@ pub(super) async fn run(api: &mut Connection, command: AppCommand) -> Result<(),
             let id = app.id(api).await?;
             access::list_users(api, &["clients", &id, "users"], args).await
         }
-        AppCommand::Create(args) => create(api, args).await,
+        AppCommand::Create(args) => create(api, args, recipe_client).await,
         AppCommand::Update { app, fields, preview } if preview.dry_run => {
             preview_update(api, &app, fields).await
         }
@@ -244,6 +258,7 @@ impl Fields {
     fn finish(self, body: Body) -> Result<Value, Failure> {
         let body = body.with("name", self.name).text("service_account", self.service_account);
         Ok(body
+            .text("home_page", self.home_page)
             .list("redirect_uris", &self.redirect_uris)
             .list("logout_uris", &self.logout_uris)
             .finish(&self.set)?)
@@ -268,21 +283,34 @@ fn has_only_saml(app: &Value) -> bool {
     has(app, "saml") && text(app, "grant_types").is_empty()
 }
 
-async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
-    let (client_type, grants) = match args.kind {
-        Kind::Web => ("confidential", None),
-        Kind::Browser => ("public", None),
-        Kind::Device => ("public", Some(vec!["device_code", "refresh_token"])),
-        Kind::Machine => ("confidential", Some(vec!["client_credentials"])),
-    };
+impl CreateArgs {
+    /// The settings that follow from the recipe or the type. The other flags override them.
+    fn defaults(&self, recipe_client: RecipeClient) -> Result<Body, BadInput> {
+        if let Some(recipe) = &self.recipe {
+            return recipe_client(recipe, self.fields.home_page.as_deref()).map(Body::from).map_err(BadInput);
+        }
+
+        let (client_type, grants) = match self.kind {
+            Kind::Web => ("confidential", None),
+            Kind::Browser => ("public", None),
+            Kind::Device => ("public", Some(vec!["device_code", "refresh_token"])),
+            Kind::Machine => ("confidential", Some(vec!["client_credentials"])),
+        };
+        Ok(Body::default()
+            .with("name", Some(self.id.as_str()))
+            .with("type", Some(client_type))
+            .with("grant_types", grants)
+            .with("groups_claim", Some("groups")))
+    }
+}
+
+async fn create(api: &mut Connection, args: CreateArgs, recipe_client: RecipeClient) -> Result<(), Failure> {
+    let defaults = args.defaults(recipe_client)?;
     let chosen = args.secret_stdin.then(|| secret_input::from_stdin("client secret")).transpose()?;
-    let body = Body::default()
+    let body = defaults
         .with("id", Some(args.id.as_str()))
-        .with("name", Some(args.id.as_str()))
-        .with("type", Some(client_type))
-        .with("grant_types", grants)
-        .with("groups_claim", Some("groups"))
         .with("client_secret", chosen.as_ref().map(|secret| secret.expose().as_str()));
+
     let mut app = api.send(Request::new(Method::POST, &["clients"]).json(args.fields.finish(body)?)).await?;
     // The caller has this secret already, and the output may go to a log.
     if let (Some(_), Some(fields)) = (chosen, app.as_object_mut()) {
@@ -299,6 +327,11 @@ async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
         vec![("issuer", text(&app, "issuer")), ("client_id", text(&app, "id"))]
     };
     credentials.push(("client_secret", text(&app, "client_secret")));
+    if args.recipe.is_some() {
+        let (url, account) = (api.remote.url().trim_end_matches('/'), api.remote.name());
+        credentials
+            .push(("setup_steps", format!("{url}/console/{account}/applications/{}?tab=setup", args.id)));
+    }
     credentials.retain(|(_, value)| !value.is_empty());
     print::line(&format!("Created the application {}", args.id))?;
     print::pairs(&credentials)

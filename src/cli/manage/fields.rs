@@ -44,6 +44,12 @@ impl SetArgs {
     }
 }
 
+impl From<Map<String, Value>> for Body {
+    fn from(fields: Map<String, Value>) -> Self {
+        Self(fields)
+    }
+}
+
 impl Body {
     /// Begins with the current value of these fields, because the API replaces them as a whole.
     pub(super) fn keeping<'f>(current: &Value, fields: impl Iterator<Item = &'f str>) -> Self {

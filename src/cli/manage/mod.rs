@@ -17,6 +17,7 @@ mod preview;
 mod print;
 mod roles;
 mod sign_in_failures;
+mod user_deletion;
 mod users;
 mod whoami;
 
@@ -24,6 +25,7 @@ use clap::{Args, Subcommand};
 
 use crate::Failure;
 pub(super) use account::RemoteAccountCommand;
+pub use apps::RecipeClient;
 pub(super) use audit::AuditListArgs;
 use connection::{Connection, ConnectionArgs};
 pub(super) use print::ClosedPipe;
@@ -72,7 +74,7 @@ pub(super) struct Connected<C: Subcommand> {
 }
 
 impl ManageCommand {
-    pub(super) async fn run(self) -> Result<(), Failure> {
+    pub(super) async fn run(self, recipe_client: RecipeClient) -> Result<(), Failure> {
         match self {
             Self::Login(args) => Box::pin(login::run(&args)).await,
             Self::Logout { context } => contexts::log_out(context.as_deref()).await,
@@ -87,7 +89,9 @@ impl ManageCommand {
             Self::Role(args) => {
                 roles::run(&mut Connection::open(&args.connection).await?, args.command).await
             }
-            Self::App(args) => apps::run(&mut Connection::open(&args.connection).await?, args.command).await,
+            Self::App(args) => {
+                apps::run(&mut Connection::open(&args.connection).await?, args.command, recipe_client).await
+            }
             Self::Api(args) => api::run(&args).await,
         }
     }

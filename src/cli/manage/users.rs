@@ -11,6 +11,7 @@ use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
 use super::print::{self, Columns, plain, text};
 use super::sign_in_failures::{self, FailuresArgs};
+use super::user_deletion;
 use crate::terminal::note;
 use crate::{Failure, secret_input};
 
@@ -42,13 +43,24 @@ pub(crate) enum UserCommand {
         #[command(flatten)]
         profile: Profile,
     },
-    /// Delete a user.
-    Delete(ConfirmedUser),
+    /// Delete a user permanently, or with `--restorable` after 7 days.
+    Delete {
+        #[command(flatten)]
+        user: ConfirmedUser,
+        /// Disable the user now, and delete them after 7 days, as the console does. Until then, `restore` undoes it.
+        #[arg(long)]
+        restorable: bool,
+    },
+    /// Restore a user who was deleted in the console or with `--restorable`.
+    Restore(UserArg),
     /// Invite people by email. They choose their own password.
     Invite {
         /// Email addresses.
         #[arg(required = true, value_name = "EMAIL")]
         emails: Vec<String>,
+        /// Username of the new user; only with a single address.
+        #[arg(long, alias = "username")]
+        name: Option<String>,
         #[command(flatten)]
         access: Access,
         #[command(flatten)]
@@ -58,6 +70,8 @@ pub(crate) enum UserCommand {
     Disable(UserArg),
     /// Enable a disabled user.
     Enable(UserArg),
+    /// Unlock a user who is locked out after too many wrong passwords or codes.
+    Unlock(UserArg),
     /// Remove all MFA factors of a user.
     ResetMfa(ConfirmedUser),
     /// Recover a user after a takeover: revoke all credentials. By default, the owner gets a password reset link.
@@ -76,7 +90,7 @@ pub(crate) struct UserArg {
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmedUser {
     /// Username, email address or ID.
-    user: String,
+    pub(super) user: String,
     #[command(flatten)]
     confirmation: Confirmation,
 }
@@ -199,18 +213,13 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             let request = Request::new(Method::PATCH, &["users", &user]).json(body);
             api.change(request, &format!("Updated the user {user}")).await
         }
-        UserCommand::Delete(args) => {
-            let id = args
-                .confirmed_id(api, "Delete the user", "Close the whole account by deleting the root user")
-                .await?;
-            api.change(
-                Request::new(Method::DELETE, &["users", &id]),
-                &format!("Deleted the user {}", args.user),
-            )
-            .await
+        UserCommand::Delete { user, restorable: false } => {
+            user_deletion::delete_permanently(api, &user).await
         }
-        UserCommand::Invite { emails, access, set } => {
-            let body = access.body().list("emails", &emails).finish(&set)?;
+        UserCommand::Delete { user, restorable: true } => user_deletion::schedule(api, &user.user).await,
+        UserCommand::Restore(UserArg { user }) => user_deletion::restore(api, &user).await,
+        UserCommand::Invite { emails, name, access, set } => {
+            let body = access.body().list("emails", &emails).with("name", name).finish(&set)?;
             invite(api, body).await
         }
         UserCommand::Disable(UserArg { user }) => {
@@ -222,6 +231,11 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             api.peek("user", &user).await?;
             let request = Request::new(Method::POST, &["users", &user, "enable"]);
             api.change(request, &format!("Enabled the user {user}")).await
+        }
+        UserCommand::Unlock(UserArg { user }) => {
+            api.peek("user", &user).await?;
+            let request = Request::new(Method::DELETE, &["users", &user, "lockout"]);
+            api.change(request, &format!("Unlocked the user {user}")).await
         }
         UserCommand::ResetMfa(args) => {
             let id = args
@@ -246,7 +260,7 @@ pub(super) fn name(user: &Value) -> String {
 
 impl ConfirmedUser {
     /// The name could pass to another user while the question waits; the ID cannot.
-    async fn confirmed_id(
+    pub(super) async fn confirmed_id(
         &self,
         api: &mut Connection,
         action: &str,

@@ -5,6 +5,7 @@ use clap::Args;
 use super::cluster::{Cluster, TrustArgs};
 use super::contexts::{Context, Contexts};
 use super::environment::{ACCOUNT, API_KEY, CLIENT_ID, CLIENT_SECRET, CONTEXT, URL, setting};
+use super::session;
 use crate::{BadInput, Failure, TOKEN_VARIABLE};
 
 /// Where the account is. Credentials come from a context or from the environment.
@@ -29,7 +30,7 @@ const CREDENTIALS: &str = "Sign in with `conclave login`. Scripts set CONCLAVE_U
 
 impl RemoteArgs {
     /// The named or current context. A URL or an account selects the context that has them.
-    pub(super) fn select_context(&self) -> Result<(String, Context), Failure> {
+    pub(super) async fn select_context(&self) -> Result<(String, Context), Failure> {
         let contexts = Contexts::read()?;
         let (urls, account) = if self.context.is_some() {
             (self.url.clone(), self.account.clone())
@@ -50,6 +51,17 @@ impl RemoteArgs {
             None if named.is_none() => contexts.all.iter().filter(fits).collect(),
             first => first.into_iter().collect(),
         };
+        if let (Some(account), Some(cluster), true) = (&account, wanted, found.is_empty()) {
+            let allowed =
+                contexts.all.iter().filter(|(name, _)| named.as_ref().is_none_or(|named| named == *name));
+            for (name, context) in allowed.filter(|(_, context)| context.cluster.includes(cluster)) {
+                let mut context = context.clone();
+                if Box::pin(self.has_account(name, &mut context, account)).await.unwrap_or(false) {
+                    return Ok((name.clone(), context));
+                }
+            }
+        }
+
         let problem = match found.as_slice() {
             &[(name, context)] => return Ok((name.clone(), context.clone())),
             [] if contexts.all.is_empty() => format!(
@@ -64,5 +76,18 @@ impl RemoteArgs {
             _ => "several contexts have this URL and account: pass --context".to_owned(),
         };
         Err(BadInput(problem).into())
+    }
+
+    /// Whether a slug, or `main`, stands for the account of a context. Only the cluster knows that.
+    async fn has_account(&self, name: &str, context: &mut Context, account: &str) -> Result<bool, Failure> {
+        let client = context.cluster.clone().trusting(&self.trust).client()?;
+        if context.session.as_ref().is_some_and(|session| session.tokens.is_due()) {
+            let own = client.account(&context.account_id);
+            session::refresh(name, context, &own).await?;
+        }
+        let Some(session) = &context.session else { return Ok(false) };
+
+        let named = client.account(account).with_token(session.tokens.access_token.clone());
+        Ok(named.show().await?.value.id == context.account_id)
     }
 }

@@ -17,6 +17,7 @@ use zeroize::Zeroizing;
 use super::cluster::Cluster;
 use super::session::StoredSession;
 use crate::config::text;
+use crate::domain::AccountId;
 use crate::output::Output;
 use crate::terminal::printable;
 use crate::{BadInput, Failure};
@@ -87,7 +88,7 @@ impl Contexts {
 
 impl Context {
     pub(crate) fn is_account(&self, name: &str) -> bool {
-        self.account == name || self.account_id == name
+        self.account == name || AccountId::parse(name).is_ok_and(|id| id.as_str() == self.account_id)
     }
 }
 

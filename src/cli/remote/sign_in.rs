@@ -48,7 +48,7 @@ impl SignIn<'_> {
     async fn in_browser(&self, account: &Account) -> Result<Tokens, Failure> {
         let flow = account.device_flow(cli_client::ID);
         let started = flow.start().await.map_err(|error| device_failure(account, &error))?;
-        let query = if self.is_step_up { "?prompt=login" } else { "" };
+        let query = if self.is_step_up { "?prompt=login" } else { "?prompt=recent" };
         let page = printable(&format!("{}{query}", started.verification_uri));
         note(&format!("Open {page}\nand enter the code {}", printable(&started.user_code)));
         if self.opens_browser {

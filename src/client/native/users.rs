@@ -242,6 +242,16 @@ impl Users {
         self.0.write(Method::POST, self.0.below("users").name(user).word("enable"))
     }
 
+    /// Disables a user now, and deletes the user after 7 days.
+    pub fn schedule_deletion(&self, user: impl Display) -> Call<Answer<User>, Write> {
+        self.0.write(Method::PUT, self.0.below("users").name(user).word("deletion"))
+    }
+
+    /// Restores a user whose deletion is scheduled. A user who was disabled before stays disabled.
+    pub fn restore(&self, user: impl Display) -> Call<Answer<User>, Write> {
+        self.0.write(Method::DELETE, self.0.below("users").name(user).word("deletion"))
+    }
+
     fn password(
         &self,
         user: impl Display,

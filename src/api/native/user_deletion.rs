@@ -1,0 +1,53 @@
+//! Deletions of users that can be undone for 7 days, as in the console.
+
+use super::factors::named;
+use super::users::{UserView, changed};
+use super::{Answer, Api, Call, Operation, route};
+use crate::api::signed::{WriteUsers, Writer, signed_command};
+use crate::app::console::bulk::restoring;
+use crate::domain::console::ConsoleCommand;
+use crate::domain::user::deletion::{self, DeletionCommand};
+use crate::domain::{Action, Resource};
+use crate::http::problem::Problem;
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(PUT "/v1/accounts/{account}/users/{user}/deletion", Writer<WriteUsers> => schedule, user)
+            .write("scheduleUserDeletion", "Disables a user now, and deletes the user after 7 days")
+            .about(
+                "The user's sessions end at once. Until `deletion_due_at`, the user keeps the username, the email \
+                 address, roles and groups, and can be restored. This is not possible for the root user.",
+            )
+            .guarded()
+            .gives_tagged::<UserView>()
+            .refuses(&[409]),
+        route!(DELETE "/v1/accounts/{account}/users/{user}/deletion", Writer<WriteUsers> => restore, user)
+            .write("restoreUser", "Restores a user whose deletion is scheduled")
+            .about("A user who was disabled before the deletion stays disabled. Without a scheduled deletion, the status is 404.")
+            .guarded()
+            .gives_tagged::<UserView>()
+            .refuses(&[409]),
+    ]
+}
+
+async fn schedule(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let user = named(api, call, caller, text).await?;
+
+    let action = Action::Console(ConsoleCommand::Deletions(DeletionCommand::Schedule { user }));
+    let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
+    changed(caller, user, &api.app.execute(&command, request).await?)
+}
+
+async fn restore(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let user = named(api, call, caller, text).await?;
+    let rows = api.app.rows_for(request).await?;
+    if deletion::find(&rows, caller.account(), user)?.is_none() {
+        return Err(Problem::not_found("The user is not scheduled for deletion."));
+    }
+
+    let action = restoring(&rows, caller.account(), user)?;
+    let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
+    changed(caller, user, &api.app.execute(&command, request).await?)
+}
