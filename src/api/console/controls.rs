@@ -1,6 +1,7 @@
 //! Settings forms that are described as lists of [`Field`]s: those of applications, branding and the account.
 
 mod duration;
+mod parts;
 mod values;
 
 use askama::Template;

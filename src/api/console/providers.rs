@@ -1,10 +1,12 @@
 //! `/console/{account}/identity-providers`: the services at which users sign in, with their last failure and a test.
 
+mod attribute_names;
 mod fields;
 mod form;
 mod ldap;
 mod mapping;
 mod saml;
+mod sections;
 
 use askama::Template;
 
@@ -195,11 +197,11 @@ fn rules(provider: &Provider) -> Vec<(&'static str, String)> {
     let link = fields::LINK_POLICIES.iter().find(|(name, _)| *name == provider.link.name());
     let mut rules = vec![
         ("Domains", listed(&provider.domains, "Any")),
-        ("New users", either(provider.creates_users, "Created at their first sign-in", "Not created")),
+        ("JIT provisioning", either(provider.creates_users, "The first sign-in creates a user", "Off")),
         ("Linking", link.map(|(_, label)| (*label).to_owned()).unwrap_or_default()),
         ("Names", either(provider.updates_profile, "Updated at each sign-in", "Not updated")),
         ("MFA", either(provider.trusts_mfa, "The provider's MFA counts", "Verified here")),
-        ("Exclusive", either(provider.is_exclusive, "Its users sign in only there", "No")),
+        ("Enforce SSO", either(provider.is_exclusive, "Its users sign in only there", "No")),
     ];
     if let Some(entra) = provider.entra() {
         rules.insert(0, ("Tenants", listed(&entra.tenants, "")));
@@ -219,7 +221,7 @@ async fn ask_to_disable(page: &Page<'_>) -> Answer {
     let provider = existing(page, &page.permit()?)?.value;
     let frame = Frame::new(page, Section::Providers, format!("Disable {}?", quoted(provider.name.as_str())))?;
     let others = if provider.is_exclusive {
-        "It stays exclusive, so its users"
+        "SSO stays enforced, so its users"
     } else {
         "Users without another way to sign in"
     };

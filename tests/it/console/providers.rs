@@ -49,16 +49,22 @@ async fn a_provider_is_created_tested_changed_and_deleted() {
     ada.get("/applications/wiki?tab=access").await.says("Anyone with an account at an identity provider");
     account.send(&world, 0, "PATCH", "/clients/wiki", json!({"access": {"groups": [group]}})).await.is(200);
     let edit = ada.get(&format!("{path}/edit")).await.form("/edit");
-    for (map, error) in [("ops", "does not have the form"), ("ops -> Nobody", "There is no group")] {
-        edit.clone().with(&[("map", map)]).submit(&mut ada).await.answers(422, error);
+    for (name, error) in [("", "Choose a group for"), ("Nobody", "There is no group")] {
+        let wrong = edit.clone().with(&[("map.1.value", "ops"), ("map.1.group", name)]);
+        wrong.submit(&mut ada).await.answers(422, error).answers(422, "value=\"ops\"");
     }
+    // Forms of earlier releases have all rows in one field.
     let saved = edit
         .clone()
         .with(&[("map", "cn=ops,dc=x -> on call\r\n"), ("name", "Corp"), ("structured", "true")])
         .submit(&mut ada)
         .await;
     saved.says("cn=ops,dc=x").says("On call");
-    ada.get(&format!("{path}/edit")).await.form("/edit").submit(&mut ada).await.says("was saved");
+    let rows = ada.get(&format!("{path}/edit")).await.form("/edit");
+    rows.with(&[("map.2.value", "a->b"), ("map.2.group", "On call")]).submit(&mut ada).await.says("a-&#62;b");
+    let rows = ada.get(&format!("{path}/edit")).await.form("/edit");
+    let page = rows.with(&[("map.1.remove", "on")]).submit(&mut ada).await.says("was saved");
+    assert!(!page.text.contains("a-&#62;b"));
     assert_eq!(account.ask(&world, 1, "GET", path).await.is(200).json["groups"]["structured"], true);
     assert_eq!(
         account.ask(&world, 1, "GET", path).await.is(200).json["groups"]["map"]["cn=ops,dc=x"],

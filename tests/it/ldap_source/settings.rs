@@ -167,6 +167,9 @@ async fn the_console_adds_a_provider_and_confirms_a_held_sync() {
     ada.post(&format!("{PROVIDER}/test"), &[]).await.says("Found 7 users");
     let edit = ada.get(&format!("{PROVIDER}/edit")).await.form("/edit");
     edit.with(&[("sync_minutes", "0")]).submit(&mut ada).await.says("Only on request");
+    let edit = ada.get(&format!("{PROVIDER}/edit")).await.form("/edit");
+    edit.with(&[("given_name_attribute", "cn")]).submit(&mut ada).await.says("was saved");
+    assert_eq!(corp.get(PROVIDER).await["attributes"], json!({"given_name": "cn"}));
     for (button, result) in [("dry-run", "Nothing was changed"), ("sync", "7 found, 7 created")] {
         ada.post(&format!("{PROVIDER}/{button}"), &[]).await.says("has started");
         corp.finished().await;

@@ -1,6 +1,7 @@
 //! The kinds of identity providers, and the form fields of each. Fields have the names of the API.
 
-use crate::api::console::controls::Input::{Choice, Code, Lines, Secret, Text};
+use super::attribute_names::AttributeNames;
+use crate::api::console::controls::Input::{Block, Choice, Code, Lines, Secret, Text};
 use crate::api::console::controls::{FLAG, Field, Options};
 use crate::domain::federation::{OAuthKind, ProviderKind};
 
@@ -67,7 +68,7 @@ const PRIVATE_KEY: Field = Field::new(
     "Paste the whole .p8 file. It is stored encrypted and never shown.",
 );
 const TENANTS: Field =
-    Field::new("tenants", "Tenant IDs", Lines(""), "One per line. * admits every Entra tenant in the world. Removing a tenant ends the sessions from it, and revokes their app passwords.")
+    Field::new("tenants", "Tenant IDs", Lines(""), "One per line. * allows every Entra tenant in the world. Removing a tenant ends the sessions from it, and revokes their app passwords.")
         .required();
 const SCOPES: Field =
     Field::new("scopes", "Scopes", Lines(""), "What a sign-in requests from the provider.").required();
@@ -101,15 +102,11 @@ pub(super) const STRUCTURED: Field = Field::new(
     FLAG,
     "The groups claim is a path with dots, such as realm_access.roles. If it ends at an object, the keys are the values.",
 );
-pub(super) const MAP: Field = Field::new(
-    "map",
-    "Group mapping",
-    Lines("engineering -> Engineering"),
-    "One line for each value of the claim: VALUE -> GROUP. Each sign-in adds the user to these groups, or removes them.",
-);
+/// A form shows it as rows: see `mapping`.
+pub(super) const MAP: Field = Field::new("map", "Group mapping", Block(""), "");
 pub(super) const CREATE: Field = Field::new(
     "create",
-    "Create users",
+    "Just-in-time (JIT) provisioning",
     FLAG,
     "The first sign-in of an unknown person creates a user without roles.",
 );
@@ -123,7 +120,7 @@ pub(super) const TRUST_MFA: Field = Field::new(
 );
 pub(super) const EXCLUSIVE: Field = Field::new(
     "exclusive",
-    "Exclusive",
+    "Enforce SSO",
     FLAG,
     "Its users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application sends the user to this provider.",
 );
@@ -134,6 +131,14 @@ pub(super) fn of(kind: ProviderKind, is_new: bool) -> Vec<Field> {
         ProviderKind::Ldap => super::ldap::fields(is_new),
         ProviderKind::OAuth(kind) => of_oauth(kind, is_new),
         ProviderKind::Saml => super::saml::fields::of(is_new),
+    }
+}
+
+pub(super) const fn attribute_names(kind: ProviderKind) -> AttributeNames {
+    match kind {
+        ProviderKind::Ldap => super::ldap::ATTRIBUTES,
+        ProviderKind::OAuth(_) => AttributeNames(&[]),
+        ProviderKind::Saml => super::saml::fields::ATTRIBUTES,
     }
 }
 

@@ -5,10 +5,11 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 
 use super::fields::{self, About, CLAIM, ID, MAP, STRUCTURED};
+use super::sections::Sections;
 use super::{existing, mapping, page_of, saml};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Controls, Field, ON, Rejected, Values, field_error};
+use crate::api::console::controls::{Field, ON, Rejected, Values, field_error};
 use crate::api::console::forms::Change;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::page::{Page, Saved};
@@ -32,7 +33,7 @@ struct NewForm {
     kinds: Vec<(&'static str, &'static str, &'static str)>,
     kind: &'static str,
     about: About,
-    controls: Controls,
+    controls: Sections,
     redirect_uri: String,
     /// For SAML, in place of the redirect URI.
     saml: Option<saml::Setup>,
@@ -45,7 +46,7 @@ struct EditForm {
     id: String,
     /// The URL of the provider's page.
     back: String,
-    controls: Controls,
+    controls: Sections,
     revision: u64,
 }
 
@@ -72,7 +73,12 @@ pub(super) async fn new_form(page: &Page<'_>) -> Answer {
 pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
     let (kind, request) = (ProviderKind::named(kind).ok_or_else(bad_id)?, page.request()?);
     let (fields, uid) = (fields::of(kind, true), ProviderUid::new(page.app.draw_id(&request)?));
-    let typed = Values::typed(&fields, page.call.form_text()?);
+    let form = page.call.form_text()?;
+    let mut typed = Values::typed(&fields, form);
+    if let Err(rejected) = fields::attribute_names(kind).fill_from_json(&mut typed, form) {
+        return show_new(page, kind, &typed, Some(&rejected));
+    }
+
     // A switch that is off differs from this only if its default is on.
     let defaults = Values::from_iter([("update_profile", ON.to_owned())]);
     let values =
@@ -133,7 +139,7 @@ fn show_new(page: &Page<'_>, kind: ProviderKind, values: &Values, rejected: Opti
             .collect(),
         kind: kind.name(),
         about: fields::about(kind),
-        controls: Controls::new(&fields::of(kind, true), values, rejected, &[]),
+        controls: Sections::new(page, &fields::of(kind, true), values, rejected)?,
         redirect_uri: redirect_uri(page.issuer, id),
         saml: (kind == ProviderKind::Saml).then(|| saml::Setup::new(page, id, false)),
     };
@@ -149,8 +155,14 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
     let rows = page.rows()?;
     let Stored { revision, value: before } = existing(page, &page.permit_at(&rows)?)?;
     let fields = fields::of(before.kind(), false);
-    let (mut typed, stored) =
-        (Values::typed(&fields, page.call.form_text()?), values_of(page, &rows, &before)?);
+    let stored = values_of(page, &rows, &before)?;
+
+    let form = page.call.form_text()?;
+    let mut typed = Values::typed(&fields, form);
+    mapping::read_rows(&mut typed, form);
+    if let Err(rejected) = fields::attribute_names(before.kind()).fill_from_json(&mut typed, form) {
+        return show_edit(page, &rows, Some(&rejected));
+    }
     if page.form::<Change>()?.revision != revision {
         return show_edit(page, &rows, Some(&typed.stale()));
     }
@@ -190,12 +202,12 @@ fn show_edit(page: &Page<'_>, rows: &View, rejected: Option<&Rejected>) -> Answe
         frame: Frame::new(page, Section::Providers, format!("Edit {}", provider.name))?,
         id: provider.id.to_string(),
         back: page_of(page, &provider.id),
-        controls: Controls::new(
+        controls: Sections::new(
+            page,
             &fields::of(provider.kind(), false),
             &values_of(page, rows, &provider)?,
             rejected,
-            &[],
-        ),
+        )?,
         revision,
     };
     page.render(Rejected::status(rejected), &template)
@@ -205,9 +217,7 @@ fn values_of(page: &Page<'_>, rows: &View, provider: &Provider) -> Result<Values
     let view = ProviderView::new(page.app, rows, page.account, provider)?;
     let view = serde_json::to_value(view).map_err(|_| Problem::internal())?;
     let mut values = Values::of_json(&fields::of(provider.kind(), false), &view);
-    if provider.saml().is_some() {
-        saml::fields::fill(&mut values, &view);
-    }
+    fields::attribute_names(provider.kind()).fill(&mut values, &view);
     mapping::fill(&mut values, page, rows, provider)?;
     Ok(values)
 }
@@ -222,8 +232,9 @@ pub(super) fn parse(
 ) -> Result<Parsed, Rejected> {
     typed.parse_changes(fields, stored, |mut patch| {
         if kind == ProviderKind::Saml {
-            saml::fields::reshape(&mut patch, typed);
+            saml::fields::reshape(&mut patch);
         }
+        fields::attribute_names(kind).reshape(&mut patch, typed);
         let request: ProviderRequest = json::from_members(&patch)?;
         request.parse(page.app, page.account, kind, uid)
     })

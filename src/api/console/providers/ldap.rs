@@ -2,9 +2,10 @@
 
 use askama::Template;
 
+use super::attribute_names::AttributeNames;
 use super::fields::About;
 use super::{existing, page_of};
-use crate::api::console::controls::Input::{Certificates, Choice, Code, Json, Lines, Number, Secret, Text};
+use crate::api::console::controls::Input::{Certificates, Choice, Code, Lines, Number, Secret, Text};
 use crate::api::console::controls::{FLAG, Field, ON, Values};
 use crate::api::console::forms::{ask_first, by_api};
 use crate::api::console::frame::{Frame, Section};
@@ -120,13 +121,18 @@ const ENTRIES: [Field; 4] = [
     ),
     Field::new("groups_filter", "Groups filter", Code(""), "Nested groups are flattened. Empty: all groups."),
 ];
-const RULES: [Field; 7] = [
-    Field::new(
-        "attributes",
-        "Attribute names",
-        Json(r#"{"email": "userPrincipalName"}"#),
-        "Only those that differ from the defaults: id, login, email, given_name, family_name, group_name.",
+pub(super) const ATTRIBUTES: AttributeNames = AttributeNames(&[
+    ("id", Field::new("id_attribute", "ID attribute", Code("objectGUID, or entryUUID for OpenLDAP"), "")),
+    (
+        "login",
+        Field::new("login_attribute", "Username attribute", Code("sAMAccountName, or uid for OpenLDAP"), ""),
     ),
+    ("email", Field::new("email_attribute", "Email attribute", Code("mail"), "")),
+    ("given_name", Field::new("given_name_attribute", "First name attribute", Code("givenName"), "")),
+    ("family_name", Field::new("family_name_attribute", "Last name attribute", Code("sn"), "")),
+    ("group_name", Field::new("group_name_attribute", "Group name attribute", Code("cn"), "")),
+]);
+const RULES: [Field; 6] = [
     Field::new(
         "sync_minutes",
         "Sync interval",
@@ -143,12 +149,17 @@ const RULES: [Field; 7] = [
         "link",
         "Existing users",
         Choice(&[
-            ("confirm", "Skipped until you hand them over"),
-            ("verified-email", "Taken over by their email address"),
+            ("confirm", "Skipped until you change their source"),
+            ("verified-email", "Linked by their email address"),
         ]),
-        "Taking over requires an address in the email domains. It never applies to administrators.",
+        "Linking makes the directory their source, and requires an address in the email domains. It never applies to administrators.",
     ),
-    Field::new("create", "Create users", FLAG, "A sync or a first sign-in creates a user without roles."),
+    Field::new(
+        "create",
+        "Just-in-time (JIT) provisioning",
+        FLAG,
+        "A sync or a first sign-in creates a user without roles.",
+    ),
     Field::new(
         "migrate_passwords",
         "Migrate passwords",
@@ -157,7 +168,7 @@ const RULES: [Field; 7] = [
     ),
     Field::new(
         "exclusive",
-        "Exclusive",
+        "Enforce SSO",
         FLAG,
         "Its users cannot sign in with an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application requires a sign-in with the directory's password.",
     ),
@@ -165,7 +176,8 @@ const RULES: [Field; 7] = [
 
 pub(super) fn fields(is_new: bool) -> Vec<Field> {
     let (server, password): (&[Field], _) = if is_new { (&SERVER, NEW_PASSWORD) } else { (&[], PASSWORD) };
-    [&[NAME], server, &CONNECTION, &[password], &ENTRIES, &RULES].concat()
+    let settings = [&[NAME], server, &CONNECTION, &[password], &ENTRIES, &RULES].concat();
+    settings.into_iter().chain(ATTRIBUTES.fields()).collect()
 }
 
 /// Adds what the form of a new provider suggests.
@@ -195,19 +207,19 @@ pub(super) fn rules(provider: &Provider, ldap: &Ldap) -> Vec<(&'static str, Stri
     vec![
         ("Domains", super::listed(&provider.domains, "Any")),
         (
-            "New users",
-            either(provider.creates_users, "Created by a sync or their first sign-in", "Not created"),
+            "JIT provisioning",
+            either(provider.creates_users, "A sync or the first sign-in creates a user", "Off"),
         ),
         (
             "Existing users",
-            either(takes_over, "Taken over by their email address", "Skipped until handed over"),
+            either(takes_over, "Linked by their email address", "Skipped until you change their source"),
         ),
         (
             "Passwords",
             either(ldap.migrates_passwords, "Migrated at the next sign-in", "Verified by the directory"),
         ),
         (
-            "Exclusive",
+            "Enforce SSO",
             either(provider.is_exclusive, "Its users sign in only with their password there", "No"),
         ),
     ]

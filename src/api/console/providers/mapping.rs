@@ -1,4 +1,4 @@
-//! The group mapping of a provider as text: a line `VALUE -> GROUP` for each value of the claim.
+//! The group mapping of a provider in a form: a row for each value of the claim. The form's values keep a row as a line of text.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +6,53 @@ use conclave_cluster::state::View;
 
 use super::fields::{CLAIM, MAP, STRUCTURED};
 use crate::api::console::controls::{ON, Rejected, Values};
+use crate::api::console::forms::{self, SPARE_ROWS};
 use crate::api::console::members::quoted;
 use crate::api::console::page::Page;
+use crate::api::console::picker::{self, Pick};
 use crate::api::native::providers::request::DEFAULT_CLAIM;
 use crate::domain::authority::permission;
 use crate::domain::federation::{GroupMapping, Provider, options};
 use crate::domain::{AccountId, GroupId, Label, group};
 use crate::http::problem::Problem;
 
-/// Not `=`: the values of many providers are LDAP names.
-const ARROW: &str = "->";
+pub(super) struct MappingRows {
+    /// Each value with its group, and then blank rows.
+    pub(super) rows: Vec<(String, String)>,
+    /// The groups to suggest.
+    pub(super) groups: Vec<Pick>,
+    pub(super) error: Option<String>,
+}
+
+/// Separates a value from its group. Neither can contain a tab.
+const ARROW: &str = "\t→\t";
+/// The separator in forms of earlier releases, which have one text field for all rows.
+const TYPED_ARROW: &str = "->";
+
+impl MappingRows {
+    pub(super) fn new(page: &Page<'_>, text: &str, error: Option<&str>) -> Result<Self, Problem> {
+        let rows = split(text).chain(std::iter::repeat_n(("", ""), SPARE_ROWS));
+        Ok(Self {
+            rows: rows.map(|(value, group)| (value.to_owned(), group.to_owned())).collect(),
+            groups: picker::joinable_groups(page)?,
+            error: error.map(str::to_owned),
+        })
+    }
+}
+
+/// Writes the rows of a submitted form into its values.
+pub(super) fn read_rows(typed: &mut Values, form: &str) {
+    let lines = typed.text(MAP.name).lines().map(|line| line.replacen(TYPED_ARROW, ARROW, 1));
+    let rows = forms::rows(form, MAP.name, ["value", "group"]).into_iter().map(|row| row.join(ARROW));
+    let text = lines.chain(rows).collect::<Vec<_>>().join("\n");
+    typed.set(MAP.name, text);
+}
+
+/// The value and the group of each row that is not blank.
+fn split(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    let rows = text.lines().map(|line| line.split_once(ARROW).unwrap_or((line, "")));
+    rows.map(|(value, group)| (value.trim(), group.trim())).filter(|row| *row != ("", ""))
+}
 
 /// Each value with the name of its group, or with the ID if the signed-in user may not read groups. Deleted groups are left out.
 pub(super) fn named(
@@ -42,10 +79,8 @@ pub(super) fn fill(
     rows: &View,
     provider: &Provider,
 ) -> Result<(), Problem> {
-    let lines: Vec<String> = named(page, rows, provider)?
-        .iter()
-        .map(|(value, group)| format!("{value} {ARROW} {group}"))
-        .collect();
+    let lines: Vec<String> =
+        named(page, rows, provider)?.iter().map(|(value, group)| format!("{value}{ARROW}{group}")).collect();
     values.set(MAP.name, lines.join("\n"));
     values.set(CLAIM.name, provider.groups.as_ref().map_or(DEFAULT_CLAIM, |mapping| mapping.claim.as_str()));
     if options::of(rows, page.account, provider.uid)?.has_structured_groups {
@@ -60,8 +95,9 @@ pub(super) fn parse(rows: &View, account: AccountId, typed: &Values) -> Result<G
         Some(typed.text(CLAIM.name).trim()).filter(|claim| !claim.is_empty()).unwrap_or(DEFAULT_CLAIM);
     let claim = Label::parse(claim).map_err(|_| typed.invalid(CLAIM.name, "Enter the name of a claim."))?;
     let mut map = BTreeMap::new();
-    for line in typed.text(MAP.name).lines().map(str::trim).filter(|line| !line.is_empty()) {
-        let (value, id) = entry(rows, account, line).map_err(|error| typed.invalid(MAP.name, error))?;
+    for (value, name) in split(typed.text(MAP.name)) {
+        let (value, id) =
+            entry(rows, account, value, name).map_err(|error| typed.invalid(MAP.name, error))?;
         if map.insert(value.clone(), id).is_some_and(|other| other != id) {
             return Err(typed
                 .invalid(MAP.name, format!("{} can be mapped to only one group.", quoted(value.as_str()))));
@@ -70,12 +106,15 @@ pub(super) fn parse(rows: &View, account: AccountId, typed: &Values) -> Result<G
     Ok(GroupMapping { claim, map })
 }
 
-fn entry(rows: &View, account: AccountId, line: &str) -> Result<(Label, GroupId), String> {
-    let malformed = || format!("{} does not have the form VALUE {ARROW} GROUP.", quoted(line));
-    let (value, name) = line.split_once(ARROW).ok_or_else(malformed)?;
-    let value =
-        Label::parse(value.trim()).ok().filter(|value| !value.as_str().is_empty()).ok_or_else(malformed)?;
-    let name = name.trim();
+fn entry(rows: &View, account: AccountId, value: &str, name: &str) -> Result<(Label, GroupId), String> {
+    if value.is_empty() {
+        return Err(format!("Enter the value that stands for {}.", quoted(name)));
+    }
+    if name.is_empty() {
+        return Err(format!("Choose a group for {}.", quoted(value)));
+    }
+
+    let value = Label::parse(value).map_err(forms::rule)?;
     let by_name = group::find_named(rows, account, name).map_err(|rejection| rejection.to_string())?;
     let id = by_name.map(|row| row.value.id).or_else(|| name.parse().ok());
     Ok((value, id.ok_or_else(|| format!("There is no group {}.", quoted(name)))?))

@@ -3,7 +3,8 @@
 use serde_json::{Map, Value, json};
 
 use crate::api::console::controls::Input::{Block, Certificates, Choice, Code, File, Lines};
-use crate::api::console::controls::{FLAG, Field, Values};
+use crate::api::console::controls::{FLAG, Field};
+use crate::api::console::providers::attribute_names::AttributeNames;
 use crate::api::console::providers::fields::{
     About, CREATE, EXCLUSIVE, LINK, MAP, NAME, TRUST_MFA, UPDATE_PROFILE,
 };
@@ -27,7 +28,7 @@ pub(in crate::api::console::providers) const SOURCE: Field = Field::new(
     "source",
     "The provider’s SAML settings",
     Choice(&[("url", "Metadata URL"), ("xml", "Metadata XML"), ("manual", "Enter manually")]),
-    "With a metadata URL, new certificates are taken over daily.",
+    "With a metadata URL, new certificates are fetched daily.",
 );
 pub(super) const METADATA_URL: Field = Field::new(
     "metadata_url",
@@ -73,13 +74,12 @@ const DOMAINS: Field = Field::new(
     "Addresses in these domains count as verified, and no others get a new user or a link. Empty: any address, but none is verified.",
 );
 const USUAL: &str = "Empty: the names that Entra ID, AD FS, Okta and Shibboleth use.";
-/// The members of `attributes`, each with its field.
-const ATTRIBUTES: [(&str, Field); 4] = [
+pub(in crate::api::console::providers) const ATTRIBUTES: AttributeNames = AttributeNames(&[
     ("email", Field::new("email_attribute", "Email attribute", Code("email"), USUAL)),
     ("given_name", Field::new("given_name_attribute", "First name attribute", Code("given_name"), USUAL)),
     ("family_name", Field::new("family_name_attribute", "Last name attribute", Code("family_name"), USUAL)),
     ("groups", Field::new("groups_attribute", "Groups attribute", Code("groups"), USUAL)),
-];
+]);
 const SIGN_REQUESTS: Field = Field::new(
     "sign_requests",
     "Sign requests",
@@ -115,33 +115,18 @@ pub(in crate::api::console::providers) fn of(is_new: bool) -> Vec<Field> {
             DOMAINS,
             LINK,
         ]);
-        fields.extend(ATTRIBUTES.map(|(_, field)| field).into_iter().chain([MAP]));
+        fields.extend(ATTRIBUTES.fields().chain([MAP]));
     }
     fields.extend([CREATE, UPDATE_PROFILE, TRUST_MFA, EXCLUSIVE, SIGN_REQUESTS, ENCRYPT]);
     fields
 }
 
-/// Writes the members of `attributes` in a response of the API into their fields.
-pub(in crate::api::console::providers) fn fill(values: &mut Values, view: &Value) {
-    for (member, field) in ATTRIBUTES {
-        let name = view.get("attributes").and_then(|names| names.get(member)?.as_str());
-        values.set(field.name, name.unwrap_or_default());
-    }
-}
-
 /// Gives the changed fields the form that they have in the API.
-pub(in crate::api::console::providers) fn reshape(patch: &mut Map<String, Value>, typed: &Values) {
+pub(in crate::api::console::providers) fn reshape(patch: &mut Map<String, Value>) {
     for field in [SOURCE, FILE] {
         patch.remove(field.name);
     }
     if let Some(text) = patch.get_mut(CERTIFICATES.name) {
         *text = json!([text.take()]);
-    }
-    if ATTRIBUTES.iter().filter_map(|(_, field)| patch.remove(field.name)).count() > 0 {
-        let names = ATTRIBUTES.map(|(member, field)| (member, typed.text(field.name).trim()));
-        patch.insert(
-            "attributes".to_owned(),
-            names.into_iter().filter(|(_, name)| !name.is_empty()).collect(),
-        );
     }
 }
