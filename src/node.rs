@@ -367,6 +367,7 @@ fn app_settings(
         breached_passwords,
         keystone: config.keystone.clone(),
         sign_ups: config.sign_ups,
+        manual_url: config.manual_url.clone(),
         limits: config.limits,
         nodes: config.nodes,
         outbound_allow: config.outbound_allow.clone(),

@@ -15,7 +15,7 @@ use crate::secret::Secret;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum AccountCommand {
-    /// Create an account with its root user. This works while sign-up is closed.
+    /// Create an account with its root user. This works while tenant creation is closed.
     Create {
         #[command(flatten)]
         place: PlaceArgs,

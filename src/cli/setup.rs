@@ -87,7 +87,7 @@ async fn set_up(config: &Config, name: &str, args: &SetupArgs) -> Result<(), Fai
     }
     let Completed { username, link } = operator::read(&response)?;
     let url = link.split("/console/").next().unwrap_or_default();
-    say(&format!("{name} is set up at {url}. Sign-up is closed.\nadministrator: {username}"));
+    say(&format!("{name} is set up at {url}. Tenant creation is closed.\nadministrator: {username}"));
     if let Some(password) = generated {
         say(&format!("password: {password}\nThe password is shown only this once."));
     }

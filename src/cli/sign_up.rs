@@ -10,7 +10,7 @@ use crate::config::Config;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum SignUpCommand {
-    /// Show whether anybody can create accounts, or register in the account `default`.
+    /// Show whether anybody can create accounts, or self-register in the account `default`.
     Show {
         #[command(flatten)]
         place: PlaceArgs,
@@ -18,12 +18,12 @@ pub(super) enum SignUpCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Let anybody create accounts and key accounts. Registration in `default` stays as it is.
+    /// Let anybody create accounts and key accounts. Self-registration in `default` stays as it is.
     Open {
         #[command(flatten)]
         place: PlaceArgs,
     },
-    /// Let only operators create accounts, and close registration in the account `default`.
+    /// Let only operators create accounts, and close self-registration in the account `default`.
     Close {
         #[command(flatten)]
         place: PlaceArgs,

@@ -174,6 +174,15 @@ pub(super) async fn degradation(page: &Page<'_>) -> Result<Option<(&'static str,
     Ok(labels::is_degraded(&overview).then_some((summary.title, summary.text)))
 }
 
+/// The class and the text of the badge in the sidebar. It never waits for the other nodes.
+pub(super) fn badge(page: &Page<'_>) -> Option<(&'static str, &'static str)> {
+    if !page.app.cluster.is_ready() {
+        return Some(("bad", "No leader"));
+    }
+    let overview = page.app.last_cluster_overview()?;
+    labels::is_degraded(&overview).then_some(("warn", "Degraded"))
+}
+
 /// The page to add a factor, for an operator who could change the cluster with one.
 fn add_factor(page: &Page<'_>, operator: &Operator) -> Option<String> {
     let lacks_factor = operator.may_order() && page.browser.within_reach == Assurance::Password;

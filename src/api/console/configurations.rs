@@ -100,7 +100,7 @@ fn by_kind(objects: Vec<OwnedObject>) -> Vec<KindRow> {
             Object::ServiceAccount(id) => ("Service accounts", format!("service-accounts/{id}")),
             Object::Client(_) => ("Applications", format!("applications/{name}")),
             Object::Provider(_) => ("Identity providers", format!("identity-providers/{name}")),
-            Object::Directory(id) => ("Directories", format!("directories/{id}")),
+            Object::Directory(id) => ("SCIM clients", format!("directories/{id}")),
             Object::Webhook(id) => ("Webhooks", format!("webhooks/{id}")),
             Object::EmailTemplate(..) => ("Email templates", format!("mail/texts/{name}")),
         };

@@ -119,7 +119,7 @@ pub(super) fn page_of(page: &Page<'_>, id: ServiceId) -> String {
 /// The directory in the path.
 fn existing(page: &Page<'_>, permit: &Permit<ReadSettings>) -> Result<Stored<Directory>, Problem> {
     let id = page.call.parameter("directory").parse().map_err(|_| bad_id())?;
-    let missing = || Problem::not_found("This directory does not exist, or was deleted.");
+    let missing = || Problem::not_found("This SCIM client does not exist, or was deleted.");
     let found = directory::find(permit.rows(), permit.account(), id)?;
     found.filter(|row| row.value.ldap_provider().is_none()).ok_or_else(missing)
 }
@@ -129,7 +129,7 @@ async fn list(page: &Page<'_>) -> Answer {
     let mut all = directory::list(permit.rows(), permit.account())?;
     all.sort_by_cached_key(|row| row.value.name.folded());
     page.show(&Directories {
-        frame: Frame::new(page, Section::Directories, "Directories")?,
+        frame: Frame::new(page, Section::Directories, "SCIM provisioning")?,
         list: all.iter().map(|row| Summary::new(page, &row.value)).collect::<Result<_, _>>()?,
         may_write: page.holds(permission::EVERYTHING)?,
     })

@@ -10,6 +10,7 @@ mod export;
 mod password_source;
 mod result;
 mod upload;
+mod wording;
 
 use conclave_import::Format;
 use warp::http::Method;

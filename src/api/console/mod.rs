@@ -23,6 +23,7 @@ mod export;
 mod forms;
 mod frame;
 mod groups;
+mod help;
 mod imports;
 mod invitations;
 mod listed;
@@ -75,6 +76,7 @@ pub fn routes() -> Vec<Route> {
         bulk::routes(),
         invitations::routes(),
         search::routes(),
+        help::routes(),
         user::routes(),
         groups::routes(),
         roles::routes(),

@@ -53,8 +53,8 @@ pub(super) struct Navigation {
     /// Empty for a user who may open no section of the account.
     groups: Vec<(&'static str, Vec<&'static Link>)>,
     pub(super) is_operator: bool,
-    /// Whether this node knows a leader. Only the leader knows more without asking the other nodes.
-    is_online: bool,
+    /// The class and the text of the badge, while the cluster has a problem.
+    cluster_badge: Option<(&'static str, &'static str)>,
     user_id: String,
     user_name: String,
     login: String,
@@ -111,7 +111,13 @@ const GROUPS: [(&str, &[Link]); 5] = [
                 "link",
                 permission::READ_SETTINGS,
             ),
-            link(Section::Directories, "/directories", "Directories", "tree", permission::READ_SETTINGS),
+            link(
+                Section::Directories,
+                "/directories",
+                "SCIM provisioning",
+                "tree",
+                permission::READ_SETTINGS,
+            ),
             link(Section::Imports, "/imports", "Import and export", "download", permission::WRITE_IMPORTS),
         ],
     ),
@@ -140,6 +146,7 @@ impl Navigation {
         let (view, account, principal) = (page.view, page.account, page.caller.principal());
         let brand = settings::brand(view, account)?;
         let (user_id, user_name) = id_and_name(view, page.caller)?;
+        let is_operator = operator::rights_in(view, account, &principal, page.caller.session())?.is_some();
         Ok(Self {
             site: brand
                 .as_ref()
@@ -149,8 +156,8 @@ impl Navigation {
             logo: brand.and_then(|(brand, revision)| brand.logo.map(|_| revision)),
             current,
             groups: groups(view, page.caller)?,
-            is_operator: operator::rights_in(view, account, &principal, page.caller.session())?.is_some(),
-            is_online: page.app.cluster.is_ready(),
+            is_operator,
+            cluster_badge: is_operator.then(|| super::cluster::badge(page)).flatten(),
             user_id,
             user_name,
             login: page.caller.name().to_owned(),

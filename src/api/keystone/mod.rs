@@ -68,7 +68,7 @@ pub(super) fn operations() -> Vec<Section> {
          or forms.";
     vec![
         section("API v1 tokens", about, tokens.concat()),
-        section("API v1 users", "Self-service registration, and the caller's own profile.", users.concat()),
+        section("API v1 users", "Self-registration, and the caller's own profile.", users.concat()),
         section(
             "API v1 administration",
             "User management, with the scope `admin:users`.",

@@ -53,7 +53,7 @@ pub(in crate::api) struct AppPasswordView {
     /// When it was created (RFC 3339).
     #[schema(format = DateTime)]
     created_at: String,
-    /// For a user of an exclusive identity provider: when it stops working, unless the user signs in again (RFC 3339).
+    /// For a user of an identity provider that enforces SSO: when it stops working, unless the user signs in again (RFC 3339).
     #[schema(format = DateTime, required)]
     expires_at: Option<String>,
     /// Why it does not work now: `mfa_required` (it was created without MFA, which the user needs by now),

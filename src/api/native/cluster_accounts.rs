@@ -28,7 +28,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .lists::<ListedAccount>(),
         route!(POST "/v1/cluster/accounts", operator => create)
             .write("createAccountAsOperator", "Creates an account with its root user")
-            .about("Works while sign-up is closed, and has no rate limit.")
+            .about("Works while tenant creation is closed, and has no rate limit.")
             .takes::<OperatorNewAccount>(
                 json!({"email": "it@example.com", "password": "a long and unusual sentence", "slug": "logistics"}),
             )

@@ -26,10 +26,10 @@ pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"name": "entra", "trusted_domains": ["example.com"]});
     vec![
         route!(GET "/v1/accounts/{account}/directories", Reader<ReadSettings> => list)
-            .read("listDirectories", "Lists the directories")
+            .read("listDirectories", "Lists the directories (SCIM clients)")
             .lists::<DirectoryView>(),
         route!(POST "/v1/accounts/{account}/directories", Writer<WriteDirectories> => create)
-            .write("createDirectory", "Creates a directory with its first key")
+            .write("createDirectory", "Creates a directory (SCIM client) with its first key")
             .about("Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response.")
             .takes::<NewDirectory>(new)
             .creates::<Created<'_>>()
@@ -59,13 +59,13 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(DELETE "/v1/accounts/{account}/directories/{directory}/keys/{key}", Writer<WriteDirectories> => revoke_key, directory, key)
             .write("revokeDirectoryKey", "Revokes a key of a directory"),
         route!(PUT "/v1/accounts/{account}/users/{user}/managed-by", Writer<WriteDirectories> => set_user_manager, user)
-            .write("setUserDirectory", "Hands a user to a directory, or takes the user back")
+            .write("setUserDirectory", "Changes the source of a user: a directory, or none")
             .about("A directory needs this for administrators, operators and users of another directory.")
             .takes::<ManagedBy>(json!({"directory": null}))
             .gives::<Changed>()
             .refuses(&[409]),
         route!(PUT "/v1/accounts/{account}/groups/{group}/managed-by", Writer<WriteDirectories> => set_group_manager, group)
-            .write("setGroupDirectory", "Hands a group to a directory, or takes the group back")
+            .write("setGroupDirectory", "Changes the source of a group: a directory, or none")
             .about("A directory needs this for groups that give rights, and groups of another directory.")
             .takes::<ManagedBy>(json!({"directory": null}))
             .gives::<Changed>(),

@@ -29,8 +29,8 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(DELETE "/v1/accounts/{account}/users/{user}/identities/{identity}", Writer<OrOwn<WriteUsers>> => remove, user, identity)
             .write("removeIdentity", "Removes an identity")
             .about(
-                "The sessions that it opened end. Users cannot remove their own last way to sign in, or their identity at an \
-                 exclusive provider (`last_credential`).",
+                "The sessions that it opened end. Users cannot remove their own last way to sign in, or their identity at a \
+                 provider that enforces SSO (`last_credential`).",
             )
             .refuses(&[409]),
     ]

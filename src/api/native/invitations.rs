@@ -104,7 +104,7 @@ struct InvitationView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>, nullable = false)]
     attributes: Option<UserAttributes>,
-    /// The inviter, as in the audit log. Missing for a self-service registration.
+    /// The inviter, as in the audit log. Missing for a self-registration.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     by: Option<String>,

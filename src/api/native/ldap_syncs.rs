@@ -81,7 +81,7 @@ struct CountsView {
     users: u64,
     /// The users that were created.
     users_created: u64,
-    /// The users that were changed, enabled or taken over.
+    /// The users that were changed, enabled, or given this provider as their source.
     users_updated: u64,
     /// The users that were disabled, because they are disabled or missing in the directory.
     users_disabled: u64,
@@ -91,7 +91,7 @@ struct CountsView {
     groups: u64,
     /// The groups that were created.
     groups_created: u64,
-    /// The groups that were renamed or taken over.
+    /// The groups that were renamed, or given this provider as their source.
     groups_updated: u64,
     /// The groups with members whose entries were not found.
     groups_missing: u64,

@@ -201,7 +201,7 @@ pub(in crate::api) struct ProviderView {
     encrypt: Option<bool>,
     /// If there are any, only verified email addresses in these domains get a new user or a link.
     domains: Vec<String>,
-    /// Whether the first sign-in of an unknown person creates a user.
+    /// Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user.
     create: bool,
     /// How an identity is linked to the user with its email address: `confirm`, `verified-email` or `never`.
     link: &'static str,
@@ -213,7 +213,7 @@ pub(in crate::api) struct ProviderView {
     groups: Option<GroupClaim>,
     /// Whether MFA at the provider replaces MFA here.
     trust_mfa: bool,
-    /// Whether its users can sign in only there.
+    /// Enforce SSO: whether its users can sign in only there.
     exclusive: bool,
     /// The last failed sign-in. It does not change the `ETag`.
     #[serde(skip_serializing_if = "Option::is_none")]

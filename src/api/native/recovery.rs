@@ -49,7 +49,7 @@ struct RecoveredUser {
     revoked: RevokedCredentials,
     /// `set`: the password of the request. `link_sent`: an email lets the owner choose one. `missing`: the user has none,
     /// and no email was sent. `in_directory`: an LDAP directory has it. `at_provider`: the user signs in only at an
-    /// exclusive identity provider.
+    /// identity provider that enforces SSO.
     password_state: &'static str,
     /// What you still have to do, in this order.
     next_steps: Vec<RecoveryStep>,

@@ -32,7 +32,7 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// A self-service registration, with a username, an email address, or both.
+/// A self-registration, with a username, an email address, or both.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Registration {

@@ -62,7 +62,7 @@ pub(super) struct SettingsView {
     lockout: LockoutRule,
     /// Only for accounts of a client key: whether users need an API key of their own to be assigned a role.
     strict_users: bool,
-    /// Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
+    /// Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
     registration: RegistrationRule,
     /// The email domains that may register: at most 100. Empty allows all.
     registration_domains: Vec<String>,
@@ -121,7 +121,7 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     strict_users: Patch<bool>,
-    /// Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
+    /// Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
     #[serde(default)]
     #[schema(value_type = Option<RegistrationRule>)]
     registration: Patch<RegistrationRule>,
@@ -211,7 +211,7 @@ struct LockoutRule {
     lock_for_s: u64,
 }
 
-/// Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
+/// Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct RegistrationRule {

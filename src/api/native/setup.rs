@@ -35,7 +35,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("setUp", "Creates the first administrator of the account `default`")
             .about(
                 "Requires the secret of a setup link, which works once. With `organization`, the same command sets the \
-                 cluster's URL, makes `default` the main account, closes sign-up and registration, and disables users who \
+                 cluster's URL, makes `default` the main account, closes tenant creation and self-registration, and disables users who \
                  registered earlier. Without it, the cluster stays open.",
             )
             .takes::<Setup>(example)

@@ -14,10 +14,10 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/sign-up", operator => show)
             .read("getSignUp", "Shows whether anybody can create accounts")
-            .about("Sign-up is open until the setup for an organization, or an operator, closes it.")
+            .about("Tenant creation is open until the setup for an organization, or an operator, closes it.")
             .gives::<SignUpBody>(),
         route!(PUT "/v1/cluster/sign-up", operator => set)
-            .write("setSignUp", "Opens or closes sign-up")
+            .write("setSignUp", "Opens or closes tenant creation")
             .about(
                 "The settings `sign_up` and `key_accounts` of a node must allow it too. Closing both kinds also closes \
                  registration in the account `default`; only that account's administrators can reopen it.",

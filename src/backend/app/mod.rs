@@ -126,6 +126,8 @@ pub struct Settings {
     pub keystone: Keystone,
     /// How clients without authentication can create accounts and users.
     pub sign_ups: SignUpRules,
+    /// Where the operator has published the manual.
+    pub manual_url: Option<String>,
     /// The rate limits.
     pub limits: RateLimits,
     /// Settings for the automatic changes of members.

@@ -91,6 +91,16 @@ pub(super) fn base_url(text: &str) -> Result<String, String> {
     web_address(text).ok_or_else(|| format!("`{text}` is not a URL like https://iam.example.com"))
 }
 
+/// The URL of a web page, which may have a path.
+pub(super) fn page_url(text: &str) -> Result<String, String> {
+    let uri = text.parse::<Uri>().ok().filter(|uri| uri.host().is_some());
+    if uri.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
+        Ok(text.to_owned())
+    } else {
+        Err(format!("`{text}` is not a URL like https://git.example.com/conclave/docs"))
+    }
+}
+
 /// Parses an origin, and writes it as browsers do: in lower case, without the default port.
 pub(super) fn origin(text: &str) -> Result<String, String> {
     if text == "*" {

@@ -58,6 +58,8 @@ pub struct Config {
     pub advertise_address: String,
     /// The base URL where clients can reach this node, without a final slash.
     pub public_url: Option<String>,
+    /// Where the operator has published the manual.
+    pub manual_url: Option<String>,
     /// Peers of the cluster to join, host and port each; empty to found a cluster.
     pub join: Vec<String>,
     /// How nodes that share an authority find each other.

@@ -42,6 +42,7 @@ pub(super) fn config(values: Values, notices: Vec<String>) -> Result<Config, Con
         ldap: ldap(&mut read, http_tls.is_some() || ldap_tls.is_some())?,
         advertise_address,
         public_url: public_url(&mut read)?,
+        manual_url: read.optional("manual_url", super::address::page_url)?,
         join: read.list("join", peer)?,
         discovery: discovery(&mut read)?,
         nodes: nodes(&mut read)?,

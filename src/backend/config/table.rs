@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 78] = [
+pub const SETTINGS: [Setting; 79] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -75,6 +75,7 @@ pub const SETTINGS: [Setting; 78] = [
         "host:port at which the other nodes reach this node; default: peer_listen",
     ),
     setting("public_url", "", "base URL at which clients reach this node"),
+    setting("manual_url", "", "URL of your copy of the manual, which Help in the console opens"),
     setting("ldap_listen", "", "IP address and port of the LDAP server, with StartTLS; default: off"),
     setting(
         "ldaps_listen",
@@ -228,7 +229,7 @@ pub const SETTINGS: [Setting; 78] = [
     setting(
         "bootstrap_organization",
         "",
-        "name of your organization: with it, the first start also closes sign-up and makes public_url the URL of the \
+        "name of your organization: with it, the first start also closes tenant creation and makes public_url the URL of the \
          cluster, like `conclave setup --organization`",
     ),
     setting(
@@ -254,7 +255,7 @@ pub const SETTINGS: [Setting; 78] = [
     setting(
         "rate_limit_register",
         "3/hour",
-        "rate limit for sign-ups and registrations per IP address, counted across all nodes, or off",
+        "rate limit for tenant creation and self-registration per IP address, counted across all nodes, or off",
     ),
     setting(
         "rate_limit_native",

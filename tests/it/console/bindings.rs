@@ -98,22 +98,35 @@ async fn a_role_on_a_resource_counts_only_there_and_undo_keeps_its_expiry() {
 }
 
 #[tokio::test]
-async fn attributes_are_edited_as_json_and_a_change_of_somebody_else_is_not_lost() {
+async fn attributes_are_edited_as_rows_and_a_change_of_somebody_else_is_not_lost() {
     let world = World::new();
     let account = world.account().await;
     let ann = account.user(&world, "ann", &[]).await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     let path = format!("/users/{}/attributes", ann.id);
+    // Forms of earlier releases have one field with JSON.
     let first = |json| [("revision", "0"), ("attributes", json)];
 
-    ada.post(&path, &first("{")).await.answers(422, "not valid JSON");
-    ada.post(&path, &first("[1]")).await.answers(422, "must be a JSON object");
+    ada.post(&path, &first("{")).await.answers(422, "not a JSON object");
+    ada.post(&path, &first("[1]")).await.answers(422, "not a JSON object");
     let saved = ada.post(&path, &first(r#"{"team": "<b>Sales", "floor": 3}"#)).await;
     let saved = saved.says("<bdi>&#60;b&#62;Sales</bdi>").says("<bdi>3</bdi>");
     ada.post(&path, &first("{}")).await.answers(412, "Save my version");
 
-    let same =
-        ada.get(&path).await.form("/attributes").with(&[("attributes", r#"{"floor":3,"team":"<b>Sales"}"#)]);
+    let same = ada.get(&path).await.form("/attributes");
     same.submit(&mut ada).await.says("Nothing was changed");
     assert!(!undo(&mut ada, &saved).await.says("was undone").text.contains("Sales</bdi>"));
+
+    let form = ada.get(&path).await.form("/attributes").with(&[
+        ("attributes.1.name", "sites"),
+        ("attributes.1.type", "List"),
+        ("attributes.1.value", "Oslo\r\nBergen"),
+        ("attributes.2.name", "floor"),
+        ("attributes.2.type", "Number"),
+    ]);
+    form.submit(&mut ada).await.answers(422, "Enter a number").answers(422, "Bergen");
+    form.with(&[("attributes.2.value", "4")]).submit(&mut ada).await.says("were saved");
+    let form = ada.get(&path).await.form("/attributes");
+    form.with(&[("attributes.1.remove", "on")]).submit(&mut ada).await.says("were saved");
+    assert_eq!(account.ask(&world, 1, "GET", &path).await.is(200).json, json!({"sites": ["Oslo", "Bergen"]}));
 }

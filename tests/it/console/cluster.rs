@@ -249,8 +249,8 @@ async fn an_operator_closes_sign_up_and_manages_accounts_and_the_url() {
     visitor.get("").await.says("conclave sign-up close");
     // Closing requires no MFA; opening and creating do.
     let (sign_up, new) = (format!("{HOME}/settings/sign-up"), format!("{HOME}/new-account"));
-    let closed = visitor.send("POST", &sign_up, &[]).await.says("Sign-up is closed.");
-    assert!(!closed.text.contains("Sign-up is open"), "{}", closed.text);
+    let closed = visitor.send("POST", &sign_up, &[]).await.says("Tenant creation is closed.");
+    assert!(!closed.text.contains("self-registration is open"), "{}", closed.text);
     visitor.send("POST", &sign_up, &[("accounts", "true")]).await.answers(403, "MFA");
     let form = |slug, email| [("once", "a-form"), ("slug", slug), ("email", email), ("password", PASSWORD)];
     visitor.send("POST", &new, &form("cargo", "it@cargo.test")).await.answers(403, "MFA");

@@ -15,7 +15,7 @@ async fn a_directory_is_created_changed_and_deleted() {
     let world = World::new();
     let account = world.account().await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
-    ada.get("/directories").await.says("No directories yet");
+    ada.get("/directories").await.says("No SCIM clients yet");
     let form = ada.get("/new-directory").await.form("/new-directory").with(&[("name", "Entra")]);
     form.clone().with(&[("trusted_domains", "a@b")]).submit(&mut ada).await.answers(422, "Enter domains");
     let form = form.with(&[("trusted_domains", "Example.com, example.org")]);
@@ -26,7 +26,7 @@ async fn a_directory_is_created_changed_and_deleted() {
     assert!(
         !ada.get(&path).await.says("No requests yet").says("example.com, example.org").text.contains(&key)
     );
-    ada.get(&format!("/service-accounts/{id}")).await.says("SCIM directory");
+    ada.get(&format!("/service-accounts/{id}")).await.says("SCIM client");
 
     world.post(1, "/scim/v2/Users").by(&key).json(&json!({"userName": ""})).await.is(400);
     eventually("the error is shown", async || ada.get(&path).await.text.contains("userName").then_some(()))
@@ -42,7 +42,7 @@ async fn a_directory_is_created_changed_and_deleted() {
     ada.post(&format!("{path}/keys/{}/revoke", first.as_str().unwrap()), &[])
         .await
         .says("The last key expires on");
-    ada.get("").await.says("The key of the directory Entra expires on");
+    ada.get("").await.says("The key of the SCIM client Entra expires on");
     world.get(2, "/scim/v2/Users").by(&key).await.is(401);
     world.get(2, "/scim/v2/Users").by(&short).await.is(200);
 
@@ -55,7 +55,7 @@ async fn a_directory_is_created_changed_and_deleted() {
     }
 
     ada.get(&format!("{path}/delete")).await.says("Its users and groups stay");
-    ada.post(&format!("{path}/delete"), &[]).await.says("was deleted").says("No directories yet");
+    ada.post(&format!("{path}/delete"), &[]).await.says("was deleted").says("No SCIM clients yet");
 }
 
 #[tokio::test]
@@ -79,7 +79,7 @@ async fn managed_users_and_groups_are_read_only() {
     let stored = account.ask(&world, 1, "GET", &user).await.is(200);
     assert_eq!((stored.text("first_name"), stored.json["email"].is_string()), ("Ann".to_owned(), false));
 
-    ada.get(&user).await.says("Managed by").says(">Entra</a>");
+    ada.get(&user).await.says("<dt>Source").says(">Entra</a>");
     ada.get(&format!("{user}/edit")).await.says("Managed by a directory");
     let members = ada.get(&group).await.says("sets the name and the members");
     assert!(members.forms().iter().all(|form| !form.action.ends_with("/add")));

@@ -131,7 +131,7 @@ async fn the_page_needs_no_script_and_ends_in_the_console() {
     for _double_click in 0..2 {
         let page = visitor.send("POST", "/setup", &valid).await.says("Fern &#60;way&#62;");
         assert!(
-            page.path == format!("/console/{DEFAULT}") && !page.text.contains("Sign-up is open"),
+            page.path == format!("/console/{DEFAULT}") && !page.text.contains("self-registration is open"),
             "{}",
             page.text
         );

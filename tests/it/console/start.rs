@@ -184,8 +184,8 @@ async fn pages_about_signing_in_lead_back_to_the_own_page() {
 
 #[tokio::test]
 async fn a_user_without_permissions_gets_nothing_by_any_address() {
-    // Two that take no permission, and two that lead to a list.
-    const OPEN: [&str; 4] = ["/enter", "/signed-in", "/bulk", "/bulk/run"];
+    // Three that take no permission, and two that lead to a list.
+    const OPEN: [&str; 5] = ["/enter", "/help", "/signed-in", "/bulk", "/bulk/run"];
     const ID: &str = "00000000-0000-0000-0000-000000000000";
     let world = World::new();
     let account = world.account().await;

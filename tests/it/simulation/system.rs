@@ -63,6 +63,7 @@ impl System {
         // A run takes seconds: what expires in it does so because the clock of one node is wrong by years.
         let long = Lifetime::from_secs(3_600);
         let settings = Settings {
+            manual_url: None,
             base_url: String::new(),
             issuer: "urn:conclave:simulated".to_owned(),
             access_token: long,

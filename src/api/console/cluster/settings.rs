@@ -111,9 +111,9 @@ pub(super) async fn set_sign_up(page: &Page<'_>, operator: &Operator) -> Answer 
     let allowed = SignUp { accounts, key_accounts };
     // Closing must be possible at once, also for an operator without MFA.
     let (request, message) = if allowed == SignUp::CLOSED {
-        (record(page, "close sign-up".to_owned()).await?, "Sign-up is closed.")
+        (record(page, "close sign-up".to_owned()).await?, "Tenant creation is closed.")
     } else {
-        (sign(page, "change sign-up".to_owned()).await?, "The sign-up settings were saved.")
+        (sign(page, "change sign-up".to_owned()).await?, "The settings for tenant creation were saved.")
     };
     page.app.set_sign_up(allowed, &request).await.map_err(|failure| page.problem(failure))?;
     page.done(HOME, message, None)

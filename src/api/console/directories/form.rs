@@ -63,7 +63,7 @@ impl DirectoryInput {
 
 impl DirectoryForm {
     fn new(page: &Page<'_>, edited: Option<ServiceId>, input: DirectoryInput) -> Result<Self, Problem> {
-        let title = if edited.is_some() { "Edit directory" } else { "Create directory" };
+        let title = if edited.is_some() { "Edit SCIM client" } else { "Add SCIM client" };
         let providers =
             provider::list(page.view, page.account)?.into_iter().filter(|row| row.value.ldap().is_none());
         Ok(Self {
@@ -101,7 +101,7 @@ impl DirectoryForm {
 
     fn show_failure(self, page: &Page<'_>, failure: Failure) -> Answer {
         let errors = if failure == Failure::Rejected(Rejection::NameTaken) {
-            Some(Errors::one("name", "A directory or service account with this name already exists."))
+            Some(Errors::one("name", "A SCIM client or service account with this name already exists."))
         } else {
             Errors::of(&failure, &["name"])
         };
@@ -148,7 +148,7 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
     };
     let action = Action::Directory(DirectoryCommand::Update { directory: id, changes });
     match page.save(Resource::Directory(id), form.input.revision, action).await? {
-        Saved::Done(_) => page.done(&page_of(page, id), "The directory was saved.", None),
+        Saved::Done(_) => page.done(&page_of(page, id), "The SCIM client was saved.", None),
         Saved::Conflict(rows) => {
             let stored = existing(page, &page.permit_at(&rows)?)?;
             form.theirs = Some(DirectoryInput::of(page, &rows, &stored)?);
@@ -163,16 +163,16 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
 pub(super) async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let Directory { id, name, .. } = existing(page, &page.permit()?)?.value;
     let frame =
-        Frame::new(page, Section::Directories, format!("Delete the directory {}?", quoted(name.as_str())))?;
+        Frame::new(page, Section::Directories, format!("Delete the SCIM client {}?", quoted(name.as_str())))?;
     let text = "Its keys are revoked at once. Its users and groups stay, and administrators can edit them again. People \
                 who leave from now on keep their access until you disable them here.";
     let same = by_api(&frame, "DELETE", &format!("directories/{id}"));
-    ask_first(page, frame, text, "Delete directory", page_of(page, id), same)
+    ask_first(page, frame, text, "Delete SCIM client", page_of(page, id), same)
 }
 
 pub(super) async fn delete(page: &Page<'_>) -> Answer {
     let Directory { id, name, .. } = existing(page, &page.permit()?)?.value;
     page.execute(Action::Directory(DirectoryCommand::Delete { directory: id })).await?;
-    let message = format!("The directory {} was deleted.", quoted(name.as_str()));
+    let message = format!("The SCIM client {} was deleted.", quoted(name.as_str()));
     page.done(&format!("/console/{}/directories", page.account), &message, None)
 }

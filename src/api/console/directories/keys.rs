@@ -65,7 +65,7 @@ pub(super) async fn ask_to_revoke(page: &Page<'_>) -> Answer {
     let (id, key) = in_path(page)?;
     let frame = Frame::new(page, Section::Directories, "Revoke this key?")?;
     let text =
-        "SCIM requests with it are rejected at once. If the directory still uses it, provisioning stops.";
+        "SCIM requests with it are rejected at once. If the SCIM client still uses it, provisioning stops.";
     let same = by_api(&frame, "DELETE", &format!("directories/{id}/keys/{key}"));
     ask_first(page, frame, text, "Revoke key", page_of(page, id), same)
 }

@@ -99,7 +99,7 @@ pub(super) async fn show_form(page: &Page<'_>) -> Answer {
     };
     let all = directory::list_with_ldap(page.view, page.account)?.into_iter().map(|row| row.value);
     page.show(&ManagedByForm {
-        frame: Frame::new(page, section, format!("Who manages {}?", quoted(&name)))?,
+        frame: Frame::new(page, section, format!("Change the source of {}", quoted(&name)))?,
         path: object.path(),
         is_user: section == Section::Users,
         directories: all.map(|one| (one.id, one.name.to_string(), current == Some(one.id))).collect(),
@@ -115,7 +115,7 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
         Object::Group(group) => DirectoryCommand::SetGroupManager { group, directory },
     }))
     .await?;
-    let by = if directory.is_some() { "by the directory" } else { "in this console" };
+    let by = if directory.is_some() { "by its new source" } else { "in this console" };
     let message = format!("{} is now managed {by}.", quoted(&name));
     page.done(&format!("/console/{}/{}", page.account, object.path()), &message, None)
 }

@@ -6,6 +6,7 @@ use askama::Template;
 
 use super::Heading;
 use super::choices::Choices;
+use super::wording::for_console;
 use crate::api::Answer;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::numbers::{grouped, span};
@@ -64,7 +65,11 @@ fn existing(page: &Page<'_>) -> Result<Import, Problem> {
 
 pub(super) async fn show(page: &Page<'_>) -> Answer {
     let stored = existing(page)?;
-    let import = ImportView::new(page.api, page.view, page.account, &stored)?;
+    let mut import = ImportView::new(page.api, page.view, page.account, &stored)?;
+    for text in import.notes.iter_mut().chain(&mut import.detail) {
+        *text = for_console(text);
+    }
+
     let (path, choices) = (page.call.path(), Choices::of_query(page.call.query_text()).with(&stored.plan));
     let after = query::split_off(page.call.query_text(), "after").0.pop().and_then(|key| key.parse().ok());
     let mut lines = report::page(page.view, page.account, stored.id, after, LINES + 1)?;
@@ -87,7 +92,11 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
         tiles: tiles(&import),
         facts: facts(&import),
         confirm: confirm(&import),
-        lines: lines.into_iter().map(|(_, line, row)| LineView::new(&stored, line, row)).collect(),
+        lines: lines
+            .into_iter()
+            .map(|(_, line, row)| LineView::new(&stored, line, row))
+            .map(|line| LineView { detail: for_console(&line.detail), ..line })
+            .collect(),
         import,
     })
 }

@@ -78,7 +78,7 @@ pub(super) async fn start(page: &Page<'_>) -> Answer {
 /// The usual error page would offer to send the form again, but without its files.
 fn rejected(page: &Page<'_>, choices: Choices, problem: &Problem) -> Answer {
     let form = ImportForm {
-        error: Some(problem.detail().to_owned()),
+        error: Some(super::wording::for_console(problem.detail())),
         sign_in: problem.extra().get(SIGN_IN).and_then(Value::as_str).map(str::to_owned),
         ..ImportForm::new(page, choices)?
     };

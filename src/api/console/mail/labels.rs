@@ -5,7 +5,7 @@ use crate::domain::mail::text::TextKind as K;
 /// All kinds that can have a template, by topic. The most common one comes first.
 #[rustfmt::skip]
 pub(super) const TOPICS: [(&str, &[K]); 5] = [
-    ("Invitations and registration", &[
+    ("Invitations and self-registration", &[
         K::Invitation, K::FirstPassword, K::Registration, K::ApprovalRequested, K::ApprovalPending, K::ApprovalGranted,
         K::ApprovalDenied,
     ]),
@@ -32,7 +32,7 @@ pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
         K::ConfirmSupport => ("Support address confirmation", "an administrator sets the support address"),
         K::Invitation => ("Invitation", "somebody is invited"),
         K::FirstPassword => ("First password", "a user without a password is invited, or requests a password reset"),
-        K::Registration => ("Registration", "somebody registers"),
+        K::Registration => ("Self-registration", "somebody registers"),
         K::AddressChanged => ("Address changed", "a user changes their address; it goes to the old one"),
         K::AddressReplaced => ("Address replaced", "an administrator changes an address; it goes to the old one"),
         K::UnconfirmedAddressChanged => ("Unconfirmed address changed", "a user replaces an unconfirmed address"),

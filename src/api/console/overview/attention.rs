@@ -209,8 +209,8 @@ fn directory_keys(view: &View, account: AccountId, now: Timestamp) -> Result<Vec
         let (id, name) = (row.value.id, row.value.name);
         let Some(Expiry { day }) = Expiry::of(view, account, id, now)? else { continue };
         let (tone, title) = match day {
-            Some(day) => ("warn", format!("The key of the directory {name} expires on {day}")),
-            None => ("bad", format!("The directory {name} has no valid key")),
+            Some(day) => ("warn", format!("The key of the SCIM client {name} expires on {day}")),
+            None => ("bad", format!("The SCIM client {name} has no valid key")),
         };
         let hint = "Without a key, people who leave keep their access";
         issues.push(Issue {

@@ -56,7 +56,7 @@ pub(super) const TABS: [(&str, &str); 7] = [
     (MFA, "MFA"),
     ("passwords", "Passwords"),
     ("sign-in", "Sign-in"),
-    ("users", "Registration"),
+    ("users", "Self-registration"),
     (OPENID, "OpenID Connect"),
     (KEYS, "Signing keys"),
     ("advanced", "Advanced"),
@@ -119,7 +119,9 @@ impl Part {
             Self::Sessions => ("sessions", "sign-in", "SSO session", Account(&list::SESSIONS)),
             Self::Lockout => ("lockout", "sign-in", "Lockout", Account(&list::LOCKOUT)),
             Self::Passwords => ("passwords", "passwords", "Password policy", Account(&list::PASSWORDS)),
-            Self::Registration => ("registration", "users", "Registration", Account(&list::REGISTRATION)),
+            Self::Registration => {
+                ("registration", "users", "Self-registration", Account(&list::REGISTRATION))
+            }
             Self::Profile => ("profile", "users", "Profile changes", Account(&list::PROFILE)),
             Self::DynamicClients => {
                 ("dynamic-clients", OPENID, "Dynamic clients and MCP", OpenId(&list::DYNAMIC_CLIENTS))

@@ -126,7 +126,7 @@ pub(in crate::api) struct ProviderRequest {
     #[serde(default)]
     #[schema(value_type = Option<Vec<String>>)]
     domains: Patch<Vec<String>>,
-    /// Whether the first sign-in of an unknown person creates a user. Default: `false`.
+    /// Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. Default: `false`.
     create: Option<bool>,
     /// How an identity is linked to the user with its email address. `confirm` (default): the user signs in once in another
     /// way. `verified-email`: at once, if the provider is authoritative for the address. `never`: not by address.
@@ -139,7 +139,7 @@ pub(in crate::api) struct ProviderRequest {
     groups: Patch<GroupClaim>,
     /// For `oidc`, `entra` and `saml`: whether MFA that the provider reports replaces MFA here. Default: `false`.
     trust_mfa: Option<bool>,
-    /// Whether its users can sign in only there. It never applies to operators. Default: `false`.
+    /// Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`.
     exclusive: Option<bool>,
 }
 

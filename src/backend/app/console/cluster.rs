@@ -109,8 +109,8 @@ struct Memory {
 const SAVED: &str = "backup.save";
 /// The action of an operator's command from the console in the cluster's audit log.
 const ORDERED: &str = "operator.order";
-/// How long the members are polled after the last request of an operator.
-const KEPT: Duration = Duration::from_secs(10);
+/// How long the members are polled after the last request of an operator. The sidebar of the next page needs their state.
+const KEPT: Duration = Duration::from_mins(15);
 const BETWEEN: Duration = Duration::from_secs(2);
 /// The maximum number of pages of the audit log that are searched for a backup.
 const PAGES: usize = 25;
@@ -189,6 +189,12 @@ impl App {
         let found = timeout_at(deadline, last.wait_for(Option::is_some)).await;
         let found = found.ok().and_then(|found| found.ok()?.clone());
         found.ok_or_else(|| Unavailable::Timeout { outcome_unknown: false }.into())
+    }
+
+    /// The last known state, without waiting. There is none at the first request after a pause, which starts the polling again.
+    pub fn last_cluster_overview(&self) -> Option<Arc<Overview>> {
+        self.watched.look();
+        self.watched.last.borrow().clone()
     }
 
     /// Polls the members while an operator is watching. Runs until the future is dropped.
