@@ -1,5 +1,7 @@
 //! `/console/{account}/check`: what a user may do, who has a permission, and through which roles and groups.
 
+mod export;
+
 use std::collections::BTreeMap;
 
 use askama::Template;
@@ -27,7 +29,10 @@ use crate::http::problem::Problem;
 use crate::http::query::encode;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![page!(GET "/console/{account}/check", permission::CHECK => check)]
+    vec![
+        page!(GET "/console/{account}/check", permission::CHECK => check),
+        page!(GET "/console/{account}/check.csv", permission::CHECK => export::export),
+    ]
 }
 
 #[derive(Template)]
@@ -60,6 +65,8 @@ struct CheckResult {
     /// Who has the permission only on the resource or on its type.
     bound: Grantees,
     note: &'static str,
+    /// The URL of the list of all who have the permission, as CSV.
+    export: Option<String>,
 }
 
 /// A principal who has a permission, or a permission that a principal has.
@@ -282,14 +289,14 @@ fn may_do(
 }
 
 /// The first bindings on a resource or on its type that grant the permission.
-fn bound_on(page: &Page<'_>, requested: &Permission, resource: &Target) -> Result<Grantees, Problem> {
+fn bindings_on(page: &Page<'_>, requested: &Permission, resource: &Target) -> Result<Vec<Binding>, Problem> {
     let mut found = Vec::new();
     for on in std::iter::once(resource.clone()).chain(resource.whole_type().filter(|all| all != resource)) {
         let filter = Filter { on: Some(on), ..Filter::default() };
         found.extend(binding::list(page.view, page.account, &filter, None, MAX_EXPLAINED)?);
     }
     found.retain(|one| is_granting(page, one, requested) && applies(page, one, requested, Some(resource)));
-    Grantees::new(page, &found)
+    Ok(found)
 }
 
 fn who_may(
@@ -323,10 +330,14 @@ fn who_may(
         }
         count => format!("{count} users and service accounts have {requested}{place}."),
     };
-    let bound = on.map(|on| bound_on(page, requested, on)).transpose()?.unwrap_or_default();
+    let bindings = on.map(|on| bindings_on(page, requested, on)).transpose()?.unwrap_or_default();
+    let bound = Grantees::new(page, &bindings)?;
     let state = if is_yes || !bound.list.is_empty() { "" } else { "off" };
     let note = "A root user has all permissions, and is not listed.";
-    Ok(CheckResult { state, sentence, explanation: None, rows, bound, note })
+
+    let query = encode(&[("permission", requested.as_str()), ("resource", on.map_or("", Target::as_str))]);
+    let export = state.is_empty().then(|| format!("/console/{}/check.csv?{query}", page.account));
+    Ok(CheckResult { state, sentence, explanation: None, rows, bound, note, export })
 }
 
 /// The permissions of a principal.
