@@ -1,6 +1,7 @@
 //! Role bindings on the pages of users, service accounts, groups and roles: which role applies where, until when, and why.
 
 mod form;
+mod role_form;
 
 use super::groups::{GroupLink, links};
 use super::members::{Names, Somebody};
@@ -19,6 +20,9 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/groups/{group}/bind", permission::ASSIGN_ROLES => form::show),
         page!(POST "/console/{account}/groups/{group}/bind", permission::ASSIGN_ROLES => form::bind),
         page!(POST "/console/{account}/groups/{group}/unbind", permission::ASSIGN_ROLES => form::unbind),
+        page!(GET "/console/{account}/roles/{role}/bind", or_manager(permission::ASSIGN_ROLES) => role_form::show, role),
+        page!(POST "/console/{account}/roles/{role}/bind", or_manager(permission::ASSIGN_ROLES) => role_form::bind, role),
+        page!(POST "/console/{account}/roles/{role}/unbind", or_manager(permission::ASSIGN_ROLES) => role_form::unbind, role),
         page!(GET "/console/{account}/users/{user}/bind", permission::ASSIGN_ROLES => form::show),
         page!(POST "/console/{account}/users/{user}/bind", permission::ASSIGN_ROLES => form::bind),
         page!(POST "/console/{account}/users/{user}/unbind", permission::ASSIGN_ROLES => form::unbind),
@@ -66,6 +70,8 @@ pub(super) struct Bound {
     pub(super) holder: Holder,
     pub(super) role: RoleName,
     pub(super) scope: Scope,
+    /// The holder's value in forms, if the binding can be removed on this page.
+    pub(super) remove: Option<String>,
 }
 
 pub(super) enum Holder {
@@ -109,6 +115,15 @@ impl Assignments {
     }
 }
 
+impl Holder {
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Self::Principal(one) => &one.name,
+            Self::Group(group) => &group.name,
+        }
+    }
+}
+
 impl Scope {
     fn new(page: &Page<'_>, binding: &Binding) -> Self {
         let now = page.now();
@@ -122,13 +137,25 @@ impl Scope {
 
 impl Grantees {
     pub(super) fn new(page: &Page<'_>, bindings: &[Binding]) -> Result<Self, Problem> {
+        Self::list(page, bindings, false)
+    }
+
+    /// For the page of a role, where they can be removed.
+    pub(super) fn of_role(page: &Page<'_>, role: &RoleName) -> Result<Self, Problem> {
+        Self::list(page, &of_role(page, role)?, page.holds_or_manages(permission::ASSIGN_ROLES)?)
+    }
+
+    fn list(page: &Page<'_>, bindings: &[Binding], has_buttons: bool) -> Result<Self, Problem> {
         let (names, mut list) = (Names::new(page)?, Vec::new());
         for binding in bindings.iter().take(MAX_GRANTEES) {
             let holder = match &binding.key.grantee {
                 Grantee::Principal(principal) => Holder::Principal(names.of(principal)?),
                 Grantee::Group(group) => Holder::Group(GroupLink::new(page, *group)?),
             };
-            list.push(Bound { holder, role: binding.key.role.clone(), scope: Scope::new(page, binding) });
+            let key = &binding.key;
+            let may_remove = has_buttons && page.may(page.view, &key.clone().delete())?;
+            let remove = may_remove.then(|| role_form::key_of(&key.grantee));
+            list.push(Bound { holder, role: key.role.clone(), scope: Scope::new(page, binding), remove });
         }
         list.sort_by_cached_key(|bound| match &bound.holder {
             Holder::Group(group) => (false, group.name.to_lowercase()),

@@ -12,12 +12,12 @@ use warp::http::StatusCode;
 
 use super::bindings::{Assignments, grants_of_group};
 use super::directories::managed::ManagedBy;
+use super::effective_access::{AssignedApplications, MemberCounts, MembersHeader};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
 use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
 use super::page::{Page, page};
 use super::preview::Question;
-use super::roles::{COUNTED, counted};
 use super::time::Moment;
 use super::undo::Reversible;
 use crate::api::call::{Call, bad_id};
@@ -25,9 +25,9 @@ use crate::api::{Answer, Route};
 use crate::app::permit::ReadGroups;
 use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
+use crate::domain::effective::Entitlement;
 use crate::domain::group::ldap_name::LdapNames;
 use crate::domain::group::{self, Group, GroupCommand, nested};
-use crate::domain::openid::client::ClientId;
 use crate::domain::{Action, GroupId, MAX_TRANSACTION, Principal, RoleName, Stored, directory, membership};
 use crate::http::problem::Problem;
 use related::Nesting;
@@ -37,10 +37,11 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/groups", by_handler => list),
         page!(GET "/console/{account}/groups/{group}", or_manager(permission::READ_GROUPS) => group_page),
+        page!(GET "/console/{account}/groups/{group}/users", or_manager(permission::READ_GROUPS) => all_users),
         page!(POST "/console/{account}/groups/{group}/add", or_manager(permission::WRITE_GROUPS) => change_member, true),
         page!(POST "/console/{account}/groups/{group}/remove", or_manager(permission::WRITE_GROUPS) => change_member, false),
-        page!(POST "/console/{account}/groups/{group}/add-group", permission::WRITE_GROUPS => related::change_child, true),
-        page!(POST "/console/{account}/groups/{group}/remove-group", permission::WRITE_GROUPS => related::change_child, false),
+        page!(POST "/console/{account}/groups/{group}/add-group", or_manager(permission::WRITE_GROUPS) => related::change_child, true),
+        page!(POST "/console/{account}/groups/{group}/remove-group", or_manager(permission::WRITE_GROUPS) => related::change_child, false),
         page!(POST "/console/{account}/groups/{group}/add-role", permission::ASSIGN_ROLES => add_role),
         page!(POST "/console/{account}/groups/{group}/remove-role", permission::ASSIGN_ROLES => remove_role),
         page!(POST "/console/{account}/groups/{group}/restore-role", by_handler => restore_role),
@@ -59,6 +60,8 @@ pub(super) fn routes() -> Vec<Route> {
 struct Groups {
     frame: Frame,
     list: Listed<GroupRow>,
+    /// One for each row.
+    counts: Vec<MemberCounts>,
     /// Whether there are more groups than the page reads.
     is_cut: bool,
     may_write: bool,
@@ -68,7 +71,6 @@ struct GroupRow {
     id: GroupId,
     name: String,
     description: String,
-    members: String,
     /// The number of groups directly inside it.
     groups: usize,
 }
@@ -77,6 +79,7 @@ struct GroupRow {
 #[template(path = "group.html", config = "src/api/console/pages/askama.toml")]
 struct GroupPage {
     frame: Frame,
+    header: MembersHeader,
     group: Group,
     created: Moment,
     members: Members,
@@ -86,10 +89,9 @@ struct GroupPage {
     nesting: Nesting,
     /// `None` if the user may not see them; the same for `applications`.
     roles: Option<Assignments>,
-    applications: Option<Vec<(ClientId, String)>>,
+    applications: Option<AssignedApplications>,
     has_ldap_name: bool,
     may_assign: bool,
-    may_write: bool,
 }
 
 /// A typed value that was rejected.
@@ -149,18 +151,20 @@ async fn list(page: &Page<'_>) -> Answer {
         row.value.name.as_str()
     });
     let list = list.show(|Stored { value: Group { id, name, description, .. }, .. }| {
-        let members = group::members_of(rows, account, id, None, COUNTED + 1)?;
         Ok(GroupRow {
             id,
             name: name.to_string(),
             description: description.map(String::from).unwrap_or_default(),
-            members: counted(members.len()),
             groups: nested::children_of(rows, account, id)?.len(),
         })
-    });
+    })?;
+
+    let groups = list.rows.iter().map(|row| Entitlement::Group(row.id)).collect();
+    let counts = MemberCounts::of_each(page, groups).await?;
     let template = Groups {
         frame: Frame::new(page, Section::Groups, "Groups")?,
-        list: list?,
+        list,
+        counts,
         is_cut,
         may_write: page.holds(permission::WRITE_GROUPS)?,
     };
@@ -169,6 +173,11 @@ async fn list(page: &Page<'_>) -> Answer {
 
 async fn group_page(page: &Page<'_>) -> Answer {
     show_group(page, None).await
+}
+
+async fn all_users(page: &Page<'_>) -> Answer {
+    let group = existing(&page.current_permit()?, page.call)?.value;
+    MembersHeader::of_group(page, &group).await?.show_all_users(page).await
 }
 
 async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
@@ -182,14 +191,15 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
         Some(InvalidInput::Group(input)) => (None, Some(input)),
         None => (None, None),
     };
-    let may_write = page.holds(permission::WRITE_GROUPS)?;
     let managed_by = ManagedBy::new(page, directory::of_group(page.view, page.account, group.id)?)?;
     let may_change_members = managed_by.name.is_none() && page.holds_or_manages(permission::WRITE_GROUPS)?;
     let member = may_change_members.then(|| member.unwrap_or_default());
     let members = Members::new(page, page_of(page, group.id), found, member).await?;
     let grants = page.holds(permission::READ_ROLES)?.then(|| grants_of_group(page, group.id)).transpose()?;
     let roles = grants.map(|grants| Assignments::new(page, grants, Some(&members.of))).transpose()?;
+    let header = MembersHeader::of_group(page, &group).await?;
     let template = GroupPage {
+        header,
         frame: Frame::new(page, Section::Groups, group.name.to_string())?,
         members,
         created: Moment::new(group.created_at, page.now()),
@@ -197,11 +207,10 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
         path: page_of(page, group.id),
         nesting: Nesting::new(page, group.id, child)?,
         roles,
-        applications: related::applications(page, group.id)?,
+        applications: AssignedApplications::of_group(page, group.id)?,
         has_ldap_name: LdapNames::of_all(page.view, page.account).has_own_name(&group)?,
         may_assign: page.holds(permission::ASSIGN_ROLES)?,
         group,
-        may_write,
     };
     page.render(status, &template)
 }

@@ -18,6 +18,7 @@ mod cluster;
 mod configurations;
 mod controls;
 mod directories;
+mod effective_access;
 mod enter;
 mod export;
 mod forms;
@@ -81,6 +82,7 @@ pub fn routes() -> Vec<Route> {
         groups::routes(),
         roles::routes(),
         bindings::routes(),
+        effective_access::routes(),
         applications::routes(),
         services::routes(),
         providers::routes(),

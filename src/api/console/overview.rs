@@ -41,6 +41,8 @@ struct Overview {
     /// The period of the figures.
     context: String,
     may_invite: bool,
+    /// The URL of their list, if the user may open it.
+    administrators: Option<String>,
     may_connect: bool,
     steps: Option<FirstSteps>,
     is_counting: bool,
@@ -111,6 +113,7 @@ async fn overview(page: &Page<'_>) -> Answer {
     let (issues, checked) = attention::issues(page).await?;
     let template = Overview {
         context,
+        administrators: super::effective_access::link_to_administrators(page)?,
         may_invite: frame.leads_to(Section::Users) && page.holds(permission::WRITE_USERS)?,
         may_connect: frame.leads_to(Section::Applications) && page.holds(permission::WRITE_CLIENTS)?,
         steps: FirstSteps::new(page)?,

@@ -4,7 +4,7 @@ use conclave_cluster::state::View;
 
 use super::members::{FieldInput, quoted};
 use super::page::Page;
-use crate::app::permit::ReadRoles;
+use crate::app::permit::{ReadGroups, ReadRoles};
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
 use crate::domain::role::{self, Role};
@@ -90,7 +90,15 @@ pub(super) fn groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
     if !page.holds(permission::READ_GROUPS)? {
         return Ok(Vec::new());
     }
-    let found = group::list(page.view, page.account, None, MAX_PICKS)?;
+    listed_groups(page)
+}
+
+/// The same, but a manager gets the groups that they manage.
+pub(super) fn listed_groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
+    let Ok(listing) = page.caller.authorize_listing::<ReadGroups>(page.view, page.view) else {
+        return Ok(Vec::new());
+    };
+    let found = listing.groups(None, MAX_PICKS)?;
     let picks = found.into_iter().map(|row| Pick {
         value: row.value.id.to_string(),
         name: row.value.name.to_string(),

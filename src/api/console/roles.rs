@@ -8,6 +8,7 @@ use askama::Template;
 use warp::http::StatusCode;
 
 use super::bindings::{self, Grantees};
+use super::effective_access::{self, AssignedApplications, MemberCounts, MembersHeader};
 use super::forms::{Change, by_api};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
@@ -20,6 +21,7 @@ use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadRoles;
 use crate::domain::authority::permission;
+use crate::domain::effective::Entitlement;
 use crate::domain::mail::invitation;
 use crate::domain::openid::options;
 use crate::domain::role::Role;
@@ -34,6 +36,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/roles", by_handler => list),
         page!(GET "/console/{account}/roles/{role}", or_manager(permission::READ_ROLES) => role_page, role),
+        page!(GET "/console/{account}/roles/{role}/users", or_manager(permission::READ_ROLES) => all_users, role),
         page!(POST "/console/{account}/roles/{role}/add", or_manager(permission::ASSIGN_ROLES) => add, role),
         page!(POST "/console/{account}/roles/{role}/remove", or_manager(permission::ASSIGN_ROLES) => remove, role),
         page!(GET "/console/{account}/roles/{role}/delete", permission::WRITE_ROLES => ask_to_delete, role),
@@ -51,6 +54,10 @@ pub(super) fn routes() -> Vec<Route> {
 struct Roles {
     frame: Frame,
     list: Listed<RoleRow>,
+    /// One for each row.
+    counts: Vec<MemberCounts>,
+    /// The URL of their list, if the user may open it.
+    administrators: Option<String>,
     may_write: bool,
     /// Whether to warn that `strict_delegation` is off.
     is_lenient: bool,
@@ -62,19 +69,24 @@ struct RoleRow {
     permissions: Vec<Permission>,
     /// The number of permissions that are not shown.
     more: usize,
-    members: String,
+    /// The number of groups that have the role.
+    groups: usize,
 }
 
 #[derive(Template)]
 #[template(path = "role.html", config = "src/api/console/pages/askama.toml")]
 struct RolePage {
     frame: Frame,
+    header: MembersHeader,
     role: Role,
     manages: Option<ManagesPanel>,
     members: Members,
     /// The groups that have the role, and those who have it on a type or a resource.
     grantees: Grantees,
-    may_write: bool,
+    /// Whether a group has the role on all resources.
+    has_groups: bool,
+    /// `None` if the user may not see applications.
+    applications: Option<AssignedApplications>,
     /// Whether a permission links to the list of users who have it.
     may_check: bool,
 }
@@ -86,17 +98,12 @@ pub(super) const COUNTED: usize = 100;
 
 impl RoleRow {
     fn new(permit: &Permit<ReadRoles>, role: &Role) -> Result<Self, Problem> {
-        let members = membership::members_of(permit.rows(), permit.account(), &role.name, None, COUNTED + 1)?;
         Ok(Self {
             name: role.name.clone(),
             description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
             permissions: role.permissions.iter().take(SHOWN).cloned().collect(),
             more: role.permissions.len().saturating_sub(SHOWN),
-            members: match binding::groups_with(permit.rows(), permit.account(), &role.name)?.len() {
-                0 => counted(members.len()),
-                1 => format!("{} + 1 group", counted(members.len())),
-                groups => format!("{} + {groups} groups", counted(members.len())),
-            },
+            groups: binding::groups_with(permit.rows(), permit.account(), &role.name)?.len(),
         })
     }
 }
@@ -162,9 +169,15 @@ async fn list(page: &Page<'_>) -> Answer {
     let rows = listing.roles(after.as_ref(), MAX_ROWS)?;
     let goes_on = rows.len() == MAX_ROWS;
     let list = Listed::new(&page.call.path(), &query, rows, goes_on, |row| row.value.name.as_str());
+    let list = list.show(|row| RoleRow::new(listing.permit(), &row.value))?;
+
+    let roles = list.rows.iter().map(|row| Entitlement::Role(row.name.clone())).collect();
+    let counts = MemberCounts::of_each(page, roles).await?;
     let template = Roles {
         frame: Frame::new(page, Section::Roles, "Roles")?,
-        list: list.show(|row| RoleRow::new(listing.permit(), &row.value))?,
+        list,
+        counts,
+        administrators: effective_access::link_to_administrators(page)?,
         is_lenient: page.holds(permission::READ_SETTINGS)?
             && !delegation::is_strict(page.view, page.account)?,
         may_write: page.holds(permission::WRITE_ROLES)?,
@@ -174,6 +187,11 @@ async fn list(page: &Page<'_>) -> Answer {
 
 async fn role_page(page: &Page<'_>, name: &str) -> Answer {
     show_role(page, name, None).await
+}
+
+async fn all_users(page: &Page<'_>, name: &str) -> Answer {
+    let role = existing(&page.current_permit()?, name)?.value;
+    MembersHeader::of_role(page, &role).await?.show_all_users(page).await
 }
 
 /// The page, with the rejected value for a new member.
@@ -186,11 +204,14 @@ async fn show_role(page: &Page<'_>, name: &str, invalid: Option<FieldInput>) -> 
     let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let input = page.holds_or_manages(permission::ASSIGN_ROLES)?.then(|| invalid.unwrap_or_default());
     let members = Members::new(page, page_of(page, &role.name), found, input).await?;
+    let header = MembersHeader::of_role(page, &role).await?;
     let template = RolePage {
+        header,
         frame: Frame::new(page, Section::Roles, role.name.to_string())?,
         members,
-        grantees: Grantees::new(page, &bindings::of_role(page, &role.name)?)?,
-        may_write: page.holds(permission::WRITE_ROLES)?,
+        grantees: Grantees::of_role(page, &role.name)?,
+        has_groups: !binding::groups_with(rows, account, &role.name)?.is_empty(),
+        applications: AssignedApplications::of_role(page, &role.name)?,
         may_check: page.holds(permission::CHECK)?,
         manages: ManagesPanel::new(page, &role.name)?,
         role,

@@ -1,6 +1,7 @@
 //! `/console/{account}/users/{user}`: the data of a user in tabs, and all commands for the user. If the user cannot sign in, the reason
 //! comes first, with the button that solves the problem.
 
+mod access;
 mod activity;
 mod app_passwords;
 mod applications;
@@ -41,6 +42,7 @@ use crate::domain::openid::legacy_id;
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{Action, Principal, Rejection, Stored, Timestamp, UserId, directory, operator};
 use crate::http::problem::Problem;
+use access::Access;
 use activity::Act;
 use app_passwords::AppPasswordRow;
 use applications::Applications;
@@ -125,6 +127,8 @@ struct UserPage {
     factors: Factors,
     identities: Identities,
     app_passwords: Vec<AppPasswordRow>,
+    /// Empty on other tabs.
+    access: Access,
     roles: HeldRoles,
     /// The field for another user whose roles are copied.
     copying: FieldInput,
@@ -308,6 +312,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         Tab::Activity if failures.is_none() => page.require(permission::READ_AUDIT)?,
         Tab::Access | Tab::Security | Tab::Sessions | Tab::Activity => {}
     }
+    let access = if tab == Tab::Access { Access::new(&about).await? } else { Access::default() };
     let user = about.user.id;
     let mut managed_by = ManagedBy::new(page, directory::of_user(page.view, page.account, user)?)?;
     managed_by.may_change &= !about.user.is_root;
@@ -328,6 +333,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         factors: Factors::new(&about)?,
         identities: Identities::new(&about)?,
         app_passwords: AppPasswordRow::list(&about)?,
+        access,
         roles: HeldRoles::new(page, about.principal(), &about.path, InvalidInput::at("role", &mut invalid))?,
         copying: InvalidInput::at("colleague", &mut invalid),
         groups: Groups::new(&about, &mut invalid)?,

@@ -4,34 +4,33 @@ mod fields;
 mod filters;
 mod group_fields;
 mod new_user;
+mod row;
 
 use askama::Template;
 use serde::Deserialize;
 
 use super::bulk::{self, Offer};
 use super::frame::{Frame, Section};
-use super::members::{called, email_or_login};
 use super::numbers::grouped;
 use super::page::{Page, page};
-use super::picker;
 use super::roles::{COUNTED, counted};
-use super::time::Moment;
+use super::{effective_access, picker};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
-use crate::app::user_list::{Listing, MANY, Order, Part, Wanted, is_long, locked_until};
+use crate::app::user_list::{Listing, MANY, Order, Part, Wanted, is_long};
 use crate::domain::authority::permission;
-use crate::domain::factor::{self, Factor};
 use crate::domain::mail::invitation;
+use crate::domain::user::User;
 use crate::domain::user::list::Place;
-use crate::domain::user::{User, deletion};
-use crate::domain::{AccountId, Principal, Read, Stored, Timestamp, UserId, group, lockout, membership};
+use crate::domain::{AccountId, Read, Stored, Timestamp};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 pub(super) use fields::{LanguageField, RoleFields};
-use filters::Chip;
-pub(super) use filters::Filters;
+use filters::Members;
+pub(super) use filters::{Chip, Filters};
 pub(super) use group_fields::GroupFields;
+pub(super) use row::{Row, Status};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -46,12 +45,16 @@ pub(super) fn routes() -> Vec<Route> {
 struct Users {
     frame: Frame,
     may_write: bool,
+    /// The URL of their list, if the user may open it.
+    administrators: Option<String>,
     /// The number of all users, such as `512 in total`.
     total: String,
     /// The number of open invitations, if there are any.
     invited: Option<String>,
     q: String,
     chips: Vec<Chip>,
+    /// With a filter by group or role: all members, or only direct ones.
+    segments: Vec<Segment>,
     /// The order, unless the list is too long to sort.
     order: Option<Chip>,
     sort: Option<String>,
@@ -62,6 +65,15 @@ struct Users {
     offers: Vec<&'static Offer>,
     list: List,
     export: String,
+}
+
+/// A link that chooses which members a filter finds.
+struct Segment {
+    label: &'static str,
+    to: String,
+    /// Unknown in long lists.
+    count: Option<String>,
+    is_current: bool,
 }
 
 /// A page of the list.
@@ -81,34 +93,6 @@ struct List {
     filters: Vec<(String, String)>,
 }
 
-/// A user in a list.
-pub(super) struct Row {
-    pub(super) id: UserId,
-    pub(super) name: String,
-    /// The email address or the username, unless it is the display name.
-    pub(super) login: String,
-    pub(super) status: Status,
-    groups: Tags,
-    roles: Tags,
-    /// The icon and the name of the strongest factor.
-    factor: Option<(&'static str, &'static str)>,
-    last: Option<Moment>,
-}
-
-/// Whether a user can sign in.
-#[derive(Clone, Copy)]
-pub(super) struct Status {
-    /// The CSS class.
-    pub(super) tone: &'static str,
-    pub(super) label: &'static str,
-}
-
-/// The first name of a list, and the number of the others.
-struct Tags {
-    first: Option<String>,
-    more: usize,
-}
-
 /// The page of the list, and the order.
 #[derive(Deserialize)]
 struct Paging {
@@ -126,6 +110,8 @@ struct UserPage {
     total: Option<usize>,
     /// The number of users without filters; unknown in long lists.
     unfiltered: Option<usize>,
+    /// The number of users if the filters found the other kind of [`Members`]; unknown in long lists.
+    other_members: Option<usize>,
     next: Option<Place>,
     /// If no user matches: the filters that can be left out, each with the remaining ones.
     without: Vec<(String, Filters)>,
@@ -144,9 +130,9 @@ const ORDERS: [(&str, &str, Order, bool); 5] = [
 
 async fn users(page: &Page<'_>) -> Answer {
     let permit = page.permit::<ReadUsers>()?;
-    let (filters, paging): (Filters, Paging) = (page.call.query()?, page.call.query()?);
+    let filters = Filters::of_list(page)?;
+    let paging: Paging = page.call.query()?;
     let (now, is_long) = (page.now(), is_long(permit.rows(), permit.account()));
-    filters.authorize(page)?;
     let found = find(&permit, &filters, &paging, is_long, now).await?;
     let path = format!("/console/{}/users", page.account);
     let mut query = filters.pairs();
@@ -156,14 +142,16 @@ async fn users(page: &Page<'_>) -> Answer {
     let template = Users {
         frame: Frame::new(page, Section::Users, "Users")?,
         may_write: page.holds(permission::WRITE_USERS)?,
+        administrators: effective_access::link_to_administrators(page)?,
         total: match found.unfiltered {
             Some(total) => format!("{} in total", grouped(total as u64)),
             None => format!("More than {} in total", grouped(MANY as u64)),
         },
         invited: (invited > 0).then(|| counted(invited)),
         q: filters.q.clone().unwrap_or_default(),
-        chips: Chip::all(&query, &picker::groups(page)?, &picker::roles(page)?),
-        order: (!is_long).then(|| Chip::new("sort", "Sort", &query, &orders)),
+        chips: Chip::all("users", &query, &picker::groups(page)?, &picker::roles(page)?),
+        segments: Segment::all(&filters, &paging, &found),
+        order: (!is_long).then(|| Chip::new("sort", "Sort", "users", &query, &orders)),
         sort: paging.sort.clone(),
         shows_groups: page.holds(permission::READ_GROUPS)?,
         hidden: filters.pairs(),
@@ -191,7 +179,7 @@ async fn find(
             let Part { users, next } = wanted.part(&permit, after, PAGE, now)?;
             // In long lists, the matches of the remaining filters are not counted.
             let without = if users.is_empty() { filters.each() } else { Vec::new() };
-            return Ok(UserPage { users, total: None, unfiltered: None, next, without });
+            return Ok(UserPage { users, total: None, unfiltered: None, other_members: None, next, without });
         }
         let listing = Listing { wanted, order, is_descending, skipped, size: PAGE };
         let (users, total) = listing.run(&permit, now)?;
@@ -211,7 +199,21 @@ async fn find(
             let all = Listing { wanted: Wanted::default(), order: Order::CreatedAt, size: 0, ..listing };
             all.run(&permit, now)?.1
         };
-        Ok(UserPage { users, total: Some(total), unfiltered: Some(unfiltered), next: None, without })
+        let other_members = match filters.members() {
+            Some(members) => {
+                let wanted = filters.with_members(members.other()).filter(now)?;
+                Some(Listing { wanted, order: Order::CreatedAt, size: 0, ..listing }.run(&permit, now)?.1)
+            }
+            None => None,
+        };
+        Ok(UserPage {
+            users,
+            total: Some(total),
+            unfiltered: Some(unfiltered),
+            other_members,
+            next: None,
+            without,
+        })
     });
     looking.await.unwrap_or_else(|error| {
         tracing::error!(%error, "listing users failed");
@@ -233,6 +235,26 @@ pub(super) fn with(path: &str, pairs: &[(&'static str, String)]) -> String {
 impl Paging {
     fn number(&self) -> usize {
         self.page.unwrap_or(1).max(1)
+    }
+}
+
+impl Segment {
+    fn all(filters: &Filters, paging: &Paging, found: &UserPage) -> Vec<Self> {
+        let Some(current) = filters.members() else { return Vec::new() };
+        let segment = |members: Members, label| {
+            let mut pairs = filters.with_members(members).pairs();
+            pairs.extend(paging.sort.clone().map(|sort| ("sort", sort)));
+
+            let is_current = members == current;
+            let count = if is_current { found.total } else { found.other_members };
+            Self {
+                label,
+                to: with("users", &pairs),
+                count: count.map(|count| grouped(count as u64)),
+                is_current,
+            }
+        };
+        vec![segment(Members::All, "Direct and inherited"), segment(Members::Direct, "Direct only")]
     }
 }
 
@@ -269,6 +291,9 @@ impl List {
             next: found.next.map(|next| here("after", next.to_string())),
             filters: without.map(|(label, others)| (label, with(path, &others.pairs()))).collect(),
         };
+        for row in &mut list.rows {
+            row.put_role_first(filters.role.as_deref());
+        }
         if let Some(total) = found.total {
             let before = (paging.number() - 1).saturating_mul(PAGE);
             let last = before.saturating_add(shown);
@@ -281,71 +306,17 @@ impl List {
         }
         Ok(list)
     }
-}
 
-impl Row {
-    pub(super) fn new(
-        rows: &dyn Read,
-        account: AccountId,
-        user: &User,
-        now: Timestamp,
-    ) -> Result<Self, Problem> {
-        let roles = membership::roles_of(rows, account, &Principal::User(user.id))?;
-        let factors = factor::usable(rows, account, user.id)?;
-        let mut groups = Vec::new();
-        for id in group::groups_of(rows, account, &Principal::User(user.id))? {
-            groups.extend(group::find(rows, account, id)?.map(|row| row.value.name.to_string()));
-        }
-        groups.sort_by_cached_key(|name| name.to_lowercase());
-        let (name, login) = (called(user), email_or_login(user));
-        Ok(Self {
-            id: user.id,
-            login: if login == name { String::new() } else { login },
-            name,
-            status: Status::of(rows, account, user, now)?,
-            groups: Tags::of(&groups),
-            roles: Tags::of(&roles),
-            factor: match factors.len() {
-                0 => None,
-                _ if factors.iter().any(Factor::is_passkey) => Some(("passkey", "Passkey")),
-                _ if factors.iter().any(Factor::is_active_totp) => Some(("phone", "Authenticator")),
-                _ if factors.iter().any(|factor| factor.active_phone().is_some()) => Some(("chat", "SMS")),
-                _ => Some(("key", "Security key")),
-            },
-            last: lockout::find(rows, account, user.id)?.last_success.map(|at| Moment::new(at, now)),
-        })
-    }
-}
-
-impl Status {
-    pub(super) fn of(
-        rows: &dyn Read,
-        account: AccountId,
-        user: &User,
-        now: Timestamp,
-    ) -> Result<Self, Problem> {
-        let (tone, label) = if deletion::find(rows, account, user.id)?.is_some() {
-            ("off", "Deleted")
-        } else if !user.is_active() {
-            ("off", "Disabled")
-        } else if locked_until(rows, account, user.id, now)?.is_some() {
-            ("bad", "Locked")
-        } else {
-            ("good", "Active")
-        };
-        Ok(Self { tone, label })
-    }
-}
-
-impl Tags {
-    fn of(names: &[impl ToString]) -> Self {
-        Self { first: names.first().map(ToString::to_string), more: names.len().saturating_sub(1) }
+    /// Whether the icon of inherited roles needs its legend.
+    fn has_inherited_role(&self) -> bool {
+        self.rows.iter().any(|row| row.roles.first().is_some_and(|role| role.is_inherited))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::domain::UserId;
     use crate::domain::testing::MemoryRows;
     use crate::domain::user::UserStatus;
     use crate::http::query::parse;
@@ -366,7 +337,8 @@ mod tests {
         };
         let users = vec![Stored { revision: 1, value: user }; users];
         let next = Some(Place::Name("ben".to_owned()));
-        let found = UserPage { users, total: None, unfiltered: None, next, without: Vec::new() };
+        let found =
+            UserPage { users, total: None, unfiltered: None, other_members: None, next, without: Vec::new() };
         let (filters, paging) = (parse::<Filters>(Some(query)).unwrap(), parse(Some(query)).unwrap());
         let rows = MemoryRows::default();
         List::new((&rows, AccountId::DEFAULT), "/users", &filters, &paging, found, Timestamp(1)).unwrap()

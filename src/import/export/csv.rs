@@ -43,8 +43,8 @@ impl Layout for Table {
             user.first_name.as_deref().unwrap_or_default(),
             user.last_name.as_deref().unwrap_or_default(),
             flag(!user.is_disabled),
-            &list(&user.groups),
-            &list(&user.roles),
+            &spreadsheet::list(&user.groups),
+            &spreadsheet::list(&user.roles),
             user.language.as_deref().unwrap_or_default(),
             &user.created_at.map(time).unwrap_or_default(),
             hash.as_ref().ok().and_then(Option::as_deref).unwrap_or_default(),
@@ -60,17 +60,4 @@ impl Layout for Table {
 /// Whether a table is an export of this product. Its cells are text, even if they look like `NULL` or a formula's error.
 pub(crate) fn is_own_header<'h>(headings: impl Iterator<Item = &'h str>) -> bool {
     headings.eq(COLUMNS)
-}
-
-/// The names between semicolons, or a JSON array if a reader could split or change one of them.
-fn list(names: &[String]) -> String {
-    let is_plain = |name: &String| {
-        name.starts_with(char::is_alphanumeric)
-            && name.chars().all(|letter| letter.is_alphanumeric() || " _-./:&".contains(letter))
-    };
-    if names.iter().all(is_plain) {
-        return names.join(";");
-    }
-    // Without semicolons, the array needs no apostrophe against formulas, and stays valid JSON for other programs.
-    serde_json::json!(names).to_string().replace(';', "\\u003b")
 }

@@ -10,6 +10,19 @@ pub fn line<'t>(fields: impl IntoIterator<Item = &'t str>) -> String {
     fields.into_iter().map(field).collect::<Vec<_>>().join(",") + "\r\n"
 }
 
+/// The names between semicolons, or a JSON array if a reader could split or change one of them.
+pub fn list(names: &[String]) -> String {
+    let is_plain = |name: &String| {
+        name.starts_with(char::is_alphanumeric)
+            && name.chars().all(|letter| letter.is_alphanumeric() || " _-./:&".contains(letter))
+    };
+    if names.iter().all(is_plain) {
+        return names.join(";");
+    }
+    // Without semicolons, the array needs no apostrophe against formulas, and stays valid JSON for other programs.
+    serde_json::json!(names).to_string().replace(';', "\\u003b")
+}
+
 /// The text of a field that [`line`] has written, without the apostrophes that it has added.
 pub(crate) fn unguard(field: &str) -> Cow<'_, str> {
     if !field.contains('\'') {

@@ -2,6 +2,7 @@
 
 use askama::Template;
 use serde::Deserialize;
+use warp::reply::Response;
 
 use crate::api::call::bad_id;
 use crate::api::console::forms::{Errors, rule};
@@ -31,25 +32,25 @@ struct BindingForm {
     roles: Vec<Pick>,
 }
 
-/// The group, user or service account in the path.
-struct Owner {
-    grantee: Grantee,
-    name: String,
-    /// The URL of its page.
-    path: String,
-    /// Its name in the API: `groups/ID`.
-    reference: String,
-    section: Section,
+/// The group, user or service account that a form is about.
+pub(super) struct Owner {
+    pub(super) grantee: Grantee,
+    pub(super) name: String,
+    /// The URL of the page that has the form.
+    pub(super) path: String,
+    pub(super) section: Section,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct BindingInput {
+pub(super) struct BindingInput {
     role: String,
+    /// On the page of a role, which has the role in its path instead.
+    pub(super) principal: String,
     /// Empty for all resources.
-    on: String,
+    pub(super) on: String,
     /// The last day, or for "Undo" the exact time.
-    expires_at: String,
+    pub(super) expires_at: String,
 }
 
 const FIELDS: [&str; 3] = ["role", "on", "expires_at"];
@@ -58,6 +59,7 @@ const NEEDS_RESOURCE: &str =
     "Only a role on a type or on a resource can expire. Enter one, or clear the date.";
 
 impl Owner {
+    /// The one in the path.
     fn new(page: &Page<'_>) -> Result<Self, Problem> {
         let [group, user, service] = ["group", "user", "service"].map(|name| page.call.parameter(name));
         let (grantee, list, section, needed) = if !group.is_empty() {
@@ -84,8 +86,12 @@ impl Owner {
                 ));
             }
         };
-        let reference = format!("{list}/{id}");
-        Ok(Self { grantee, name, path: format!("/console/{}/{reference}", page.account), reference, section })
+        Ok(Self { grantee, name, path: format!("/console/{}/{list}/{id}", page.account), section })
+    }
+
+    /// Its name in the API, such as `groups/ID`. That is the end of the path of its page.
+    fn reference(&self) -> &str {
+        self.path.splitn(4, '/').last().unwrap_or_default()
     }
 
     const fn is_group(&self) -> bool {
@@ -100,6 +106,7 @@ impl Owner {
     fn undo(&self, page: &Page<'_>, done: &Done, key: &BindingKey, before: Option<&Binding>) -> Option<Undo> {
         let mut fields = vec![
             ("role".to_owned(), key.role.to_string()),
+            ("principal".to_owned(), super::role_form::key_of(&key.grantee)),
             ("on".to_owned(), key.on.to_string()),
             confirmed(),
         ];
@@ -136,19 +143,31 @@ impl BindingForm {
         let role = find_role(page.view, page.account, &self.input.role)?;
         let role =
             self.errors.check("role", role.map(|row| row.value.name).map_err(|input| input.sentence()));
-        let on = match self.input.on.trim() {
-            "" if self.owner.is_group() => Ok(Target::all()),
+        let scope = self.input.validate_scope(self.owner.is_group(), &mut self.errors);
+        let grantee = self.owner.grantee;
+        Ok(role.zip(scope).map(|(role, (on, end))| (BindingKey { grantee, on, role }, end)))
+    }
+}
+
+impl BindingInput {
+    /// The resource and the end, if both are valid. Only a group's binding may be on all resources by default.
+    pub(super) fn validate_scope(
+        &self,
+        is_group: bool,
+        errors: &mut Errors,
+    ) -> Option<(Target, Option<Timestamp>)> {
+        let on = match self.on.trim() {
+            "" if is_group => Ok(Target::all()),
             text => Target::parse(text).map_err(rule),
         };
-        let on = self.errors.check("on", on);
-        let end = match self.input.expires_at.trim() {
+        let on = errors.check("on", on);
+
+        let end = match self.expires_at.trim() {
             "" => Ok(None),
             _ if on.as_ref().is_some_and(Target::is_all) => Err(NEEDS_RESOURCE),
             text => end_of(text).map(Some).ok_or(BAD_DATE),
         };
-        let end = self.errors.check("expires_at", end);
-        let grantee = self.owner.grantee;
-        Ok(role.zip(on).map(|(role, on)| BindingKey { grantee, on, role }).zip(end))
+        on.zip(errors.check("expires_at", end))
     }
 }
 
@@ -171,37 +190,52 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
 }
 
 pub(super) async fn bind(page: &Page<'_>) -> Answer {
-    let request = page.request()?;
     let mut form = BindingForm::new(page, page.form()?)?;
     let Some((key, end)) = form.validate(page)? else { return page.invalid(&form) };
-    let before = binding::find(&page.rows_for(&request), page.account, &key)?;
-    let action = key.clone().create(end)?;
-    if let Some(confirmation) = ask_if_access_changes(page, &action, form.owner.question(&key, true)).await? {
-        return Ok(confirmation);
+    match create_binding(page, &form.owner, key, end).await? {
+        Ok(response) => Ok(response),
+        Err(errors) => page.invalid(&BindingForm { errors, ..form }),
     }
-
-    let done = match page.submit(&request, action).await {
-        Ok(done) => done,
-        Err(failure) => {
-            let Some(errors) = Errors::of(&failure, &FIELDS) else { return Err(page.problem(failure)) };
-            return page.invalid(&BindingForm { errors, ..form });
-        }
-    };
-    let owner = form.owner;
-    if done.reply == Reply::Changed(false) {
-        return page.done(&owner.path, "No changes were needed.", None);
-    }
-    let message = match before {
-        None => format!("{} was assigned to {}.", described(&key), quoted(&owner.name)),
-        Some(_) => format!("{} has a new expiry.", described(&key)),
-    };
-    page.done(&owner.path, &message, owner.undo(page, &done, &key, before.as_ref()))
 }
 
 pub(super) async fn unbind(page: &Page<'_>) -> Answer {
     let owner = Owner::new(page)?;
     let BindingInput { role, on, .. } = page.form()?;
     let key = BindingKey { grantee: owner.grantee, on: Target::parse(&on)?, role: RoleName::parse(&role)? };
+    delete_binding(page, &owner, key).await
+}
+
+/// Asks first, and then creates the binding or moves its end. The inner error belongs to the form's fields.
+pub(super) async fn create_binding(
+    page: &Page<'_>,
+    owner: &Owner,
+    key: BindingKey,
+    end: Option<Timestamp>,
+) -> Result<Result<Response, Errors>, Problem> {
+    let request = page.request()?;
+    let before = binding::find(&page.rows_for(&request), page.account, &key)?;
+    let action = key.clone().create(end)?;
+    if let Some(confirmation) = ask_if_access_changes(page, &action, owner.question(&key, true)).await? {
+        return Ok(Ok(confirmation));
+    }
+
+    let done = match page.submit(&request, action).await {
+        Ok(done) => done,
+        Err(failure) => return Errors::of(&failure, &FIELDS).map(Err).ok_or_else(|| page.problem(failure)),
+    };
+    if done.reply == Reply::Changed(false) {
+        return page.done(&owner.path, "No changes were needed.", None).map(Ok);
+    }
+
+    let message = match before {
+        None => format!("{} was assigned to {}.", described(&key), quoted(&owner.name)),
+        Some(_) => format!("{} has a new expiry.", described(&key)),
+    };
+    page.done(&owner.path, &message, owner.undo(page, &done, &key, before.as_ref())).map(Ok)
+}
+
+/// Asks first, and then deletes the binding.
+pub(super) async fn delete_binding(page: &Page<'_>, owner: &Owner, key: BindingKey) -> Answer {
     let Some(before) = binding::find(&page.rows()?, page.account, &key)? else {
         return page.done(&owner.path, "No changes were needed.", None);
     };

@@ -16,16 +16,18 @@ use crate::api::console::page::Page;
 use crate::api::console::users::Filters;
 use crate::api::reply::time;
 use crate::app::feed::SLOWEST;
-use crate::app::permit::ReadUsers;
+use crate::app::permit::{ReadGroups, ReadUsers};
 use crate::app::user_list::{Wanted, locked_until};
 use crate::app::{App, Caller, Failure, Permit};
+use crate::domain::authority::permission;
+use crate::domain::group::{self, nested};
 use crate::domain::user::{self, User, UserStatus, deletion};
-use crate::domain::{Principal, Rejection, RoleName, Timestamp, factor, lockout, membership};
+use crate::domain::{Principal, Rejection, RoleName, Timestamp, effective, factor, lockout, membership};
 use crate::http::stream;
 use crate::replica::Consistency;
 
 const CSV: &str = "text/csv; charset=utf-8";
-const COLUMNS: [&str; 10] = [
+const COLUMNS: [&str; 11] = [
     "id",
     "email",
     "name",
@@ -36,7 +38,10 @@ const COLUMNS: [&str; 10] = [
     "second_factor",
     "created_at",
     "last_sign_in",
+    "inherited_roles",
 ];
+/// These follow for a caller who may read groups. For others, empty cells would say that the user has no groups.
+const GROUP_COLUMNS: [&str; 2] = ["groups", "inherited_groups"];
 /// The number of users in one part. Each part reads a new view, so that old rows are not kept for long.
 const PART: usize = 500;
 /// How long a part may wait for the leader.
@@ -47,11 +52,12 @@ pub(super) async fn all(page: &Page<'_>) -> Answer {
     let filters: Filters = page.call.query()?;
     filters.authorize(page)?;
     let filter = filters.filter(page.now())?;
+    let has_groups = page.holds(permission::READ_GROUPS)?;
     let reading = page.begin_long_read()?;
     let (to, parts) = mpsc::channel(4);
     let (app, caller) = (Arc::clone(page.app), page.caller.clone());
     tokio::spawn(async move {
-        let sent = send(&app, &caller, &filter, &to).await;
+        let sent = send(&app, &caller, &filter, has_groups, &to).await;
         // A stalled download must not block another one.
         drop(reading);
         if let Err(failure) = sent {
@@ -65,10 +71,11 @@ pub(super) async fn all(page: &Page<'_>) -> Answer {
 
 /// Exports the users with these ids.
 pub(super) fn these(page: &Page<'_>, permit: &Permit<ReadUsers>, ids: &[String]) -> Answer {
-    let mut text = head();
+    let has_groups = page.holds(permission::READ_GROUPS)?;
+    let mut text = head(has_groups);
     for id in ids.iter().filter_map(|id| id.parse().ok()) {
         if let Some(row) = user::find(permit.rows(), permit.account(), id)? {
-            text.push_str(&line(permit, &row.value, page.now())?);
+            text.push_str(&line(permit, &row.value, has_groups, page.now())?);
         }
     }
     let mut response = Response::new(text.into());
@@ -86,19 +93,26 @@ async fn send(
     app: &App,
     caller: &Caller,
     filter: &Wanted,
+    has_groups: bool,
     to: &mpsc::Sender<io::Result<Bytes>>,
 ) -> Result<(), Failure> {
-    let (mut after, mut text) = (None, head());
+    let (mut after, mut text) = (None, head(has_groups));
     loop {
         let view = app.view(Consistency::Linearizable, Instant::now() + LEADER_TIMEOUT).await?;
         // The export ends with the session.
         let caller = app.browser_caller(&view, caller.account(), caller.session())?;
         let (permit, now) = (caller.authorize::<ReadUsers>(&view, &view)?, app.now(&view));
+        if has_groups {
+            caller.authorize::<ReadGroups>(&view, &view)?;
+        }
         drop(view);
         let filter = filter.clone();
         let reading = tokio::task::spawn_blocking(move || -> Result<_, Rejection> {
             let (users, reached) = filter.by_id(&permit, after, PART, now)?;
-            let lines = users.iter().map(|user| line(&permit, user, now)).collect::<Result<String, _>>()?;
+            let lines = users
+                .iter()
+                .map(|user| line(&permit, user, has_groups, now))
+                .collect::<Result<String, _>>()?;
             Ok((lines, reached))
         });
         let (lines, reached) = reading.await.map_err(|_| Failure::Internal("an export panicked"))??;
@@ -112,13 +126,21 @@ async fn send(
     }
 }
 
-fn head() -> String {
-    format!("{}{}", csv::BEGINNING, csv::line(COLUMNS))
+fn head(has_groups: bool) -> String {
+    let columns = COLUMNS.into_iter().chain(GROUP_COLUMNS.into_iter().filter(|_| has_groups));
+    format!("{}{}", csv::BEGINNING, csv::line(columns))
 }
 
-fn line(permit: &Permit<ReadUsers>, user: &User, now: Timestamp) -> Result<String, Rejection> {
+fn line(
+    permit: &Permit<ReadUsers>,
+    user: &User,
+    has_groups: bool,
+    now: Timestamp,
+) -> Result<String, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
-    let roles = membership::roles_of(rows, account, &Principal::User(user.id))?;
+    let principal = Principal::User(user.id);
+    let roles = membership::roles_of(rows, account, &principal)?;
+    let inherited_roles = effective::through_groups(rows, account, &principal)?;
     let text = |text: Option<String>| text.unwrap_or_default();
     let state = match user.status {
         _ if deletion::find(rows, account, user.id)?.is_some() => "deleted",
@@ -128,7 +150,7 @@ fn line(permit: &Permit<ReadUsers>, user: &User, now: Timestamp) -> Result<Strin
         UserStatus::Deleted => "deleted",
     };
     let has_factor = factor::has_any(rows, account, user.id)?;
-    let cells = [
+    let mut cells = vec![
         user.id.to_string(),
         text(user.email.as_ref().map(ToString::to_string)),
         text(user.name.as_ref().map(ToString::to_string)),
@@ -139,6 +161,26 @@ fn line(permit: &Permit<ReadUsers>, user: &User, now: Timestamp) -> Result<Strin
         (if has_factor { "yes" } else { "no" }).to_owned(),
         time(user.created_at),
         text(lockout::find(rows, account, user.id)?.last_success.map(time)),
+        inherited_roles.iter().map(RoleName::as_str).collect::<Vec<_>>().join(" "),
     ];
+    if has_groups {
+        cells.extend(group_cells(permit, &principal)?);
+    }
     Ok(csv::line(cells.iter().map(String::as_str)))
+}
+
+/// The cells of [`GROUP_COLUMNS`].
+fn group_cells(permit: &Permit<ReadUsers>, principal: &Principal) -> Result<[String; 2], Rejection> {
+    let (rows, account) = (permit.rows(), permit.account());
+    let mut direct = Vec::new();
+    let mut inherited = Vec::new();
+    for id in nested::all_groups_of(rows, account, principal)?.ids() {
+        let names = if group::is_member(rows, account, id, principal) { &mut direct } else { &mut inherited };
+        names.extend(group::find(rows, account, id)?.map(|row| row.value.name.to_string()));
+    }
+
+    Ok([direct, inherited].map(|mut names| {
+        names.sort_by_cached_key(|name: &String| name.to_lowercase());
+        csv::list(&names)
+    }))
 }

@@ -1,4 +1,4 @@
-//! What a group is connected to: the groups inside and around it, and the applications that name it.
+//! What a group is connected to: the groups inside and around it.
 
 use serde::Deserialize;
 
@@ -11,9 +11,7 @@ use crate::api::console::picker::{self, Picker, Texts, find_group};
 use crate::api::console::preview::Question;
 use crate::api::console::undo::Reversible;
 use crate::domain::authority::permission;
-use crate::domain::group::{self, GroupCommand, nested};
-use crate::domain::openid::client::{self, ClientId};
-use crate::domain::openid::options;
+use crate::domain::group::{self, Group, GroupCommand, nested};
 use crate::domain::{Action, GroupId, directory};
 use crate::http::problem::Problem;
 
@@ -47,7 +45,8 @@ const CHILD: Texts = Texts {
 
 impl GroupLink {
     pub(in crate::api::console) fn new(page: &Page<'_>, id: GroupId) -> Result<Self, Problem> {
-        let may_read = page.holds(permission::READ_GROUPS)?;
+        let may_read =
+            page.holds(permission::READ_GROUPS)? || page.caller.managed(page.view)?.groups.contains(&id);
         Ok(match group::find(page.view, page.account, id)?.filter(|_| may_read) {
             Some(row) => Self { id, name: row.value.name.to_string(), page: Some(page_of(page, id)) },
             None => Self { id, name: format!("group {:.8}", id.to_string()), page: None },
@@ -63,17 +62,23 @@ impl Nesting {
     pub(super) fn new(page: &Page<'_>, group: GroupId, input: Option<FieldInput>) -> Result<Self, Problem> {
         let (rows, account) = (page.view, page.account);
         let mut children = links(page, nested::children_of(rows, account, group)?)?;
+        // Whoever may read a group may read the names of its members, as in the API.
+        for child in children.iter_mut().filter(|child| child.page.is_none()) {
+            if let Some(row) = group::find(rows, account, child.id)? {
+                child.name = row.value.name.to_string();
+            }
+        }
         let mut parents = links(page, nested::parents_of(rows, account, group)?)?;
         for list in [&mut children, &mut parents] {
             list.sort_by_cached_key(|link| link.name.to_lowercase());
         }
         // Groups that were inside before a directory took this one over can still be removed.
         let is_fixed = children.is_empty() && directory::groups::manager_of(rows, account, group)?.is_some();
-        if is_fixed || !page.holds(permission::WRITE_GROUPS)? || !page.holds(permission::READ_GROUPS)? {
+        if is_fixed || !page.holds_or_manages(permission::WRITE_GROUPS)? {
             return Ok(Self { children, parents, picker: None });
         }
         let above = nested::above(rows, account, group)?;
-        let mut picks = picker::groups(page)?;
+        let mut picks = picker::listed_groups(page)?;
         picks.retain(|pick| {
             pick.value
                 .parse()
@@ -84,27 +89,30 @@ impl Nesting {
     }
 }
 
-/// The applications that name the group or one that contains it, sorted by name. `None` if the user may not see applications.
-pub(super) fn applications(
-    page: &Page<'_>,
-    group: GroupId,
-) -> Result<Option<Vec<(ClientId, String)>>, Problem> {
-    if !page.holds(permission::READ_CLIENTS)? {
-        return Ok(None);
+/// The group that a form names. A manager, who may not read all groups, names one of their own or one that is inside already.
+fn find_child(page: &Page<'_>, parent: GroupId, text: &str) -> Result<Result<Group, FieldInput>, Problem> {
+    if page.holds(permission::READ_GROUPS)? {
+        return find_group(page, text);
     }
+
     let (rows, account) = (page.view, page.account);
-    let (above, mut list) = (nested::above(rows, account, group)?, Vec::new());
-    for id in options::clients_naming(rows, account, |one| above.contains(one))? {
-        list.extend(client::find(rows, account, &id)?.map(|row| (id, row.value.name.to_string())));
-    }
-    list.sort_by_cached_key(|(_, name)| name.to_lowercase());
-    Ok(Some(list))
+    let mut known = page.caller.managed(rows)?.groups;
+    known.extend(nested::children_of(rows, account, parent)?);
+
+    let named = group::find_named(rows, account, text.trim())?.map(|row| row.value.id);
+    let id = text.trim().parse().ok().into_iter().chain(named).find(|id| known.contains(id));
+    let found = id.map(|id| group::find(rows, account, id)).transpose()?.flatten();
+    Ok(found.map(|row| row.value).ok_or_else(|| FieldInput {
+        text: text.to_owned(),
+        error: Some(format!("You manage no group {}.", quoted(text))),
+        nearest: None,
+    }))
 }
 
 pub(super) async fn change_child(page: &Page<'_>, is_added: bool) -> Answer {
     let parent = existing(&page.current_permit()?, page.call)?.value;
     let OneGroup { group: text } = page.form()?;
-    let child = match find_group(page, &text)? {
+    let child = match find_child(page, parent.id, &text)? {
         Ok(child) => child,
         Err(input) => return show_group(page, Some(InvalidInput::Group(input))).await,
     };

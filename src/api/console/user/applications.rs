@@ -1,4 +1,4 @@
-//! The applications that a user may use, and those that the user has consented to or is signed in to.
+//! The applications that a user has consented to or is signed in to.
 
 use std::cmp::Reverse;
 
@@ -12,17 +12,13 @@ use crate::api::console::time::Moment;
 use crate::app::permit::ReadClients;
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{self, ClientId};
-use crate::domain::openid::{OpenIdCommand, access, consent, proxy};
-use crate::domain::{Action, Label, Principal, ldap};
+use crate::domain::openid::{OpenIdCommand, consent};
+use crate::domain::{Action, Label, Principal};
 use crate::http::problem::Problem;
 
 pub(super) struct Applications {
     pub(super) list: Vec<Connected>,
     pub(super) may_revoke: bool,
-    /// The first applications that admit the user.
-    pub(super) allowed: Vec<(ClientId, Label)>,
-    /// The number of further ones.
-    pub(super) more: usize,
 }
 
 pub(super) struct Connected {
@@ -33,9 +29,6 @@ pub(super) struct Connected {
     pub(super) scopes: String,
     pub(super) since: Moment,
 }
-
-/// The most allowed applications that the page names.
-const NAMED: usize = 50;
 
 #[derive(Deserialize)]
 struct ClientInput {
@@ -60,19 +53,7 @@ impl Applications {
                 name: consent.client_name,
             });
         }
-        let mut allowed = Vec::new();
-        for row in access::clients_admitting(rows, account, about.user.id)? {
-            // Nobody signs in to an API or a machine client.
-            if !row.value.grants.is_empty()
-                || proxy::of(rows, account, &row.value.id)?.is_some()
-                || ldap::of(rows, account, &row.value.id)?.is_some()
-            {
-                allowed.push((row.value.id, row.value.name));
-            }
-        }
-        let more = allowed.len().saturating_sub(NAMED);
-        allowed.truncate(NAMED);
-        Ok(Some(Self { list, may_revoke: about.page.holds(permission::WRITE_CLIENTS)?, allowed, more }))
+        Ok(Some(Self { list, may_revoke: about.page.holds(permission::WRITE_CLIENTS)? }))
     }
 }
 

@@ -18,9 +18,8 @@ use crate::http::problem::Problem;
 use crate::http::query;
 
 pub(super) struct Groups {
-    pub(super) list: Vec<(GroupId, String)>,
-    /// Those whose members a directory sets.
-    pub(super) managed: Vec<GroupId>,
+    /// The user's groups whose members a directory sets.
+    managed: Vec<GroupId>,
     /// `None` if the signed-in user may not change them.
     pub(super) picker: Option<Picker>,
 }
@@ -42,16 +41,19 @@ impl Groups {
             );
         }
         if !about.page.holds(permission::WRITE_GROUPS)? {
-            return Ok(Some(Self { list, managed, picker: None }));
+            return Ok(Some(Self { managed, picker: None }));
         }
         let mut picks = picker::joinable_groups(about.page)?;
         picks.retain(|pick| list.iter().all(|(_, name)| *name != pick.name));
         let (to, input) = (format!("{}/add-group", about.path), InvalidInput::at("group", invalid));
         Ok(Some(Self {
-            list,
             managed,
             picker: Some(Picker { to, texts: &picker::GROUP, input, picks, search: None }),
         }))
+    }
+
+    pub(super) fn is_managed(&self, id: &str) -> bool {
+        id.parse::<GroupId>().is_ok_and(|id| self.managed.contains(&id))
     }
 }
 

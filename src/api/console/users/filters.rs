@@ -16,26 +16,36 @@ use crate::http::problem::Problem;
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(in crate::api::console) struct Filters {
     /// A part of a name or an email address.
-    pub(super) q: Option<String>,
+    pub(in crate::api::console) q: Option<String>,
     state: Option<String>,
     /// The ID of a group.
     group: Option<String>,
-    role: Option<String>,
+    pub(super) role: Option<String>,
+    /// Whom `group` and `role` find. Forms and export links of earlier releases lack it, and mean direct members.
+    members: Option<Members>,
     factor: Option<String>,
     /// The number of days without a sign-in.
     unused: Option<String>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Members {
+    /// Also those who are members through a group.
+    All,
+    Direct,
+}
+
 /// A filter in the bar above the list. Its options are links that keep the other filters.
-pub(super) struct Chip {
-    pub(super) name: &'static str,
-    pub(super) label: &'static str,
+pub(in crate::api::console) struct Chip {
+    pub(in crate::api::console) name: &'static str,
+    pub(in crate::api::console) label: &'static str,
     /// The label of the selected option.
-    pub(super) chosen: Option<String>,
+    pub(in crate::api::console) chosen: Option<String>,
     /// The URL without this filter.
-    pub(super) cleared: String,
+    pub(in crate::api::console) cleared: String,
     /// The URL and the label of each option.
-    pub(super) options: Vec<(String, String)>,
+    pub(in crate::api::console) options: Vec<(String, String)>,
 }
 
 const STATES: [(&str, &str); 5] = [
@@ -50,19 +60,24 @@ const UNUSED: [(&str, &str); 3] =
     [("30", "Over 30 days ago"), ("90", "Over 90 days ago"), ("365", "Over a year ago")];
 
 impl Chip {
-    /// The filters of the list with this query. Those without options are left out.
-    pub(super) fn all(query: &[(&'static str, String)], groups: &[Pick], roles: &[Pick]) -> Vec<Self> {
+    /// The filters of the list with this path and query. Those without options are left out.
+    pub(in crate::api::console) fn all(
+        path: &str,
+        query: &[(&'static str, String)],
+        groups: &[Pick],
+        roles: &[Pick],
+    ) -> Vec<Self> {
         let of_picks = |name, label, picks: &[Pick]| {
             let options: Vec<(&str, &str)> =
                 picks.iter().map(|pick| (pick.value.as_str(), pick.name.as_str())).collect();
-            Self::new(name, label, query, &options)
+            Self::new(name, label, path, query, &options)
         };
         let all = [
-            Self::new("state", "Status", query, &STATES),
+            Self::new("state", "Status", path, query, &STATES),
             of_picks("group", "Group", groups),
             of_picks("role", "Role", roles),
-            Self::new("factor", "MFA", query, &FACTORS),
-            Self::new("unused", "Last sign-in", query, &UNUSED),
+            Self::new("factor", "MFA", path, query, &FACTORS),
+            Self::new("unused", "Last sign-in", path, query, &UNUSED),
         ];
         all.into_iter().filter(|chip| chip.chosen.is_some() || !chip.options.is_empty()).collect()
     }
@@ -71,13 +86,14 @@ impl Chip {
     pub(super) fn new(
         name: &'static str,
         label: &'static str,
+        path: &str,
         query: &[(&'static str, String)],
         options: &[(&str, &str)],
     ) -> Self {
         let link = |value: Option<&str>| {
             let mut pairs: Vec<_> = query.iter().filter(|(other, _)| *other != name).cloned().collect();
             pairs.extend(value.map(|value| (name, value.to_owned())));
-            with("users", &pairs)
+            with(path, &pairs)
         };
         let value = query.iter().find(|(other, _)| *other == name).map(|(_, value)| value.as_str());
         Self {
@@ -97,7 +113,39 @@ fn known(options: &[(&str, &str)], chosen: Option<&str>) -> Option<String> {
     Some(label.map_or(chosen, |(_, label)| *label).to_owned())
 }
 
+impl Members {
+    pub(super) const fn other(self) -> Self {
+        match self {
+            Self::All => Self::Direct,
+            Self::Direct => Self::All,
+        }
+    }
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::All => "all",
+            Self::Direct => "direct",
+        }
+    }
+}
+
 impl Filters {
+    /// The filters of a list, which finds inherited members unless its query says otherwise.
+    pub(in crate::api::console) fn of_list(page: &Page<'_>) -> Result<Self, Problem> {
+        let filters: Self = page.call.query()?;
+        filters.authorize(page)?;
+        Ok(filters.with_members(filters.members.unwrap_or(Members::All)))
+    }
+
+    pub(super) fn with_members(&self, members: Members) -> Self {
+        Self { members: Some(members), ..self.clone() }
+    }
+
+    /// `None` if no filter is about members.
+    pub(super) fn members(&self) -> Option<Members> {
+        self.members.filter(|_| self.group.is_some() || self.role.is_some())
+    }
+
     /// The filter by group reveals its members, so it requires the permission to read groups.
     pub(in crate::api::console) fn authorize(&self, page: &Page<'_>) -> Result<(), Problem> {
         if self.group.is_some() { page.require(permission::READ_GROUPS) } else { Ok(()) }
@@ -123,8 +171,8 @@ impl Filters {
             search: self.q.as_deref().map(Search::new),
             role: self.role.as_deref().map(RoleName::parse).transpose()?,
             group: group.map_err(|_| Rejection::invalid("group", "the ID of a group"))?,
+            is_effective: self.members == Some(Members::All),
             state,
-            is_effective: false,
             lacks_factor: self.factor.is_some(),
             unused_since: days.map(|days| Timestamp(now.0.saturating_sub(days.saturating_mul(86_400_000)))),
         })
@@ -137,6 +185,7 @@ impl Filters {
             ("state", self.state.clone()),
             ("group", self.group.clone()),
             ("role", self.role.clone()),
+            ("members", self.members().map(|members| members.name().to_owned())),
             ("factor", self.factor.clone()),
             ("unused", self.unused.clone()),
         ];
@@ -170,12 +219,23 @@ mod tests {
         let each: Vec<(String, String)> = each.collect();
         let expected = [(quoted("a&b"), "/users?state=locked"), ("Locked".to_owned(), "/users?q=a%26b")];
         assert_eq!(each, expected.map(|(label, to)| (label, to.to_owned())));
-        let chips = Chip::all(&filters.pairs(), &[], &[]);
+        let chips = Chip::all("users", &filters.pairs(), &[], &[]);
         let chosen: Vec<_> = chips.iter().map(|chip| (chip.label, chip.chosen.as_deref())).collect();
         assert_eq!(chosen, [("Status", Some("Locked")), ("MFA", None), ("Last sign-in", None)]);
         assert_eq!(chips[0].cleared, "users?q=a%26b");
         assert_eq!(chips[0].options[0].0, "users?q=a%26b&state=active");
         assert_eq!(chips[1].options[0].0, "users?q=a%26b&state=locked&factor=none");
+    }
+
+    #[test]
+    fn a_form_finds_inherited_members_only_if_it_says_so() {
+        let released = Filters { role: Some("boss".to_owned()), ..Filters::default() };
+        assert!(!released.filter(Timestamp(1)).unwrap().is_effective);
+
+        let all = released.with_members(Members::All);
+        assert!(all.filter(Timestamp(1)).unwrap().is_effective);
+        assert_eq!(with("/users", &all.pairs()), "/users?role=boss&members=all");
+        assert_eq!(Filters::default().with_members(Members::All).pairs(), []);
     }
 
     #[test]

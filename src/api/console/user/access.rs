@@ -1,0 +1,92 @@
+//! The roles, groups and applications of a user, each with the paths by which the user has it.
+
+use super::About;
+use crate::api::console::bindings::{Assignment, Assignments, SHOWN};
+use crate::api::console::effective_access::{Paths, name_of, open_reader, page_of};
+use crate::api::console::page::Page;
+use crate::api::console::time::Moment;
+use crate::app::effective_access::Holding;
+use crate::domain::binding::Target;
+use crate::domain::effective::Protocol;
+use crate::http::problem::Problem;
+
+#[derive(Default)]
+pub(super) struct Access {
+    pub(super) roles: Vec<Held>,
+    /// Whether there are more roles than the page shows.
+    pub(super) has_more_roles: bool,
+    pub(super) groups: Vec<Held>,
+    pub(super) applications: Vec<Held>,
+}
+
+pub(super) struct Held {
+    /// Empty if the signed-in user may not open it.
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) page: Option<String>,
+    pub(super) paths: Paths,
+    /// Whether one of the paths passes no other group or role.
+    pub(super) is_direct: bool,
+    /// The protocols of an application, as far as the signed-in user may see them.
+    pub(super) protocols: String,
+    /// Where a role applies.
+    pub(super) on: Target,
+    pub(super) expires: Option<Moment>,
+}
+
+/// The most paths in a row.
+const PATHS: usize = 10;
+
+impl Access {
+    pub(super) async fn new(about: &About<'_>) -> Result<Self, Problem> {
+        let page = about.page;
+        let found = open_reader(page)?.access_of(about.user.id).await?;
+        let held = |list: &[Holding], most| list.iter().take(most).map(|one| Held::new(page, one)).collect();
+        Ok(Self {
+            roles: held(&found.roles, SHOWN),
+            has_more_roles: found.is_cut || found.roles.len() > SHOWN,
+            groups: held(&found.groups, usize::MAX),
+            applications: held(&found.applications, usize::MAX),
+        })
+    }
+
+    /// The bindings that no role of this list stands for: expired ones, and those of roles that the signed-in user may not read.
+    pub(super) fn other_bindings<'a>(&self, assignments: &'a Assignments) -> Vec<&'a Assignment> {
+        assignments.list.iter().filter(|one| !self.roles.iter().any(|role| role.comes_from(one))).collect()
+    }
+}
+
+impl Held {
+    fn new(page: &Page<'_>, holding: &Holding) -> Self {
+        let protocols = holding.application.iter().flat_map(|details| &details.protocols);
+        Self {
+            id: holding.item.id.clone().unwrap_or_default(),
+            name: name_of(&holding.item),
+            page: page_of(page, &holding.item),
+            paths: Paths::to_one(page, &holding.paths, PATHS),
+            is_direct: holding.paths.iter().any(|path| path.steps.len() == 1),
+            protocols: protocols.map(|protocol| label(*protocol)).collect::<Vec<_>>().join(", "),
+            on: holding.on.clone().unwrap_or_else(Target::all),
+            expires: holding.expires_at.map(|at| Moment::new(at, page.now())),
+        }
+    }
+
+    /// The binding behind a role: the user's own, which can be removed here, or else that of a group.
+    pub(super) fn find_binding<'a>(&self, assignments: &'a Assignments) -> Option<&'a Assignment> {
+        assignments.list.iter().filter(|one| self.comes_from(one)).min_by_key(|one| one.through.len())
+    }
+
+    fn comes_from(&self, binding: &Assignment) -> bool {
+        !binding.scope.has_expired && binding.role.as_str() == self.name && binding.scope.on == self.on
+    }
+}
+
+const fn label(protocol: Protocol) -> &'static str {
+    match protocol {
+        Protocol::Oidc => "OIDC",
+        Protocol::Saml => "SAML",
+        Protocol::ForwardAuth => "Forward auth",
+        Protocol::Ldap => "LDAP",
+        Protocol::Api => "API",
+    }
+}
