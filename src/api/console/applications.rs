@@ -49,7 +49,6 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => detail::open),
         page!(POST "/console/{account}/applications/{client}/edit", permission::WRITE_CLIENTS => edit::save_released),
         page!(POST "/console/{account}/applications/{client}/settings", permission::WRITE_CLIENTS => edit::save),
-        page!(POST "/console/{account}/applications/{client}/access", permission::WRITE_CLIENTS => access::form::save),
         page!(POST "/console/{account}/applications/{client}/icon", permission::WRITE_CLIENTS => tile::upload_icon),
         page!(POST "/console/{account}/applications/{client}/remove-icon", permission::WRITE_CLIENTS => tile::remove_icon),
         page!(GET "/console/{account}/applications/{client}/claims", permission::WRITE_CLIENTS => mappings::editor::open_claim),
@@ -73,6 +72,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/consents", permission::READ_CLIENTS => users::consents),
         page!(POST "/console/{account}/consents/withdraw", permission::WRITE_CLIENTS => users::withdraw),
     ];
+    routes.extend(access::routes());
     routes.extend(saml::routes());
     routes
 }

@@ -107,7 +107,7 @@ impl Decision {
         };
         let why = match rule.admits(rows, account, &Principal::User(user.id))? {
             None => return denied("The user matches no group, role or user of the access rule."),
-            Some(Match::Everyone) => "The access rule admits all users".to_owned(),
+            Some(Match::Everyone) => "The access rule allows all users".to_owned(),
             Some(Match::User(_)) => "The access rule names the user".to_owned(),
             Some(Match::Role(role)) => format!("The user has the role {role}"),
             Some(Match::Group(id)) => {

@@ -45,6 +45,12 @@ pub struct SignInFailure {
     pub message: String,
 }
 
+/// Why the access rule of an application has denied somebody, for that application's own page.
+pub fn describe_denial(detail: &str) -> String {
+    let (reason, _) = cause::detail::split_requester(detail);
+    cause::of(super::openid::admission::DENIAL_EVENT, reason, "this application").1
+}
+
 impl App {
     /// The recent failures of a user. `newest` decides the permissions.
     ///

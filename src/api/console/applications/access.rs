@@ -1,128 +1,151 @@
-//! The tab Access of an application: its access rule.
+//! The tab Access of an application: its access rule, and the users whom it allows and has denied.
 
-pub(super) mod form;
-
-use std::time::Duration;
+mod changes;
+mod denials;
+mod entries;
+mod released;
 
 use askama::Template;
 use askama::filters::HtmlSafe;
 use conclave_cluster::state::View;
-use serde::Deserialize;
-use tokio::time::Instant;
 
+use super::user_picker::UserPicker;
 use super::{page_of, shared_groups};
-use crate::api::console::audit::{self as audit_page, Day};
-use crate::api::console::controls::{Controls, Rejected};
-use crate::api::console::members::quoted;
-use crate::api::console::page::Page;
+use crate::api::Route;
+use crate::api::console::effective_access::{self, Count, UserList};
+use crate::api::console::members::{FieldInput, Names};
+use crate::api::console::page::{Page, page};
+use crate::api::console::picker::Picker;
 use crate::api::native::client_access::Decision;
-use crate::app::openid::admission::DENIAL_EVENT;
-use crate::app::permit::ReadAudit;
-use crate::domain::audit::search::{self, Order, Pattern, Wanted};
-use crate::domain::audit::{self, AuditRecord, Trail};
 use crate::domain::authority::permission;
-use crate::domain::openid::access::Access;
+use crate::domain::effective::{self, Audience, Entitlement};
+use crate::domain::openid::access::{self, Access};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::Client;
-use crate::domain::openid::options;
 use crate::domain::settings::{self, Registration};
-use crate::domain::{AccountId, Stored, federation};
+use crate::domain::{AccountId, Principal, Stored, UserId, federation};
 use crate::http::problem::Problem;
-use crate::http::query::encode;
+use denials::Denials;
+pub(super) use denials::recent_checks;
+use entries::Entry;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        page!(POST "/console/{account}/applications/{client}/access-rule", permission::WRITE_CLIENTS => changes::save_rule),
+        page!(GET "/console/{account}/applications/{client}/assign", permission::WRITE_CLIENTS => changes::find_assignees),
+        page!(POST "/console/{account}/applications/{client}/assign", permission::WRITE_CLIENTS => changes::assign),
+        page!(POST "/console/{account}/applications/{client}/unassign", permission::WRITE_CLIENTS => changes::unassign),
+        page!(POST "/console/{account}/applications/{client}/access", permission::WRITE_CLIENTS => released::save),
+    ]
+}
 
 #[derive(Template)]
 #[template(path = "application_access.html", config = "src/api/console/pages/askama.toml")]
 pub(super) struct AccessTab {
-    account: AccountId,
+    frame: FormFrame,
     /// The URL of the application's page.
     here: String,
-    /// The idempotency key of the forms.
-    once: String,
-    controls: Controls,
     revision: u64,
-    may_edit: bool,
     /// The heading and the text of each.
     warnings: Vec<(&'static str, &'static str)>,
     group_warnings: Vec<shared_groups::Warning>,
-    /// The user to test, as it was typed.
-    tested: String,
-    /// The CSS class, the result and the reason.
-    result: Option<(&'static str, &'static str, String)>,
+    rule: Access,
+    entries: Vec<Entry>,
+    /// `None` if the signed-in user may not change the rule.
+    picker: Option<Picker>,
+    /// The users whom the rule allows; `None` for a client that users do not reach.
+    allowed: Option<Count>,
+    /// `None` also if the signed-in user may not read users.
+    users: Option<UserList>,
+    tested: UserPicker,
+    result: Option<TestResult>,
     /// `None` if the signed-in user may not read the audit log.
-    denials: Option<Vec<Day>>,
-    /// The query of the audit log for all denials.
-    all_denials: String,
+    denials: Option<Denials>,
 }
 
 impl HtmlSafe for AccessTab {}
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Test {
-    user: String,
+/// What the shared parts of forms need of a page's frame.
+struct FormFrame {
+    /// The idempotency key.
+    once: String,
 }
 
-/// The number of denials on the tab, which links to the rest.
-const SHOWN: usize = 10;
-/// How long to wait for the denials. The tab is useful without them.
-const READ_TIMEOUT: Duration = Duration::from_secs(1);
+struct TestResult {
+    decision: Decision,
+    name: String,
+    /// The user's page, which shows every path.
+    page: Option<String>,
+}
 
 impl AccessTab {
     pub(super) async fn new(
         page: &Page<'_>,
         rows: &View,
         client: Stored<&Client>,
-        rejected: Option<&Rejected>,
         may_edit: bool,
     ) -> Result<Self, Problem> {
-        let (Stored { revision, value: client }, account) = (client, page.account);
-        let (options, Test { user }) = (options::of(rows, account, &client.id)?, page.call.query::<Test>()?);
-        let stored = form::Shown::new(page, rows, &options)?.values;
-        let target = format!("client/{}", client.id);
-        let all_denials = encode(&[("trail", "checks"), ("action", DENIAL_EVENT), ("target", &target)]);
-        let denials = denials(page, target).await?;
+        let Stored { revision, value: client } = client;
+        let account = page.account;
+        let here = page_of(account, &client.id);
+        let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
+
+        let audience = Audience::Of(Entitlement::Application(client.id.clone()));
+        let (allowed, users) = if !effective::is_application(rows, account, client)? {
+            (None, None)
+        } else if effective_access::may_list(page, &audience)? {
+            let users = UserList::new(page, &audience).await?;
+            (Some(users.total), Some(users))
+        } else {
+            (Some(Count::of(page, &audience).await?), None)
+        };
+
+        let picker = if may_edit {
+            Some(entries::picker(page, &here, &rule, FieldInput::default()).await?)
+        } else {
+            None
+        };
+        let tested =
+            UserPicker::new(page, rows, here.clone(), vec![("tab", "access".to_owned())], "Test").await?;
+        let result =
+            tested.user.as_ref().map(|user| TestResult::new(page, rows, client, user.id)).transpose()?;
+
         Ok(Self {
-            account,
-            here: page_of(account, &client.id),
-            once: page.app.draw_id(&page.call.request_once())?.to_string(),
-            controls: Controls::new(&form::FIELDS, &stored, rejected, &[]).disabled_unless(may_edit),
+            frame: FormFrame { once: page.app.draw_id(&page.call.request_once())?.to_string() },
+            here,
             revision,
-            may_edit,
-            warnings: warnings(rows, account, &options)?,
+            warnings: warnings(rows, account, &rule)?,
             group_warnings: shared_groups::warnings(page, rows, client)?,
-            result: (!user.is_empty()).then(|| test(page, rows, client, &user)).transpose()?,
-            tested: user,
-            denials,
-            all_denials,
+            entries: Entry::list(page, &rule).await?,
+            rule,
+            picker,
+            allowed,
+            users,
+            tested,
+            result,
+            denials: Denials::new(page, &client.id).await?,
         })
+    }
+
+    /// The value and the label of each level that a rule can require, and whether this one does.
+    fn assurances(&self) -> [(&'static str, &'static str, bool); 3] {
+        changes::ASSURANCES.map(|(level, label)| (level.name(), label, level == self.rule.assurance))
     }
 }
 
-fn test(
-    page: &Page<'_>,
-    rows: &View,
-    client: &Client,
-    user: &str,
-) -> Result<(&'static str, &'static str, String), Problem> {
-    match Decision::new(rows, page.caller, client, user) {
-        Ok(Decision { allowed: true, reason }) => Ok(("", "Allowed", reason)),
-        Ok(Decision { allowed: false, reason }) => Ok(("bad", "Denied", reason)),
-        Err(problem) if problem.code() == "not_found" => {
-            Ok(("warn", "Not found", format!("There is no user {}.", quoted(user))))
-        }
-        Err(problem) if problem.code() == "ambiguous_name" => {
-            Ok(("warn", "Ambiguous", problem.detail().to_owned()))
-        }
-        Err(problem) => Err(problem),
+impl TestResult {
+    fn new(page: &Page<'_>, rows: &View, client: &Client, user: UserId) -> Result<Self, Problem> {
+        let decision = Decision::new(rows, page.caller, client, &format!("by-id/{user}"))?;
+        let somebody = Names::new(page)?.of(&Principal::User(user))?;
+        Ok(Self { decision, name: somebody.name, page: somebody.page })
     }
 }
 
 fn warnings(
     rows: &View,
     account: AccountId,
-    options: &options::Options,
+    rule: &Access,
 ) -> Result<Vec<(&'static str, &'static str)>, Problem> {
-    let rule = options.access.clone().unwrap_or_else(Access::open);
     let mut warnings = Vec::new();
     if let Registration::Open { roles } = settings::of(rows, account)?.registration
         && (rule.everyone || rule.roles.iter().any(|role| roles.contains(role)))
@@ -150,40 +173,6 @@ fn warnings(
         warnings.push(("Nobody can use this application.", "Its access rule has no group, role or user."));
     }
     Ok(warnings)
-}
-
-async fn denials(page: &Page<'_>, target: String) -> Result<Option<Vec<Day>>, Problem> {
-    let Some(records) = recent_checks(page, DENIAL_EVENT, target).await? else { return Ok(None) };
-    let filtered = |name: &str, value: &str| {
-        Some(format!("/console/{}/audit?{}", page.account, encode(&[("trail", "checks"), (name, value)])))
-    };
-    Ok(Some(audit_page::days(&audit_page::names(page)?, &records, page.now(), &filtered, &|_| None)?))
-}
-
-/// The newest records of an event in the trail of checks. `None` if the signed-in user may not read the audit log.
-pub(super) async fn recent_checks(
-    page: &Page<'_>,
-    event: &str,
-    target: String,
-) -> Result<Option<Vec<AuditRecord>>, Problem> {
-    if !page.holds(permission::READ_AUDIT)? {
-        return Ok(None);
-    }
-    let log = page.current_permit::<ReadAudit>()?;
-    let (rows, account) = (log.rows(), log.account());
-    let head = audit::head(rows, account, Trail::Checks)?;
-    let filter = Wanted {
-        action: Some(Pattern::Exact(event.to_owned())),
-        target: Some(Pattern::Exact(target)),
-        ..Wanted::default()
-    };
-    let deadline = page.deadline.min(Instant::now() + READ_TIMEOUT);
-    let reading = page.app.read_trail(rows, account, Trail::Checks, deadline, move |records| {
-        search::page(records, &head, &filter, (Order::NewestFirst, None), SHOWN)
-    });
-    let found =
-        reading.await.inspect_err(|error| tracing::info!(%error, event, "recent records are left out"));
-    Ok(Some(found.map(|found| found.records).unwrap_or_default()))
 }
 
 /// An access rule in a few words, such as `2 groups, 1 user · MFA`.

@@ -151,7 +151,7 @@ pub(super) async fn show(page: &Page<'_>, rows: &View, tab: Tab, rejected: Optio
 
 impl Content {
     async fn new(context: &Context<'_>) -> Result<Self, Problem> {
-        let Context { page, rows, client, revision, kind, tab, rejected, may_edit } = *context;
+        let Context { page, rows, client, revision, kind, tab, may_edit, .. } = *context;
         let fields = fields::of_tab(tab, kind, client, level::of(rows)?);
 
         Ok(match tab {
@@ -164,7 +164,7 @@ impl Content {
             }
             Tab::Access => {
                 let client = Stored { revision, value: client };
-                Self::Access(Box::new(AccessTab::new(page, rows, client, rejected, may_edit).await?))
+                Self::Access(Box::new(AccessTab::new(page, rows, client, may_edit).await?))
             }
             Tab::Claims => Self::Mappings(Box::new(MappingsTab::new(context, Protocol::Oidc).await?)),
             Tab::Attributes => Self::Mappings(Box::new(MappingsTab::new(context, Protocol::Saml).await?)),

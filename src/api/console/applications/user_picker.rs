@@ -11,10 +11,12 @@ use crate::api::console::picker::Pick;
 use crate::api::console::search::users_named;
 use crate::api::console::users::with;
 use crate::api::native::references;
+use crate::domain::authority::permission;
 use crate::domain::user::{self, User};
 use crate::http::problem::Problem;
 
-/// A search field that sets the parameter `user`, and the users who match. It requires the permission to read users.
+/// A search field that sets the parameter `user`, and the users who match. Without the permission to read users, it
+/// finds only an exact name, and shows none.
 #[derive(Template)]
 #[template(path = "user_picker.html", config = "src/api/console/pages/askama.toml")]
 pub(super) struct UserPicker {
@@ -30,6 +32,7 @@ pub(super) struct UserPicker {
     pub(super) user: Option<User>,
     picks: Vec<Pick>,
     error: Option<String>,
+    may_read_users: bool,
 }
 
 impl HtmlSafe for UserPicker {}
@@ -75,6 +78,7 @@ impl UserPicker {
             error: is_unknown.then(|| format!("There is no user {}.", quoted(&text))),
             text,
             user,
+            may_read_users: page.holds(permission::READ_USERS)?,
             picks: found.iter().map(pick).collect(),
         })
     }
@@ -95,12 +99,12 @@ impl UserPicker {
 
     /// What the field shows.
     fn value(&self) -> String {
-        self.user.as_ref().map_or_else(|| self.text.clone(), User::login)
+        self.user.as_ref().filter(|_| self.may_read_users).map_or_else(|| self.text.clone(), User::login)
     }
 }
 
 async fn search_users(page: &Page<'_>, text: &str) -> Result<Vec<User>, Problem> {
-    if text.is_empty() {
+    if text.is_empty() || !page.holds(permission::READ_USERS)? {
         return Ok(Vec::new());
     }
     let permit = page.current_permit()?;

@@ -1,47 +1,37 @@
-//! The forms of the tab Access. Lists have one entry per line, because the name of a group may contain spaces and commas.
+//! The form that the tab Access had in earlier releases, which a browser can still send during an upgrade. Its lists have one entry
+//! per line, because the name of a group may contain spaces and commas.
 
 use conclave_cluster::state::View;
 use serde_json::{Map, Value, json};
 
+use super::changes::stale;
 use crate::api::Answer;
-use crate::api::console::applications::detail::show;
 use crate::api::console::applications::edit::{done, moved_from_access};
 use crate::api::console::applications::existing;
 use crate::api::console::applications::tab::Tab;
-use crate::api::console::controls::Input::{Choice, Lines};
-use crate::api::console::controls::{Field, ON, Rejected, Values, words};
+use crate::api::console::controls::Input::{Lines, Text};
+use crate::api::console::controls::{Field, ON, Values, words};
 use crate::api::console::forms::Change;
-use crate::api::console::page::{Page, Saved};
+use crate::api::console::page::Page;
 use crate::api::native::client_settings;
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::access::Access;
-use crate::domain::openid::client::{ClientId, ClientSetting};
 use crate::domain::openid::options::{self, Options};
-use crate::domain::{Action, GroupId, Resource, group, user};
+use crate::domain::{Action, GroupId, Rejection, Resource, group, user};
 use crate::http::problem::Problem;
 
-pub(super) const FIELDS: [Field; 5] = [
-    Field::new(
-        "everyone",
-        "Who may use it",
-        Choice(&[(ON, "All users"), ("false", "Only the groups, roles and users below")]),
-        "One match is enough. A user who loses access is signed out at once. Administrators are no exception.",
-    ),
-    Field::new("groups", "Groups", Lines(""), "One name per line. Members of nested groups count too."),
-    Field::new("roles", "Roles", Lines(""), "One name per line. Roles through a group count too."),
-    Field::new("users", "Users", Lines(""), "One username or email address per line."),
-    Field::new(
-        "assurance",
-        "Required authentication",
-        Choice(&[("aal1", "Any sign-in"), ("aal2", "MFA"), ("phr", "Passkey")]),
-        "A remembered device does not count as MFA. Users without a factor are asked to add one.",
-    ),
+const FIELDS: [Field; 5] = [
+    Field::new("everyone", "", Text(""), ""),
+    Field::new("groups", "", Lines(""), ""),
+    Field::new("roles", "", Lines(""), ""),
+    Field::new("users", "", Lines(""), ""),
+    Field::new("assurance", "", Text(""), ""),
 ];
 
 /// The stored options as the form shows them.
-pub(super) struct Shown {
-    pub(super) values: Values,
+struct Shown {
+    values: Values,
     /// The name and the ID of each group and user. A line that was not edited keeps its meaning, even if the name is ambiguous.
     groups: Vec<(String, String)>,
     users: Vec<(String, String)>,
@@ -49,7 +39,7 @@ pub(super) struct Shown {
 
 impl Shown {
     /// Names that the signed-in user may not read are replaced by IDs.
-    pub(super) fn new(page: &Page<'_>, rows: &View, options: &Options) -> Result<Self, Problem> {
+    fn new(page: &Page<'_>, rows: &View, options: &Options) -> Result<Self, Problem> {
         let rule = options.access.clone().unwrap_or_else(Access::open);
         let groups = group_names(page, rows, &rule.groups)?;
         let (mut users, may_read) = (Vec::new(), page.holds(permission::READ_USERS)?);
@@ -71,7 +61,7 @@ impl Shown {
     }
 
     /// The request of the API for the options that were changed.
-    fn patch(&self, typed: &Values) -> Result<Map<String, Value>, Rejected> {
+    fn patch(&self, typed: &Values) -> Result<Map<String, Value>, Problem> {
         let is_changed = |name: &str| !lines(typed.text(name)).eq(lines(self.values.text(name)));
         let is_added = |name: &str| is_changed(name) && lines(typed.text(name)).next().is_some();
         let ids = |name: &str, known: &[(String, String)]| -> Vec<String> {
@@ -80,9 +70,11 @@ impl Shown {
         };
         let everyone = typed.text("everyone") == ON;
         if everyone && ["groups", "roles", "users"].into_iter().any(is_added) {
-            return Err(
-                typed.invalid("everyone", "The lists below have no effect while all users are admitted.")
-            );
+            return Err(Rejection::invalid(
+                "everyone",
+                "the lists have no effect while all users are allowed",
+            )
+            .into());
         }
         let mut patch = Map::new();
         if ["everyone", "groups", "roles", "users", "assurance"].into_iter().any(is_changed) {
@@ -112,40 +104,27 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().map(str::trim).filter(|line| !line.is_empty())
 }
 
-pub(in crate::api::console::applications) async fn save(page: &Page<'_>) -> Answer {
-    let (rows, Change { revision }) = (page.rows()?, page.form::<Change>()?);
+pub(super) async fn save(page: &Page<'_>) -> Answer {
+    let rows = page.rows()?;
     let row = existing(&page.permit_at(&rows)?, page.call)?;
-    let (id, typed) = (&row.value.id, Values::typed(&FIELDS, page.call.form_text()?));
-    let shown_at = |rows: &View| Shown::new(page, rows, &options::of(rows, page.account, id)?);
+    let client = &row.value.id;
+    let Change { revision } = page.form()?;
+    let typed = Values::typed(&FIELDS, page.call.form_text()?);
+
+    let shown_at = |rows: &View| Shown::new(page, rows, &options::of(rows, page.account, client)?);
     let stored = shown_at(&rows)?;
     if revision != row.revision {
         let then = rows.as_of(revision).ok().map(|then| shown_at(&then)).transpose()?;
         if typed.overwrites(&FIELDS, &stored.values, then.as_ref().map(|then| &then.values)) {
-            return show(page, &rows, Tab::Access, Some(&typed.stale())).await;
+            return Err(stale());
         }
     }
-    let moved = moved_from_access(page, &rows, &row, revision)?;
-    let settings = stored.patch(&typed).and_then(|mut patch| {
-        patch.extend(moved);
-        client_settings(&Value::Object(patch), &rows, page.caller)
-            .map_err(|problem| typed.invalid_in(&FIELDS, &problem))
-    });
-    let settings = match settings {
-        Ok(settings) => settings,
-        Err(rejected) => return show(page, &rows, Tab::Access, Some(&rejected)).await,
-    };
-    match page.save(Resource::Client(id.clone()), row.revision, update(id, settings)).await? {
-        Saved::Done(saved) => done(page, id, Tab::Access, &saved, &rows),
-        Saved::Conflict(newest) => show(page, &newest, Tab::Access, Some(&typed.stale())).await,
-        Saved::Failed(failure) => {
-            let Some(rejected) = typed.failed_in(&FIELDS, &failure) else {
-                return Err(page.problem(failure));
-            };
-            show(page, &rows, Tab::Access, Some(&rejected)).await
-        }
-    }
-}
 
-fn update(client: &ClientId, settings: Vec<ClientSetting>) -> Action {
-    Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings })
+    let mut patch = stored.patch(&typed)?;
+    patch.extend(moved_from_access(page, &rows, &row, revision)?);
+    let settings = client_settings(&Value::Object(patch), &rows, page.caller)?;
+    let action = Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings });
+
+    let saved = page.execute_if(Resource::Client(client.clone()), row.revision, action).await?;
+    done(page, client, Tab::Access, &saved, &rows)
 }
