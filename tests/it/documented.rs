@@ -248,6 +248,8 @@ async fn people(asker: &mut Asker<'_>) {
         ("POST ../password-strength", 200),
         ("POST ../users/{user}/disable", 200),
         ("POST ../users/{user}/enable", 200),
+        ("PUT ../users/{user}/deletion", 200),
+        ("DELETE ../users/{user}/deletion", 200),
     ] {
         asker.example_of(&at(route), dev, status).await;
     }

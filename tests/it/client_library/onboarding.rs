@@ -1,7 +1,8 @@
 //! Users without a password, their groups and attributes, and the search for them.
 
 use conclave_client::native::{
-    Account, Attributes, NewGroup, NewInvitations, NewUser, PasswordlessUser, UserExtras, UserFilter,
+    Account, Attributes, InvitationExtras, NewGroup, NewInvitations, NewUser, PasswordlessUser, UserExtras,
+    UserFilter,
 };
 
 use crate::harness::PASSWORD;
@@ -26,4 +27,13 @@ pub(super) async fn users(account: &Account) {
     let people = NewInvitations { emails: vec!["ned@example.com".to_owned()], ..NewInvitations::default() };
     let sent = account.invitations().send_to_groups(&people, &["Newcomers"]).await.unwrap().value;
     assert_eq!(sent.items.len(), 1);
+
+    let mut given = InvitationExtras::default();
+    (given.name, given.attributes) = (Some("ned".to_owned()), extras.attributes);
+    account.invitations().send_with(&people, &given).await.unwrap();
+    let pending = account.invitations().list_details().all().await.unwrap();
+    assert_eq!(pending.last().unwrap().extras, given);
+
+    assert!(users.schedule_deletion(noa).await.unwrap().deletion_due_at.is_some());
+    assert_eq!(users.restore(noa).await.unwrap().deletion_due_at, None);
 }

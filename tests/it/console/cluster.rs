@@ -223,9 +223,14 @@ async fn without_a_leader_a_node_shows_what_it_knows() {
     let account = admin(&one, &operator).await;
     let (mut visitor, page) = enter(&one, &account, None).await;
     page.says("3 voters online, 2 needed").says("Add node");
-    while own.nodes.len() > 1 {
-        own.nodes.pop().unwrap().stop().await;
-    }
+    assert!(!visitor.get("/users").await.text.contains("Degraded"));
+    own.nodes.pop().unwrap().stop().await;
+    eventually("the badge in the sidebar", async || {
+        visitor.get("/users").await.text.contains(">Degraded<").then_some(())
+    })
+    .await;
+
+    own.nodes.pop().unwrap().stop().await;
     let page = eventually("a cluster without a leader", async || {
         let page = visitor.send("GET", HOME, &[]).await;
         let is_seen =

@@ -226,3 +226,19 @@ async fn after_7_days_the_leader_deletes() {
     client.post(0, account.at("/users")).by(&token).json(&again).await.is(201);
     node.stop().await;
 }
+
+#[tokio::test]
+async fn the_api_restores_a_user_as_they_were() {
+    let world = World::new();
+    let account = world.account().await;
+    account.user(&world, "ann", &[]).await;
+    let ask = async |method, path: &str| account.ask(&world, 0, method, &format!("/users/ann/{path}")).await;
+
+    for status in ["active", "disabled"] {
+        ask("DELETE", "deletion").await.is(404);
+        assert_eq!(ask("PUT", "deletion").await.is(200).json["status"], "disabled");
+        let restored = ask("DELETE", "deletion").await.is(200).json;
+        assert!(restored["status"] == status && restored.get("deletion_due_at").is_none(), "{restored}");
+        ask("POST", "disable").await.is(200);
+    }
+}

@@ -113,7 +113,15 @@ async fn the_forms_give_groups_and_attributes_and_need_no_password() {
     assert_eq!(account.ask(&world, 1, "GET", "/users/ann/groups").await.is(200).items()[0]["id"], staff);
 
     let form = ada.get("/invitations").await.form("/send");
-    form.with(&[("emails", "bo@x.example"), ("groups", &staff)]).submit(&mut ada).await.says("bo@x.example");
+    let form = form.with(&[("emails", "bo@x.example"), ("groups", &staff), ("name", "ann")]);
+    form.submit(&mut ada).await.answers(422, "Another user has this username");
+    let form = form.with(&[("name", "bo"), ("attributes.1.name", "team"), ("attributes.1.value", "Sales")]);
+    form.clone()
+        .with(&[("emails", &people("b", 2))])
+        .submit(&mut ada)
+        .await
+        .answers(422, "exactly one email");
+    form.submit(&mut ada).await.says("<bdi>bo</bdi>").says("<bdi>Staff</bdi></a>");
     let listed = async || account.ask(&world, 2, "GET", "/invitations").await.is(200).items()[0].clone();
     let first = listed().await;
     ada.post("/invitations/again", &[("invitation", first["id"].as_str().unwrap())])
@@ -121,4 +129,5 @@ async fn the_forms_give_groups_and_attributes_and_need_no_password() {
         .says("bo@x.example");
     let second = listed().await;
     assert!(second["id"] != first["id"] && second["groups"] == json!([staff]), "{second}");
+    assert_eq!((&second["name"], &second["attributes"]), (&json!("bo"), &json!({"team": "Sales"})));
 }

@@ -209,3 +209,13 @@ async fn a_user_without_permissions_gets_nothing_by_any_address() {
         assert!((400..500).contains(&answer.status), "{}: {}", route.name, answer.status);
     }
 }
+
+#[tokio::test]
+async fn help_leads_to_the_manual() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    ada.get("").await.says(&format!("/console/{}/help", account.id));
+    ada.get("/help").await.says("manual_url");
+}

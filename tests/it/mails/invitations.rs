@@ -49,6 +49,35 @@ async fn whoever_is_invited_chooses_a_password_and_has_the_roles() {
 }
 
 #[tokio::test]
+async fn an_invitation_sets_a_username_and_attributes_and_ends_at_my_apps() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let wiki = json!({"id": "wiki", "name": "Wiki", "home_page": "https://wiki.stories.test"});
+    account.send(&post, 0, "POST", "/clients", wiki).await.is(201);
+    let (ann, eve) = (address("ann"), address("eve"));
+    let invite = async |emails: Value, name: &str| {
+        let body = json!({"emails": emails, "name": name, "attributes": {"floor": 3}});
+        account.send(&post, 0, "POST", "/invitations", body).await
+    };
+    invite(json!([ann, eve]), "lee").await.is(400);
+    assert_eq!(invite(json!([ann]), "lee").await.is(201).json["items"][0]["name"], "lee");
+    invite(json!([eve]), "lee").await.is(201);
+
+    let link = link_in(&post.letter(&ann, "nvit").await);
+    assert!(post.open_often(&link).await.contains("<input id=\"name\" value=\"lee\""));
+    let signed_in = post.use_link(1, &link, "invitation", &[("new", PASSWORD)]).await.is(303);
+    assert!(signed_in.header("location").unwrap().ends_with(&format!("/me/{}/applications", account.id)));
+    assert_eq!(account.ask(&post, 2, "GET", "/users/lee/attributes").await.is(200).json, json!({"floor": 3}));
+    invite(json!([address("bob")]), "LEE").await.is(409);
+
+    // The other invitation has lost its username, and nothing else.
+    let link = link_in(&post.letter(&eve, "nvit").await);
+    assert!(post.open_often(&link).await.contains("name=\"name\" value=\"\""));
+    post.use_link(1, &link, "invitation", &[("name", "eve"), ("new", PASSWORD)]).await.is(303);
+    assert_eq!(account.ask(&post, 2, "GET", "/users/eve/attributes").await.is(200).json, json!({"floor": 3}));
+}
+
+#[tokio::test]
 async fn without_a_mail_server_administrators_hand_links_on() {
     let world = World::new();
     let post = Post { client: Client::clone(&world), mailbox: Mailbox::open().await };

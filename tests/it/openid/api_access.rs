@@ -253,7 +253,12 @@ async fn a_device_needs_a_typed_code_and_a_recent_sign_in() {
     let question = submit(&mut browser, &path, &linked, &[("user_code", &code)]).await;
     assert!(question.contains("use your permission iam:users:read"), "{question}");
 
+    // The CLI links to this page, so that the code is typed only once.
+    let recent = format!("{path}?prompt=recent");
+    assert!(browser.go("GET", &recent, &[]).await.unwrap().contains("name=\"user_code\""));
     clock.pass(Duration::from_mins(6));
+    assert!(browser.go("GET", &recent, &[]).await.unwrap().contains("name=\"password\""));
+
     let sign_in = submit(&mut browser, &path, &question, &[("answer", "allow")]).await;
     let credentials = [("login", &*account.email), ("password", PASSWORD)];
     let empty = submit(&mut browser, &format!("{}/sign-in", tool.issuer), &sign_in, &credentials).await;

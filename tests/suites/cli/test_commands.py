@@ -27,8 +27,12 @@ class Commands(unittest.TestCase):
         self.says("user create eve --set password=hunter2", "standard input", code=2)
         self.says("user update maya", "nothing to change", code=2)
         self.says("user update maya --email nonsense", "email", code=1)
+        self.says("user unlock maya", "Unlocked the user maya")
+        self.says("user delete maya --restorable", "`conclave user restore` undoes this")
+        self.says("user restore maya", "Restored the user maya\n")
+        self.says("user restore maya", "not scheduled for deletion", code=1)
         self.says("user delete tomas@example.com", "--yes", code=2)
-        Terminal(shell, "user delete tomas@example.com").answer(r"\[y/N\]", "").ends("canceled", 1)
+        Terminal(shell, "user delete tomas@example.com").answer(r"Permanently .*\[y/N\]", "").ends("canceled", 1)
         Terminal(shell, "user delete tomas@example.com").answer(r"\[y/N\]", "y").ends("Deleted")
         self.says("user show tomas@example.com", "has no user tomas@example.com", code=1)
         Terminal(shell, "user list -S maya").ends(r"USER  EMAIL {13}STATUS  MFA  NAME\s+maya  maya@example.com  active")
@@ -171,6 +175,14 @@ class Commands(unittest.TestCase):
         self.says("whoami", "no cluster URL", code=2, **client)
         self.says("whoami", "service account\trobot\n", **client, **self.location())
         self.says("whoami --context work", shell.root, **client, **self.location())
+
+    def test_recipes(self):
+        self.says("app create x --recipe nothing", "grafana, harbor", code=2)
+        self.says("app create x --recipe grafana", "--home-page https://grafana.example.com", code=2)
+        self.says("app create charts --recipe grafana --home-page https://g.example.com", "/applications/charts?tab=setup")
+        app = self.shell.json("app show charts")
+        self.assertEqual((app["name"], app["redirect_uris"]), ("Grafana", ["https://g.example.com/login/generic_oauth"]))
+        self.says("app create aws --recipe aws", "metadata_url")
 
     def test_a_saml_application(self):
         line = "app create crm --type public --set saml.entity_id=urn:crm --set access.everyone=true"

@@ -71,6 +71,14 @@ class Sessions(unittest.TestCase):
         shell.run(f"login -u {shell.root} --password-stdin", PASSWORD)
         self.assertEqual(shell.json("account show")["slug"], shell.slug)
 
+    def test_any_name_of_the_account_selects_its_context(self):
+        shell = self.shell.login()
+        account = shell.json("account show")["id"]
+        shell.file.write_text(shell.file.read_text().replace(f'account = "{shell.slug}"', 'account = "main"'))
+        shell.expire_tokens()
+        for name in (shell.slug, account):
+            self.assertIn("context work", shell.run("whoami", CONCLAVE_URL=URLS[0], CONCLAVE_ACCOUNT=name))
+
     def test_tokens_go_only_to_the_urls_of_their_context(self):
         shell, other = self.shell.login(), Proxy(self)
         self.assertIn("no credentials", shell.run("whoami", code=2, CONCLAVE_URL=other.url))
