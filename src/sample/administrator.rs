@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::company::{ALL_STAFF, MAYA, ROLES, TEAMS, WEB_APPLICATIONS, redirect_uri};
+use super::company::{ALL_STAFF, CLOUD_ACCESS, MAYA, ROLES, TEAMS, WEB_APPLICATIONS, redirect_uri};
 use crate::api::recipes::Recipe;
 use crate::cli::Failure;
 use crate::cli::ask::ask_until_served;
@@ -99,7 +99,7 @@ impl Administrator {
             }));
         }
         set(&mut client, "id", "aws");
-        set(&mut client, "access", json!({"groups": roles.map(|(team, _)| team)}));
+        set(&mut client, "access", json!({"groups": [CLOUD_ACCESS]}));
         set(&mut client, "launcher", json!({"description": "Cloud infrastructure"}));
         self.send("POST", "clients", client).await.map(drop)
     }

@@ -16,6 +16,10 @@ pub(super) const BEN: Employee = Employee(1);
 
 /// Works at the help desk.
 pub(super) const FARID: Employee = Employee(6);
+/// Becomes an administrator through a group, and has no MFA.
+const KENJI: Employee = Employee(11);
+/// Works in Finance, helps Platform for a month, and is denied Vault afterwards.
+const CARLA: Employee = Employee(3);
 
 /// An employee's MFA.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -34,8 +38,11 @@ pub(super) struct Team {
 
 pub(super) enum Change {
     AddToGroup(Employee, &'static str),
+    RemoveFromGroup(Employee, &'static str),
     AssignRole(Employee, &'static str),
     Disable(Employee),
+    /// The employee opens an application whose access rule denies that.
+    Deny(Employee, &'static str),
     /// Someone tries passwords for these employees, until they are locked out.
     GuessPasswords(std::ops::Range<usize>),
 }
@@ -81,16 +88,22 @@ pub(super) const CIRCLES: [(&str, &str, usize); 3] = [
 ];
 
 /// Groups of groups, the inner ones first: name, description and members.
-pub(super) const DIVISIONS: [(&str, &str, &[&str]); 3] = [
+pub(super) const DIVISIONS: [(&str, &str, &[&str]); 4] = [
+    (CLOUD_ACCESS, "The teams that work in AWS", &["Platform", "Security"]),
     ("Technology", "Builds and runs the product", &["Engineering", "Platform", "Data", "Security"]),
     ("Go-to-market", "Wins and keeps customers", &["Sales", "Support"]),
     (ALL_STAFF, "Every team", &["Technology", "Go-to-market", "Design", "Finance", "People"]),
 ];
 pub(super) const ALL_STAFF: &str = "All staff";
+pub(super) const CLOUD_ACCESS: &str = "Cloud access";
+
+/// The name and description of a group whose members are added by [`CHANGES`].
+pub(super) const IT_ADMINS: (&str, &str) = ("IT admins", "Administers users and applications");
 
 /// The roles of groups: group, role, and what it applies to.
-pub(super) const BINDINGS: [(&str, &str, &str); 4] = [
+pub(super) const BINDINGS: [(&str, &str, &str); 5] = [
     (ALL_STAFF, "employee", "*"),
+    (IT_ADMINS.0, "administrator", "*"),
     ("Technology", "code-reader", "*"),
     ("On-call", "incident-responder", "*"),
     ("Support", "editor", "space/help-center"),
@@ -125,13 +138,19 @@ pub(super) const WEB_APPLICATIONS: [(&str, &str, &str, &str); 7] = [
 ];
 
 /// By the minutes before the present, the oldest first.
-pub(super) const CHANGES: [(u64, Change); 9] = [
+pub(super) const CHANGES: [(u64, Change); 15] = [
+    (55 * DAY_MINUTES, Change::AddToGroup(Employee(12), IT_ADMINS.0)),
     (41 * DAY_MINUTES, Change::Disable(Employee(57))),
+    (34 * DAY_MINUTES, Change::AddToGroup(CARLA, "Platform")),
     (23 * DAY_MINUTES, Change::AssignRole(Employee(2), "billing-viewer")),
+    (16 * DAY_MINUTES, Change::AddToGroup(KENJI, IT_ADMINS.0)),
+    (12 * DAY_MINUTES, Change::AddToGroup(Employee(7), "Platform")),
     (9 * DAY_MINUTES, Change::GuessPasswords(20..34)),
+    (3 * DAY_MINUTES, Change::RemoveFromGroup(CARLA, "Platform")),
     (2 * DAY_MINUTES, Change::AssignRole(Employee(7), "deployer")),
-    (190, Change::AddToGroup(Employee(3), "Managers")),
+    (190, Change::AddToGroup(CARLA, "Managers")),
     (75, Change::Disable(Employee(8))),
+    (45, Change::Deny(CARLA, "vault")),
     (25, Change::AssignRole(Employee(2), "incident-responder")),
     (8, Change::AddToGroup(Employee(2), "On-call")),
     (1, Change::GuessPasswords(9..10)),
@@ -184,7 +203,7 @@ impl Employee {
     pub(super) fn mfa(self) -> Option<(Mfa, u64)> {
         let kind = if self.roll("kind", 0, 5) < 3 { Mfa::Passkey } else { Mfa::AuthenticatorApp };
         match self.roll("adopts", 0, 100) {
-            _ if self == MAYA || self == FARID => None,
+            _ if [MAYA, FARID, KENJI].contains(&self) => None,
             0..65 => Some((kind, DAYS)),
             65..93 => Some((kind, self.roll("adopted", 0, DAYS))),
             _ => None,

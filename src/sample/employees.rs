@@ -11,7 +11,8 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::company::{
-    BEN, BINDINGS, CIRCLES, Change, DIVISIONS, EMPLOYEES, Employee, FARID, MAYA, Mfa, TEAMS, redirect_uri,
+    BEN, BINDINGS, CIRCLES, Change, DIVISIONS, EMPLOYEES, Employee, FARID, IT_ADMINS, MAYA, Mfa, TEAMS,
+    redirect_uri,
 };
 use super::{DAY_MINUTES, DAYS, MINUTE_MS, Slot, provider};
 use crate::app::{App, Request};
@@ -24,6 +25,8 @@ use crate::domain::factor::{self, FactorCommand, FactorKind, Passkey, TOTP_STEP}
 use crate::domain::group::{GroupCommand, NewGroup};
 use crate::domain::lockout::{Lockout, RefusedSignIn, Why};
 use crate::domain::openid::OpenIdCommand;
+use crate::domain::openid::access;
+use crate::domain::openid::assurance::Assurance;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::{CODE_LIFETIME, Redemption};
@@ -71,7 +74,7 @@ impl<'a> Staff<'a> {
         let teams = TEAMS.iter().map(|team| (team.name, team.description));
         let circles = CIRCLES.map(|(name, description, _)| (name, description));
         let divisions = DIVISIONS.map(|(name, description, _)| (name, description));
-        for (name, description) in teams.chain(circles).chain(divisions) {
+        for (name, description) in teams.chain(circles).chain(divisions).chain([IT_ADMINS]) {
             let id = GroupId::new(random_id()?);
             let group =
                 NewGroup { id, name: Label::parse(name)?, description: Some(Label::parse(description)?) };
@@ -137,6 +140,11 @@ impl<'a> Staff<'a> {
     pub(super) async fn change(&self, change: &Change) -> Result<(), Failure> {
         let action = match change {
             Change::AddToGroup(employee, group) => self.add_to_group(self.id(*employee)?, group)?,
+            Change::RemoveFromGroup(employee, group) => {
+                let (group, member) = (self.group(group)?, Principal::User(self.id(*employee)?));
+                Action::Group(GroupCommand::RemoveMember { group, member })
+            }
+            Change::Deny(employee, client) => return self.deny(*employee, client).await,
             Change::AssignRole(employee, role) => Action::AssignRole {
                 principal: Principal::User(self.id(*employee)?),
                 role: RoleName::parse(role)?,
@@ -283,6 +291,18 @@ impl<'a> Staff<'a> {
         };
         let action = Action::OpenId(OpenIdCommand::RedeemCode(code));
         self.execute(Actor::System, &origin(browser.employee), action).await.map(drop)
+    }
+
+    /// Asks the access rule and records its denial, as the authorization endpoint does.
+    async fn deny(&self, employee: Employee, client: &str) -> Result<(), Failure> {
+        let browser = self.sign_in(employee).await?.ok_or("the employee is locked out")?;
+        let (principal, client) = (Principal::User(browser.user), ClientId::parse(client)?);
+        let denial = access::denial(&self.rows(), ACCOUNT, &principal, (&client, &[]), Assurance::Password)?;
+        let denial = denial.ok_or("the access rule allows the employee")?;
+
+        let by = Actor::SignedIn { principal, session: browser.session };
+        self.app.record_denial(ACCOUNT, by, origin(employee), &client, &denial);
+        Ok(())
     }
 
     fn add_to_group(&self, user: UserId, group: &str) -> Result<Action, Failure> {
