@@ -31,6 +31,8 @@
 # groups also compares checks of a user without groups with those of an earlier release, if OLD=FILE is its binary.
 # bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
 #
+# access lists the users of applications, groups and roles among USERS (300000), and exports them as CSV.
+#
 # status_list revokes COUNT of SESSIONS (10000) tokens, of /v1 and then of OIDC, which the Python SDK validates offline.
 #
 # ldap compares searches with those of slapd, which gets a copy of the tree with its USERS (100000).

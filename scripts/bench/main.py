@@ -10,6 +10,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
+import access
 import beside
 import bindings
 import burst
@@ -58,6 +59,7 @@ RUNS = {
     "check": (checks.check, "permission checks against a bare route with the same bytes"),
     "groups": (bindings.groups, "checks through 5 nested groups against direct ones; those against OLD=FILE"),
     "bindings": (bindings.bindings, "p99 of checks on a resource among BINDINGS (1000000) against 1000"),
+    "access": (access.access, "who may use an application, among USERS (300000): first pages, and CSV exports"),
     "forward_auth": (forward_auth.forward_auth, "forward auth with a session's cookie against a permission check"),
     "ldap": (ldap.ldap, "LDAP searches against slapd, and binds against sign-ins"),
     "introspect": (tokens.introspect, "introspection: a known token to a bare route, new ones to EdDSA alone"),
