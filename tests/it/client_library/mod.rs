@@ -7,6 +7,7 @@ mod bindings;
 mod configuration;
 mod delegation;
 mod directories;
+mod effective_access;
 mod imports;
 mod katamari;
 mod mails;

@@ -377,6 +377,7 @@ async fn applications(client: &Client, root: &Session) {
     assert!(!applications.withdraw("ann", id).await.unwrap().changed);
     applications.delete(id).await.unwrap();
     assert_eq!(applications.get(id).await.unwrap_err().status(), Some(404));
+    super::effective_access::call_all(&root.account()).await;
     super::saml::call_all(&root.account()).await;
     let public = NewApplication { kind: ApplicationKind::Public, id: Some("desk".to_owned()), ..new };
     let made = applications.create(&public).await.unwrap().value;

@@ -28,6 +28,8 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
         ("GET ../users/{user}/consents", 200),
         ("GET ../users/{user}/applications", 200),
         ("GET ../clients/{client}/access", 200),
+        ("GET ../clients/{client}/users", 200),
+        ("GET ../users/{user}/access", 200),
         ("DELETE ../users/{user}/consents/{client}", 200),
         ("DELETE ../clients/{client}", 204),
         ("GET ../clients/{client}", 404),

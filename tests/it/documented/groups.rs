@@ -19,6 +19,7 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
         ("binding", binding["id"].as_str().unwrap()),
         ("user", "me"),
         ("service", "builder"),
+        ("role", "editor"),
     ];
     for (route, status) in [
         ("POST ../bindings", 200),
@@ -34,6 +35,10 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
         ("PUT ../groups/{group}/members/users/{user}", 200),
         ("PUT ../groups/{group}/members/service-accounts/{service}", 200),
         ("GET ../groups/{group}/members", 200),
+        ("GET ../groups/{group}/users", 200),
+        ("GET ../roles/{role}/users", 200),
+        ("GET ../administrators", 200),
+        ("GET ../users/{user}/access", 200),
         ("GET ../users/{user}/groups", 200),
         ("GET ../service-accounts/{service}/groups", 200),
         ("DELETE ../groups/{group}/members/users/{user}", 200),

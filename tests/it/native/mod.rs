@@ -5,6 +5,7 @@ mod bindings;
 mod checks;
 mod delegation;
 mod directories;
+mod effective_access;
 mod groups;
 mod listing;
 mod lockout;

@@ -1,5 +1,6 @@
 """What the commands do and print."""
 
+import csv
 import json
 import subprocess
 import unittest
@@ -95,6 +96,33 @@ class Commands(unittest.TestCase):
         shell.run("role assign engineer maya")
         self.says("role unassign engineer maya --dry-run", "1 user keeps it through the group Staff: maya")
         Terminal(shell, "group delete Staff").answer("1 user loses it: maya", "n").ends("canceled", 1)
+
+    def test_effective_access(self):
+        shell = self.shell
+        for line in ("group create Platform", "group create Staff", "group add Staff --group Platform",
+                     "role create support --template help-desk", "role assign support --group Staff",
+                     "user create maya --passwordless --group Platform", "user create tomas --passwordless",
+                     "app create vault --name Vault --redirect-uri https://vault.example.com/callback"):
+            shell.run(line)
+        shell.run("api PATCH clients/vault -d @-", json.dumps({"access": {"groups": ["Staff"]}}))
+
+        self.assertRegex(shell.run("app users Vault"),
+                         r"\Amaya\tactive\tnone\tnever\tPlatform > Staff > Vault\t\S+, \d{4}-\d\d-\d\d.*\n\Z")
+        self.says("group users Staff --no-mfa", "\tPlatform > Staff\t")
+        self.says("role users support", "\tPlatform > Staff > role support\t")
+        self.says("user administrators --without-mfa", "\troot user\t")
+        self.says("user access maya", "application\tVault\tPlatform > Staff > Vault\t")
+        self.assertEqual(shell.run("app users vault --status disabled"), "")
+        self.assertEqual(shell.json("app users vault")[0]["user"]["name"], "maya")
+
+        for line in ("app users vault --csv", "user access maya --csv"):
+            rows = list(csv.DictReader(shell.run(line).removeprefix("\ufeff").splitlines()))
+            self.assertEqual((rows[0]["username"], rows[0]["path"]), ("maya", "Platform > Staff > Vault"))
+        self.says("app users vault --csv --json", "--csv", code=2)
+        self.says("user access maja", "has no user maja", code=1)
+
+        Terminal(shell, "user list --role support").ends("Add --effective")
+        self.says("user list --role support --effective --status active", "maya")
 
     def test_an_empty_or_mistyped_name_is_an_error(self):
         for flag in ("--role", "--group", "--search"):

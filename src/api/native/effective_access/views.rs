@@ -11,7 +11,7 @@ use crate::domain::effective::Protocol;
 #[derive(Serialize, ToSchema)]
 #[schema(as = UserWithAccess)]
 pub(super) struct ListedUserView {
-    /// The user.
+    /// Who it is, with status, MFA and last sign-in.
     user: ProfileView,
     /// Each way in which the user has the access, the shortest first. The access ends only when all of them are gone.
     paths: Vec<PathView>,
@@ -21,7 +21,7 @@ pub(super) struct ListedUserView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = UserAccess)]
 pub(super) struct UserAccessView {
-    /// The user.
+    /// Who it is, with status, MFA and last sign-in.
     user: ProfileView,
     /// The enabled applications of any protocol that allow the user, ordered by name.
     applications: Vec<HoldingView>,
