@@ -3,6 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::api::native::{Bounds, CLIENT_BOUNDS, Shape};
 use crate::api::openid::languages;
 use crate::domain::mail::text::{MAX_SUBJECT, MAX_TEXT};
 
@@ -78,6 +79,9 @@ fn of(schema: &str, member: &str) -> Option<Value> {
     if LOOKED_FOR.contains(&schema) {
         return None;
     }
+    if let Some(bounds) = find_client_bounds(schema, member) {
+        return of_shape(bounds.shape);
+    }
     match (schema, member) {
         ("KeystoneNewUser" | "KeystoneRegistration", "username") => text(KEYSTONE_NAME),
         ("NewRole", "name") => text(NEW_ROLE),
@@ -101,12 +105,6 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("NewClient", "id") | ("NewIdentity", "provider") => text(CLIENT_ID),
         ("NewClient", "client_secret") => text("^[ -~]{32,256}$"),
         ("ClaimMapping", "name") => text("^[!-~]{1,200}$"),
-        ("NewClient" | "ClientPatch", "redirect_uris" | "logout_uris") => {
-            Some(json!({"minLength": 1, "maxLength": 2_000}))
-        }
-        ("NewClient" | "ClientPatch", "resources" | "exchange_to" | "default_resource") => {
-            Some(json!({"maxLength": 200}))
-        }
         (
             "OpenIdSettingsChanges"
             | "PasswordResetRequest"
@@ -131,8 +129,7 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         (_, "email") => Some(json!({"pattern": EMAIL, "maxLength": 254})),
         ("NewInvitations", "emails") => Some(json!({"minLength": 3})),
         ("AuthzSteps" | "AuthzKeyQuestion", "steps" | "permission") => text("^[A-Za-z0-9_-]{1,128}$"),
-        (_, "permission" | "permissions" | "add_permissions" | "remove_permissions" | "steps")
-        | ("NewClient" | "ClientPatch", "scopes" | "default_scopes" | "open_scopes" | "always_scopes") => {
+        (_, "permission" | "permissions" | "add_permissions" | "remove_permissions" | "steps") => {
             text(PERMISSION)
         }
         (_, "first_name" | "last_name" | "firstName" | "lastName" | "description")
@@ -148,9 +145,8 @@ fn of(schema: &str, member: &str) -> Option<Value> {
             "MailServerRequest",
             "url" | "user" | "from" | "reply_to" | "oauth_token_url" | "oauth_client_id" | "oauth_scope",
         ) => Some(json!({"maxLength": 200, "pattern": r"^[^\u0000-\u001f\u007f-\u009f]*$"})),
-        (_, "refresh_token_seconds" | "refresh_idle_seconds") => between(60, 366 * 86_400),
         ("ClientSecretRequest", "expires_in") => between(1, 3_650 * 86_400),
-        (_, "tokenLifetime" | "access_token_seconds") | ("LockoutRule", "lock_for_s") => between(60, 86_400),
+        (_, "tokenLifetime") | ("LockoutRule", "lock_for_s") => between(60, 86_400),
         ("ApiKeyRequest", "expires_in") | ("Replacement", "with") | ("Successor", "to") => {
             Some(json!({"minimum": 1}))
         }
@@ -193,6 +189,23 @@ fn of(schema: &str, member: &str) -> Option<Value> {
     }
 }
 
+/// The bounds that a setting of a client declares. Those of a lifetime also hold in responses.
+fn find_client_bounds(schema: &str, member: &str) -> Option<Bounds> {
+    let (_, bounds) = CLIENT_BOUNDS.iter().find(|(name, _)| *name == member)?;
+    let is_request = ["NewClient", "ClientPatch"].contains(&schema);
+    (is_request || matches!(bounds.shape, Shape::Seconds(..))).then_some(*bounds)
+}
+
+fn of_shape(shape: Shape) -> Option<Value> {
+    match shape {
+        Shape::Any => None,
+        Shape::Label => Some(json!({"maxLength": 200})),
+        Shape::Uri => Some(json!({"minLength": 1, "maxLength": 2_000})),
+        Shape::Permission => Some(json!({"pattern": PERMISSION})),
+        Shape::Seconds(least, most) => Some(json!({"minimum": least, "maximum": most})),
+    }
+}
+
 fn of_provider(member: &str) -> Option<Value> {
     let pattern = match member {
         "id" => CLIENT_ID,
@@ -207,7 +220,10 @@ fn of_provider(member: &str) -> Option<Value> {
 }
 
 /// How many items a list of a request body has.
-fn count(schema: &str, member: &str) -> Option<(u64, u64)> {
+fn count(schema: &str, member: &str) -> Option<(usize, usize)> {
+    if let Some(bounds) = find_client_bounds(schema, member) {
+        return bounds.max_items.map(|most| (0, most));
+    }
     match (schema, member) {
         (_, "steps") => Some((1, 50)),
         ("Transaction" | "AccessPreviewRequest", "actions") | ("NewInvitations", "emails") => Some((1, 100)),
@@ -221,13 +237,7 @@ fn count(schema: &str, member: &str) -> Option<(u64, u64)> {
         | ("NewIdentityProvider" | "IdentityProviderSettings", "domains" | "tenants")
         | ("SettingsPatch", "registration_domains")
         | ("OpenIdSettingsChanges", "redirect_schemes") => Some((0, 100)),
-        (
-            "NewClient" | "ClientPatch",
-            "redirect_uris" | "logout_uris" | "scopes" | "default_scopes" | "open_scopes" | "resources"
-            | "exchange_to" | "redirect_prefixes" | "logout_prefixes",
-        )
-        | ("NewUser" | "NewInvitations", "groups")
-        | ("NewWebhook" | "WebhookPatch", "types") => Some((0, 50)),
+        ("NewUser" | "NewInvitations", "groups") | ("NewWebhook" | "WebhookPatch", "types") => Some((0, 50)),
         _ => None,
     }
 }

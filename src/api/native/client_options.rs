@@ -16,7 +16,7 @@ use super::references::Names;
 use crate::domain::ldap::base_dn;
 use crate::domain::openid::client::{ClientId, ClientSetting};
 use crate::domain::openid::options::{ClientOption, Options};
-use crate::domain::{AccountId, Label, Lifetime, Permission, Rejection};
+use crate::domain::{AccountId, Label, Lifetime, Rejection};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 pub(super) use access::{AccessBody, SharedGroupsBody};
@@ -39,10 +39,6 @@ pub(super) struct OptionsPatch {
     pub(super) ldap: Patch<LdapBody>,
     pub(super) claims: Patch<Vec<ClaimBody>>,
     pub(super) api_access: Patch<ApiAccessPatch>,
-    pub(super) always_scopes: Patch<Vec<Permission>>,
-    pub(super) refresh_idle: Patch<Lifetime>,
-    pub(super) allow_http: Patch<bool>,
-    pub(super) recipe: Patch<String>,
     pub(super) compatibility: CompatibilityPatch,
 }
 
@@ -61,10 +57,6 @@ impl OptionsPatch {
             preflight,
             changed(self.ldap).map(|body| ClientOption::Ldap(body.as_ref().map(LdapBody::changes))),
             self.claims.try_map(claims)?.or(Vec::new()).map(ClientOption::Claims),
-            self.always_scopes.or(Vec::new()).map(ClientOption::AlwaysScopes),
-            changed(self.refresh_idle).map(ClientOption::RefreshIdle),
-            self.allow_http.or(false).map(ClientOption::AllowsHttp),
-            changed(self.recipe.try_map(|name| label(&name, "recipe"))?).map(ClientOption::Recipe),
         ];
         let launcher = self.launcher.or(LauncherPatch::REMOVE).map(LauncherPatch::options).transpose()?;
         let api_access =
@@ -181,13 +173,13 @@ fn invalid(field: &str, rule: &str) -> Problem {
     Rejection::invalid(field, rule).into()
 }
 
-fn label(text: &str, field: &str) -> Result<Label, Problem> {
+pub(super) fn label(text: &str, field: &str) -> Result<Label, Problem> {
     Label::parse(text)
         .map_err(|_| invalid(field, "must have at most 200 characters and no control characters"))
 }
 
 /// Parses each entry of a list. A list past the limit is rejected before any look-up.
-fn each<T>(
+pub(super) fn each<T>(
     list: &[String],
     field: &str,
     parse: impl Fn(&str) -> Result<T, Problem>,

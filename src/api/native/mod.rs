@@ -78,7 +78,7 @@ mod webhooks;
 pub(super) mod whole_user;
 mod workflows;
 
-pub(super) use client_body::{client_changes, client_settings};
+pub(super) use client_body::{Bounds, CLIENT_BOUNDS, Shape, client_changes, client_settings};
 pub(super) use client_options::fetch_saml_metadata;
 pub(super) use client_view::client_json;
 use conclave_cluster::state::View;

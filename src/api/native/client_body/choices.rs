@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use crate::domain::openid::client::{ClientType, GrantType};
+use crate::domain::openid::client::{ClientType, GrantType, GroupsClaim};
 use crate::domain::openid::key::Algorithm;
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
@@ -73,6 +73,15 @@ pub(super) enum ClaimsRequest {
 pub(super) enum GroupsClaimRequest {
     Roles,
     Groups,
+}
+
+impl From<GroupsClaimRequest> for GroupsClaim {
+    fn from(requested: GroupsClaimRequest) -> Self {
+        match requested {
+            GroupsClaimRequest::Roles => Self::Roles,
+            GroupsClaimRequest::Groups => Self::Groups,
+        }
+    }
 }
 
 /// An OAuth grant type. Token exchange is enabled by `exchange_to` instead.

@@ -1,44 +1,69 @@
-//! Parses the lifetimes, scopes and URIs of a client.
+//! The parsers that `fields.rs` names: for the lifetimes, scopes and URIs of a client.
 
+use super::declare::Member;
+use crate::api::native::client_options::{each, label};
 use crate::api::permissions::must_exist;
-use crate::domain::openid::client::ClientSetting;
+use crate::domain::openid::prefix;
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::{Label, Lifetime, Permission, Rejection};
-use crate::http::Patch;
+use crate::domain::{Label, Lifetime, Permission, Rejection, ServiceId};
 use crate::http::problem::Problem;
 
-/// The longest lifetime of refresh tokens that the configuration of a node allows.
-pub(super) const MAX_REFRESH_SECS: u64 = 366 * 24 * 3_600;
-
-/// The lifetime of a kind of token: at least a minute.
-pub(super) fn lifetime(
-    asked: Patch<u64>,
-    field: &str,
-    most: u64,
-    setting: fn(Option<Lifetime>) -> ClientSetting,
-) -> Result<Option<ClientSetting>, Rejection> {
-    match asked {
-        Patch::Keep => Ok(None),
-        Patch::Remove => Ok(Some(setting(None))),
-        Patch::Set(seconds) => Ok(Some(setting(Some(checked_lifetime(seconds, field, most)?)))),
-    }
+#[expect(clippy::unnecessary_wraps, reason = "the signature of a parser")]
+pub(super) const fn unchanged<T: Copy>(value: &T, _: &Member<'_>) -> Result<T, Problem> {
+    Ok(*value)
 }
 
-pub(super) fn checked_lifetime(seconds: u64, field: &str, most: u64) -> Result<Lifetime, Rejection> {
-    if (60..=most).contains(&seconds) {
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "the signature of a parser")]
+pub(super) fn lifetime(&seconds: &u64, member: &Member<'_>) -> Result<Lifetime, Problem> {
+    let range = member.range();
+    if range.contains(&seconds) {
         return Ok(Lifetime::from_secs(seconds));
     }
-    Err(Rejection::invalid(field, &format!("a token lifetime must be 60 to {most} seconds")))
+    let rule = format!("a token lifetime must be {} to {} seconds", range.start(), range.end());
+    Err(Rejection::invalid(member.name, &rule).into())
+}
+
+pub(super) fn name(text: &str, member: &Member<'_>) -> Result<Label, Problem> {
+    label(text, member.name)
+}
+
+pub(super) fn service(text: &str, member: &Member<'_>) -> Result<ServiceId, Problem> {
+    member.context.names.service(text)
+}
+
+pub(super) fn resource(text: &str, _: &Member<'_>) -> Result<Label, Problem> {
+    Ok(Label::parse(text)?)
+}
+
+pub(super) fn resources(texts: &[String], member: &Member<'_>) -> Result<Vec<Label>, Problem> {
+    texts.iter().map(|text| resource(text, member)).collect()
+}
+
+pub(super) fn scopes(texts: &[String], member: &Member<'_>) -> Result<Vec<Permission>, Problem> {
+    permissions(texts, member.name)
+}
+
+pub(super) fn uris(texts: &[String], member: &Member<'_>) -> Result<Vec<RedirectUri>, Problem> {
+    texts.iter().map(|text| Ok(uri(text, member.name, member.context.allows_http)?)).collect()
+}
+
+pub(super) fn prefixes(texts: &[String], member: &Member<'_>) -> Result<Vec<RedirectUri>, Problem> {
+    each(texts, member.name, |text| Ok(prefix::parse(text, member.name)?))
+}
+
+pub(super) fn backchannel(text: &str, member: &Member<'_>) -> Result<RedirectUri, Problem> {
+    let is_plain = member.context.allows_http && text.starts_with("http://");
+    Ok(if is_plain { uri(text, member.name, true)? } else { https(text, member.name)? })
+}
+
+pub(super) fn home_page(text: &str, member: &Member<'_>) -> Result<Label, Problem> {
+    Ok(web_page(text, member.name)?)
 }
 
 pub(in crate::api::native) fn permissions(texts: &[String], field: &str) -> Result<Vec<Permission>, Problem> {
     let given = texts.iter().map(|text| Permission::parse(text)).collect::<Result<Vec<_>, _>>()?;
     must_exist(&given, field)?;
     Ok(given)
-}
-
-pub(super) fn uris(texts: &[String], field: &str, allows_http: bool) -> Result<Vec<RedirectUri>, Rejection> {
-    texts.iter().map(|text| uri(text, field, allows_http)).collect()
 }
 
 fn uri(text: &str, field: &str, allows_http: bool) -> Result<RedirectUri, Rejection> {
@@ -52,11 +77,6 @@ fn uri(text: &str, field: &str, allows_http: bool) -> Result<RedirectUri, Reject
         };
         Rejection::invalid(field, &format!("{rule}{remedy}"))
     })
-}
-
-pub(super) fn backchannel(text: &str, allows_http: bool) -> Result<RedirectUri, Rejection> {
-    const FIELD: &str = "backchannel_logout_uri";
-    if allows_http && text.starts_with("http://") { uri(text, FIELD, true) } else { https(text, FIELD) }
 }
 
 /// An address that nodes send requests to.

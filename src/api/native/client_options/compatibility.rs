@@ -4,12 +4,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::claims::{destination_names, destinations};
-use super::{changed, each, label, texts, unless_empty};
+use super::{changed, label, texts, unless_empty};
 use crate::domain::Label;
 use crate::domain::openid::keycloak::{KeycloakFormat, KeycloakSetting};
 use crate::domain::openid::options::{ClientOption, Options};
-use crate::domain::openid::prefix;
-use crate::domain::openid::redirect::RedirectUri;
 use crate::http::Patch;
 use crate::http::problem::Problem;
 
@@ -89,9 +87,6 @@ impl KeycloakPatch {
 
 /// These members of a request.
 pub(in crate::api::native) struct CompatibilityPatch {
-    pub(in crate::api::native) redirect_prefixes: Patch<Vec<String>>,
-    pub(in crate::api::native) logout_prefixes: Patch<Vec<String>>,
-    pub(in crate::api::native) subject: Patch<SubjectClaim>,
     pub(in crate::api::native) token_format: Patch<TokenFormat>,
     pub(in crate::api::native) keycloak: Patch<KeycloakPatch>,
 }
@@ -105,20 +100,8 @@ impl CompatibilityPatch {
             Patch::Set(patch) => patch.settings()?.into_iter().map(ClientOption::Keycloak).collect(),
         };
         let is_keycloak = |format| ClientOption::KeycloakFormat(format == TokenFormat::Keycloak);
-        let is_legacy = |subject| ClientOption::LegacySubject(subject == SubjectClaim::LegacyId);
-        let others = [
-            prefixes(self.redirect_prefixes, "redirect_prefixes")?.map(ClientOption::RedirectPrefixes),
-            prefixes(self.logout_prefixes, "logout_prefixes")?.map(ClientOption::LogoutPrefixes),
-            self.subject.or(SubjectClaim::Id).map(is_legacy),
-            self.token_format.or(TokenFormat::Standard).map(is_keycloak),
-        ];
-        Ok(keycloak.into_iter().chain(others.into_iter().flatten()).collect())
+        Ok(keycloak.into_iter().chain(self.token_format.or(TokenFormat::Standard).map(is_keycloak)).collect())
     }
-}
-
-fn prefixes(patch: Patch<Vec<String>>, field: &str) -> Result<Option<Vec<RedirectUri>>, Problem> {
-    let parse = |text: &str| prefix::parse(text, field).map_err(Problem::from);
-    Ok(patch.try_map(|list| each(&list, field, parse))?.or(Vec::new()))
 }
 
 /// What an application has kept from a previous provider. Defaults are left out.
