@@ -45,7 +45,7 @@ struct People {
 
 /// The maximum number of users that are checked, so that the page is fast in large accounts too.
 const USERS: usize = 5_000;
-/// The same for applications, invitations and emails.
+/// The same for invitations and emails.
 const OTHERS: usize = 200;
 /// The most applications that get a line of their own.
 const SECRETS: usize = 3;
@@ -67,7 +67,9 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
         issues.extend(emails(view, account, now)?);
     }
     if page.holds(permission::READ_CLIENTS)? {
-        issues.extend(secrets(view, account, now)?);
+        let rows = view.clone();
+        let checking = tokio::task::spawn_blocking(move || secrets(&rows, account, now));
+        issues.extend(checking.await.map_err(|_| Failure::Internal("checking applications panicked"))??);
     }
     if page.holds(permission::READ_SETTINGS)? {
         issues.extend(directory_keys(view, account, now)?);
@@ -170,7 +172,7 @@ fn at_least(count: usize, read: usize, one: &str, many: &str) -> String {
 /// Applications whose last secret expires soon, or has expired lately.
 fn secrets(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Issue>, Rejection> {
     let mut expiring = Vec::new();
-    for client in client::list(view, account, None, OTHERS)?.into_iter().map(|row| row.value) {
+    for client in client::list(view, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
         // With keys (`private_key_jwt`), an application gets tokens without a secret.
         if client.keys != client::ClientKeys::None {
             continue;
@@ -182,6 +184,19 @@ fn secrets(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Issue>
         expiring.extend(last.map(|at| (at, client)));
     }
     expiring.sort_by_key(|(at, _)| *at);
+
+    let others = expiring.len().saturating_sub(SECRETS);
+    let rest = (others > 0).then(|| {
+        let title =
+            format!("{} a new secret", counted(others, "more application needs", "more applications need"));
+        Issue::new(
+            "warn",
+            "key",
+            title,
+            "The last one has expired, or expires within 2 weeks",
+            "applications",
+        )
+    });
     let issue = |(at, client): (Timestamp, client::Client)| {
         // The isolates keep the direction of the name from changing the sentence.
         let (name, day) = (format!("\u{2068}{}\u{2069}", client.name), Date::new(at).day());
@@ -199,7 +214,7 @@ fn secrets(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Issue>
             ..Issue::new(tone, "key", title, &hint, &format!("applications/{}", client.id))
         }
     };
-    Ok(expiring.into_iter().take(SECRETS).map(issue).collect())
+    Ok(expiring.into_iter().take(SECRETS).map(issue).chain(rest).collect())
 }
 
 /// Directories whose last key expires soon, or that have none.
