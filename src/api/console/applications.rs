@@ -7,6 +7,7 @@ mod create;
 mod detail;
 mod edit;
 mod fields;
+mod first_rule;
 mod form;
 mod kind;
 mod ldap;

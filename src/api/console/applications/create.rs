@@ -1,36 +1,39 @@
 //! Creates an application: its type is chosen first, and the form has only the fields that this type needs.
 
+mod catalog;
+pub(super) mod controls;
+
 use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::fields::{ALLOW_HTTP, CLIENT_SECRET, ID, NAME, ROLES, SERVICE_ACCOUNT};
+use super::first_rule::{self, ALLOW};
 use super::kind::Kind;
 use super::{ldap, page_of, proxy, recipes, saml, secrets};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Controls, Field, ON, Rejected, Values, field_error, words};
+use crate::api::console::controls::{Field, ON, Rejected, Values, field_error, words};
 use crate::api::console::frame::{Frame, Section};
-use crate::api::console::members::{assignable_roles, find_role, quoted};
+use crate::api::console::members::{find_role, quoted};
 use crate::api::console::page::Page;
 use crate::api::native::client_changes;
-use crate::api::recipes::{Category, Recipe};
+use crate::api::recipes::Recipe;
 use crate::app::Failure;
 use crate::domain::openid::client::{self, ClientId, ClientSetting, NewClient};
 use crate::domain::openid::{cli_client, pattern};
 use crate::domain::{Rejection, RoleName, UserName, level, service};
 use crate::http::problem::Problem;
 use crate::secret::Secret;
+use controls::{NewControls, RARE};
 
 #[derive(Template)]
 #[template(path = "application_form.html", config = "src/api/console/pages/askama.toml")]
 struct NewApplication {
     frame: Frame,
-    kinds: Vec<Kind>,
     kind: Kind,
-    controls: Controls,
-    categories: Vec<Category>,
+    controls: NewControls,
     /// The body of the equivalent API request.
     example: String,
 }
@@ -39,6 +42,8 @@ struct NewApplication {
 #[serde(default)]
 struct Selected {
     r#type: String,
+    /// The search for a product.
+    q: String,
     /// The form of earlier releases has this instead.
     public: bool,
 }
@@ -54,11 +59,13 @@ pub(super) async fn form(page: &Page<'_>) -> Answer {
     if let Some(recipe) = Recipe::named(&selected.r#type) {
         return recipes::form(page, recipe, None);
     }
-    show(page, Kind::named(&selected.r#type).unwrap_or(Kind::Web), None)
+    match Kind::named(&selected.r#type) {
+        Some(kind) => show(page, kind, None),
+        None => catalog::show(page, selected.q),
+    }
 }
 
 pub(super) fn show(page: &Page<'_>, kind: Kind, rejected: Option<&Rejected>) -> Answer {
-    let roles = assignable_roles(page, page.view)?;
     let example = match kind {
         Kind::Web => json!({"redirect_uris": ["https://orders.example.com/callback"]}),
         Kind::Browser => json!({"type": "public", "redirect_uris": ["https://orders.example.com/callback"]}),
@@ -75,13 +82,15 @@ pub(super) fn show(page: &Page<'_>, kind: Kind, rejected: Option<&Rejected>) -> 
             json!({"proxy": {"origins": ["https://orders.example.com"]}, "access": {"everyone": true}})
         }
     };
-    let has_saml = level::of(page.view)? >= level::SAML;
+
+    let mut initial = saml::connection::blank();
+    initial.set(ALLOW.name, kind.rule().default_choice());
+    // The ID of an LDAP application is part of every DN, so it should be readable.
+    let folded: &[Field] = if kind == Kind::Ldap { &[] } else { &RARE };
     let template = NewApplication {
         frame: Frame::new(page, Section::Applications, "New application")?,
-        kinds: Kind::ALL.into_iter().filter(|kind| *kind != Kind::Saml || has_saml).collect(),
         kind,
-        controls: Controls::new(&kind.new_fields(), &saml::connection::blank(), rejected, &roles),
-        categories: recipes::categories(page)?,
+        controls: NewControls::new(page, &kind.new_fields(), folded, &initial, rejected)?,
         example: example.to_string().replacen('{', "{\"name\":\"Orders\",", 1),
     };
     page.render(Rejected::status(rejected), &template)
@@ -112,7 +121,7 @@ pub(super) async fn enable_cli(page: &Page<'_>) -> Answer {
 
 async fn create_as(page: &Page<'_>, kind: Kind) -> Answer {
     let (request, rows) = (page.request()?, page.rows()?);
-    let typed = Values::typed(&kind.new_fields(), page.call.form_text()?);
+    let typed = kind.rule().read_form(page, &kind.new_fields())?;
     let mut settings = match settings(page, &rows, kind, &typed) {
         Ok(settings) => settings,
         Err(rejected) => return show(page, kind, Some(&rejected)),
@@ -162,9 +171,11 @@ fn settings(
     kind: Kind,
     typed: &Values,
 ) -> Result<Vec<ClientSetting>, Rejected> {
-    let is_of_client =
-        |field: &Field| ![ROLES.name, CLIENT_SECRET.name, SERVICE_ACCOUNT.name].contains(&field.name);
+    let access = kind.rule().parse(page, rows, typed)?;
+    let others = [ROLES.name, CLIENT_SECRET.name, SERVICE_ACCOUNT.name];
+    let is_of_client = |field: &Field| !others.contains(&field.name) && !first_rule::is_field(field);
     let fields: Vec<Field> = kind.new_fields().into_iter().filter(is_of_client).collect();
+
     typed.parse_changes(&fields, &Values::default(), |mut patch: Map<String, Value>| {
         if let Some(Value::String(id)) = patch.remove(ID.name) {
             ClientId::parse(&id)?;
@@ -173,8 +184,9 @@ fn settings(
         if level::of(rows)? >= level::CLIENT_SESSIONS {
             patch.insert("groups_claim".to_owned(), json!("groups"));
         }
-        if kind == Kind::Proxy || kind == Kind::Ldap {
-            patch = proxy::of_new(patch, page.caller.principal());
+        patch.extend(access.clone().map(|rule| ("access".to_owned(), rule)));
+        if kind == Kind::Proxy {
+            patch = proxy::of_new(patch);
         }
         if kind == Kind::Ldap {
             ldap::add_to_new(&mut patch);

@@ -7,8 +7,9 @@ use super::fields::{
     ALLOW_HTTP, BACKCHANNEL_LOGOUT_URI, CLIENT_SECRET, CONSENT, DEFAULT_RESOURCE, HOME_PAGE, ID, LOGOUT_URIS,
     NAME, NEW_SERVICE_ACCOUNT, OPEN_SCOPES, PKCE, REDIRECT_URIS, RESOURCES, ROLES, SCOPES, SERVICE_ACCOUNT,
 };
+use super::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
 use super::ldap::POSIX;
-use super::proxy::{EVERYONE, ORIGINS, PUBLIC_PATHS, SESSION_SECONDS};
+use super::proxy::{ORIGINS, PUBLIC_PATHS, SESSION_SECONDS};
 use super::saml;
 use crate::api::console::controls::Field;
 use crate::app::openid::IssuerUrls;
@@ -146,6 +147,13 @@ impl Kind {
         }
     }
 
+    pub(super) const fn rule(self) -> Rule {
+        match self {
+            Self::Web | Self::Browser | Self::Machine | Self::Api | Self::Device => Rule::Optional,
+            Self::Saml | Self::Proxy | Self::Ldap => Rule::Required,
+        }
+    }
+
     /// The `grant_types` of a new application.
     pub(super) fn grant_types(self) -> Value {
         match self {
@@ -158,14 +166,25 @@ impl Kind {
     /// The fields of the form that creates an application.
     pub(super) fn new_fields(self) -> Vec<Field> {
         match self {
-            Self::Web => vec![NAME, REDIRECT_URIS.required(), ID, CLIENT_SECRET, ALLOW_HTTP],
-            Self::Browser => vec![NAME, REDIRECT_URIS.required(), ID],
+            Self::Web => vec![
+                NAME,
+                HOME_PAGE,
+                REDIRECT_URIS.required(),
+                ALLOW,
+                ALLOWED_GROUPS,
+                ID,
+                CLIENT_SECRET,
+                ALLOW_HTTP,
+            ],
+            Self::Browser => vec![NAME, HOME_PAGE, REDIRECT_URIS.required(), ALLOW, ALLOWED_GROUPS, ID],
             Self::Machine => vec![NAME, ROLES, DEFAULT_RESOURCE, NEW_SERVICE_ACCOUNT, ID],
             Self::Api => vec![NAME, RESOURCES.required(), ID],
-            Self::Device => vec![NAME, ID],
+            Self::Device => vec![NAME, HOME_PAGE, ALLOW, ALLOWED_GROUPS, ID],
             Self::Saml => saml::connection::new_fields(),
-            Self::Proxy => vec![NAME, ORIGINS.required(), PUBLIC_PATHS, SESSION_SECONDS, ID, EVERYONE],
-            Self::Ldap => vec![NAME, ID, POSIX, EVERYONE],
+            Self::Proxy => {
+                vec![NAME, ORIGINS.required(), ALLOW, ALLOWED_GROUPS, PUBLIC_PATHS, SESSION_SECONDS, ID]
+            }
+            Self::Ldap => vec![NAME, ID, HOME_PAGE, POSIX, ALLOW, ALLOWED_GROUPS],
         }
     }
 

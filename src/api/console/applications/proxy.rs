@@ -11,7 +11,6 @@ use crate::api::console::controls::Input::{Duration, Lines};
 use crate::api::console::controls::{FLAG, Field, Values};
 use crate::api::console::page::Page;
 use crate::api::forward_auth::configuration::{PRODUCTS, Product, UPSTREAM, check_path};
-use crate::domain::Principal;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::proxy::{self, Proxy, SIGN_OUT};
 use crate::http::problem::Problem;
@@ -39,12 +38,6 @@ pub(super) const ALLOW_PREFLIGHT: Field = Field::new(
     "Allow CORS preflight requests",
     FLAG,
     "For pages on other origins that call the application. Anybody can then send it OPTIONS requests, without an identity.",
-);
-pub(super) const EVERYONE: Field = Field::new(
-    "everyone",
-    "Allow all users",
-    FLAG,
-    "If this is off, only you can sign in until you add groups, roles or users on the Access tab.",
 );
 
 /// The members of `proxy`.
@@ -117,15 +110,8 @@ pub(super) fn nested(mut patch: Map<String, Value>) -> Map<String, Value> {
     patch
 }
 
-/// The access rule of a new application whose protocol requires one, by the switch [`EVERYONE`].
-pub(super) fn first_access(everyone: bool, creator: Principal) -> Value {
-    if everyone { json!({"everyone": true}) } else { json!({"users": [creator.id()]}) }
-}
-
-/// The patch of a new application, with its first access rule. Its first origin becomes its home page.
-pub(super) fn of_new(mut patch: Map<String, Value>, creator: Principal) -> Map<String, Value> {
-    let everyone = patch.remove(EVERYONE.name) == Some(Value::Bool(true));
-    patch.insert("access".to_owned(), first_access(everyone, creator));
+/// The patch of a new application. Its first origin becomes its home page.
+pub(super) fn of_new(mut patch: Map<String, Value>) -> Map<String, Value> {
     let first = patch.get(ORIGINS.name).and_then(|origins| proxy::parse_origin(origins.get(0)?.as_str()?));
     patch.extend(first.map(|origin| ("home_page".to_owned(), json!(origin.as_str()))));
     nested(patch)

@@ -5,39 +5,43 @@ use askama::filters::HtmlSafe;
 use conclave_cluster::state::View;
 use serde_json::{Map, Value};
 
+use super::create::controls::{NewControls, RARE};
 use super::fields::{ALLOW_HTTP, HOME_PAGE, ID, NAME};
+use super::first_rule::{self, ALLOW, ALLOWED_GROUPS, Rule};
 use super::page_of;
-use super::proxy::{EVERYONE, first_access};
 use super::saml::Details;
+use super::shared_groups::{self, Warning};
 use crate::api::Answer;
 use crate::api::call::bad_id;
-use crate::api::console::controls::{Controls, Field, Input, ON, Rejected, Values, field_error};
+use crate::api::console::controls::{Field, Input, ON, Rejected, Values, field_error};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::page::Page;
 use crate::api::native::client_settings;
-use crate::api::recipes::{BaseUrl, Category, Connection, Recipe, SECRET_PLACEHOLDER, Step};
+use crate::api::recipes::{BaseUrl, Connection, Recipe, SECRET_PLACEHOLDER, Step};
 use crate::app::Failure;
+use crate::domain::Rejection;
 use crate::domain::openid::client::{self, Client, ClientId, ClientType, NewClient};
 use crate::domain::openid::{options, pattern};
-use crate::domain::{Rejection, level};
 use crate::http::problem::Problem;
 
 const URL: Field = Field::new(
     HOME_PAGE.name,
     "Application URL",
     Input::Code("https://"),
-    "Where the product runs. Its other URLs follow from it.",
+    "Where the product runs. Its tile in My apps leads here, and its other URLs follow from it.",
 )
 .required();
 
-fn fields(recipe: &Recipe) -> &'static [Field] {
-    if recipe.is_saml() {
-        if recipe.example_url.is_some() { &[URL, NAME, ID, EVERYONE] } else { &[NAME, ID, EVERYONE] }
-    } else if recipe.is_public() {
-        &[URL, NAME, ID]
-    } else {
-        &[URL, NAME, ID, ALLOW_HTTP]
-    }
+fn fields(recipe: &Recipe) -> Vec<Field> {
+    // A service that has the same URL for everyone needs one only for its tile.
+    let url = if recipe.example_url.is_some() { URL } else { HOME_PAGE };
+    let mut fields = vec![NAME, url, ALLOW, ALLOWED_GROUPS, ID];
+    fields.extend((!recipe.is_public()).then_some(ALLOW_HTTP));
+    fields
+}
+
+fn rule_of(recipe: &Recipe) -> Rule {
+    if recipe.is_saml() { Rule::Required } else { Rule::Optional }
 }
 
 #[derive(Template)]
@@ -45,7 +49,7 @@ fn fields(recipe: &Recipe) -> &'static [Field] {
 struct RecipeForm {
     frame: Frame,
     recipe: &'static Recipe,
-    controls: Controls,
+    controls: NewControls,
     notes: Notes,
     /// The body of the equivalent API request.
     example: String,
@@ -57,6 +61,7 @@ struct Created<'c> {
     frame: Frame,
     client: &'c Client,
     secret: Option<&'c str>,
+    warnings: Vec<Warning>,
     setup: Setup,
     back: String,
 }
@@ -122,20 +127,16 @@ pub(super) fn of(page: &Page<'_>, rows: &View, client: &Client) -> Result<Option
     Ok(name.and_then(|name| Recipe::named(name.as_str())))
 }
 
-/// The categories to offer: those whose settings all nodes can store.
-pub(super) fn categories(page: &Page<'_>) -> Result<Vec<Category>, Problem> {
-    let level = level::of(page.view)?;
-    let since =
-        |category: &Category| if *category == Category::Saml { level::SAML } else { level::CLIENT_OPTIONS };
-    Ok(Category::ALL.into_iter().filter(|category| level >= since(category)).collect())
-}
-
 pub(super) fn form(page: &Page<'_>, recipe: &'static Recipe, rejected: Option<&Rejected>) -> Answer {
-    let initial = Values::from_iter([(NAME.name, recipe.label.clone())]);
+    let allowed = rule_of(recipe).default_choice().to_owned();
+    let initial = Values::from_iter([(NAME.name, recipe.label.clone()), (ALLOW.name, allowed)]);
+    let mut controls = NewControls::new(page, &fields(recipe), &RARE, &initial, rejected)?;
+    controls.recipe_groups = &recipe.group_names;
+
     let template = RecipeForm {
         frame: Frame::new(page, Section::Applications, format!("Connect {}", recipe.label))?,
         recipe,
-        controls: Controls::new(fields(recipe), &initial, rejected, &[]),
+        controls,
         notes: Notes { recipe },
         example: format!("{:#}", Value::Object(recipe.client(&recipe.example()))),
     };
@@ -144,7 +145,7 @@ pub(super) fn form(page: &Page<'_>, recipe: &'static Recipe, rejected: Option<&R
 
 pub(super) async fn create(page: &Page<'_>, recipe: &'static Recipe) -> Answer {
     let (request, rows) = (page.request()?, page.rows()?);
-    let typed = Values::typed(fields(recipe), page.call.form_text()?);
+    let typed = rule_of(recipe).read_form(page, &fields(recipe))?;
     let drawn = ClientId::parse(&page.app.draw_id(&request.step(2))?.simple().to_string())?;
     let new = match new_client(page, &rows, recipe, &typed, drawn) {
         Ok(new) => new,
@@ -168,10 +169,13 @@ pub(super) async fn create(page: &Page<'_>, recipe: &'static Recipe) -> Answer {
     }
     let client = client::find(&done.view, page.account, &id)?.ok_or_else(bad_id)?.value;
     let secret = minted.as_ref().map(|minted| minted.secret.expose().as_str());
+    let is_limited = first_rule::names_groups(&typed);
+    let warnings = if is_limited { shared_groups::warnings(page, &done.view, &client)? } else { Vec::new() };
     page.show(&Created {
         frame: Frame::new(page, Section::Applications, "Application created")?,
         client: &client,
         secret,
+        warnings,
         setup: Setup::new(page, recipe, &client, secret, None),
         back: page_of(page.account, &id),
     })
@@ -190,9 +194,10 @@ fn new_client(
         pattern::check_settings(&settings, None)?;
         Ok(settings)
     };
-    let (id, name) = typed.parse_changes(fields(recipe), &Values::default(), |mut patch| {
+    let own: Vec<Field> = fields(recipe).into_iter().filter(|field| !first_rule::is_field(field)).collect();
+    let (id, typed_settings) = typed.parse_changes(&own, &Values::default(), |mut patch| {
         let id = patch.remove(ID.name).as_ref().and_then(Value::as_str).map(ClientId::parse).transpose()?;
-        patch.retain(|name, _| name == NAME.name);
+        patch.retain(|name, _| name == NAME.name || (name == HOME_PAGE.name && recipe.example_url.is_none()));
         Ok((id, parse(patch)?))
     })?;
     let url = match &recipe.example_url {
@@ -206,19 +211,15 @@ fn new_client(
     let mut body = recipe.client(&url);
     body.remove(NAME.name);
     body.remove("type");
-    if recipe.is_saml() {
-        body.insert(
-            "access".to_owned(),
-            first_access(typed.text(EVERYONE.name) == ON, page.caller.principal()),
-        );
-    } else if typed.text(ALLOW_HTTP.name) == ON {
+    body.extend(rule_of(recipe).parse(page, rows, typed)?.map(|rule| ("access".to_owned(), rule)));
+    if typed.text(ALLOW_HTTP.name) == ON {
         body.insert(ALLOW_HTTP.name.to_owned(), true.into());
     } else if !url.has_tls() {
         // A loopback URL is valid for redirects, but not for logout tokens.
         body.remove("backchannel_logout_uri");
     }
     let mut settings = parse(body).map_err(|problem| typed.invalid(URL.name, field_error(&problem)))?;
-    settings.extend(name);
+    settings.extend(typed_settings);
     let client_type = if recipe.is_public() { ClientType::Public } else { ClientType::Confidential };
     Ok(NewClient { id: id.unwrap_or(drawn), client_type, settings, secret: None })
 }

@@ -7,13 +7,13 @@ use super::settings::{ACS_URLS, ENTITY_ID, METADATA_URL};
 use super::{Submitted, json_of};
 use crate::api::Answer;
 use crate::api::console::applications::detail::show;
-use crate::api::console::applications::fields::{ID, NAME};
+use crate::api::console::applications::fields::{HOME_PAGE, ID, NAME};
+use crate::api::console::applications::first_rule::{ALLOW, ALLOWED_GROUPS, Rule};
 use crate::api::console::applications::kind::Kind;
-use crate::api::console::applications::proxy::{EVERYONE, first_access};
 use crate::api::console::applications::tab::Tab;
 use crate::api::console::applications::{create, existing, page_of};
 use crate::api::console::controls::Input::{Block, Choice, File};
-use crate::api::console::controls::{Field, ON, Rejected, Values};
+use crate::api::console::controls::{Field, Rejected, Values};
 use crate::api::console::forms::{ask_first, by_api};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::quoted;
@@ -25,7 +25,6 @@ use crate::domain::openid::client::{ClientId, ClientSetting, NewClient};
 use crate::domain::openid::options::ClientOption;
 use crate::domain::openid::{OpenIdCommand, access};
 use crate::domain::{Action, Rejection};
-use crate::http::problem::Problem;
 
 const SOURCE: Field = Field::new(
     "source",
@@ -62,7 +61,7 @@ pub(super) const IMPORT: [Field; 2] = [FILE, METADATA];
 
 /// The form of a new application.
 pub(in crate::api::console::applications) fn new_fields() -> Vec<Field> {
-    [[NAME].as_slice(), &FIELDS, &[ID, EVERYONE]].concat()
+    [[NAME, HOME_PAGE].as_slice(), &FIELDS, &[ALLOW, ALLOWED_GROUPS, ID]].concat()
 }
 
 pub(in crate::api::console::applications) fn blank() -> Values {
@@ -70,13 +69,12 @@ pub(in crate::api::console::applications) fn blank() -> Values {
 }
 
 /// An uploaded file takes the place of pasted text. So it is still there if the form is shown again.
-fn typed(page: &Page<'_>, fields: &[Field]) -> Result<Values, Problem> {
-    let mut typed = Values::typed(fields, page.call.form_text()?);
+fn paste_file(mut typed: Values) -> Values {
     let file = typed.text(FILE.name).to_owned();
     if !file.is_empty() {
         typed.set(METADATA.name, file);
     }
-    Ok(typed)
+    typed
 }
 
 /// The fields of the selected source, and the member `saml` that they make. Text in the hidden ones does not count.
@@ -93,7 +91,9 @@ fn of_source(typed: &Values) -> Result<(Vec<Field>, Map<String, Value>), Rejecte
 }
 
 pub(super) async fn create(page: &Page<'_>) -> Answer {
-    let (request, rows, typed) = (page.request()?, page.rows()?, typed(page, &new_fields())?);
+    let request = page.request()?;
+    let rows = page.rows()?;
+    let typed = paste_file(Rule::Required.read_form(page, &new_fields())?);
     let drawn = ClientId::parse(&page.app.draw_id(&request.step(2))?.simple().to_string())?;
     let new = match new_client(page, &rows, &typed, drawn).await {
         Ok(new) => new,
@@ -119,13 +119,13 @@ async fn new_client(
     typed: &Values,
     drawn: ClientId,
 ) -> Result<NewClient, Rejected> {
-    let (id, mut patch) = typed.parse_changes(&[NAME, ID], &Values::default(), |mut patch| {
+    let (id, mut patch) = typed.parse_changes(&[NAME, HOME_PAGE, ID], &Values::default(), |mut patch| {
         let id = patch.remove(ID.name).as_ref().and_then(Value::as_str).map(ClientId::parse).transpose()?;
         client_settings(&Value::Object(patch.clone()), rows, page.caller).map(|_| (id, patch))
     })?;
     let (fields, saml) = of_source(typed)?;
     patch.insert("saml".to_owned(), saml.into());
-    patch.insert("access".to_owned(), first_access(typed.text(EVERYONE.name) == ON, page.caller.principal()));
+    patch.extend(Rule::Required.parse(page, rows, typed)?.map(|rule| ("access".to_owned(), rule)));
     let form = Submitted { tab: Tab::Saml, fields: &fields, typed };
     let settings = form.settings(page, rows, patch.into()).await?;
     Ok(NewClient { id: id.unwrap_or(drawn), client_type: Kind::Saml.client_type(), settings, secret: None })
@@ -133,7 +133,8 @@ async fn new_client(
 
 /// SAML requires an access rule. An application without one allows everyone, and goes on doing so.
 pub(super) async fn add(page: &Page<'_>) -> Answer {
-    let (rows, typed) = (page.rows()?, typed(page, &FIELDS)?);
+    let rows = page.rows()?;
+    let typed = paste_file(Values::typed(&FIELDS, page.call.form_text()?));
     let row = existing(&page.permit_at(&rows)?, page.call)?;
     let (fields, saml) = match of_source(&typed) {
         Ok(parsed) => parsed,
@@ -148,7 +149,8 @@ pub(super) async fn add(page: &Page<'_>) -> Answer {
 
 /// Without XML, reads the stored metadata URL again.
 pub(super) async fn import(page: &Page<'_>) -> Answer {
-    let (rows, typed) = (page.rows()?, typed(page, &IMPORT)?);
+    let rows = page.rows()?;
+    let typed = paste_file(Values::typed(&IMPORT, page.call.form_text()?));
     let row = existing(&page.permit_at(&rows)?, page.call)?;
     let stored = json_of(page, &rows, &row.value)?;
     let saml = match (typed.text(METADATA.name), stored.get(METADATA_URL.name).and_then(Value::as_str)) {

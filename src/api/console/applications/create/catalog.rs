@@ -1,0 +1,60 @@
+//! The first step of a new application: the choice of a known product, or of a type.
+
+use askama::Template;
+
+use crate::api::Answer;
+use crate::api::console::applications::kind::Kind;
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::page::Page;
+use crate::api::recipes::{Category, Recipe};
+use crate::domain::level;
+use crate::domain::search::Search;
+
+#[derive(Template)]
+#[template(path = "application_catalog.html", config = "src/api/console/pages/askama.toml")]
+struct Catalog {
+    frame: Frame,
+    /// Whether all nodes can store the settings of recipes.
+    has_recipes: bool,
+    search: String,
+    /// The recipes that match the search or, without one, the common ones. Each has its icon.
+    products: Vec<(&'static Recipe, &'static str)>,
+    /// The recipes that are folded away.
+    others: Vec<(&'static Recipe, &'static str)>,
+    kinds: Vec<Kind>,
+}
+
+const COMMON: [&str; 8] =
+    ["argo-cd", "aws", "gitlab", "grafana", "kubernetes", "nextcloud", "slack", "vault"];
+
+pub(super) fn show(page: &Page<'_>, text: String) -> Answer {
+    let level = level::of(page.view)?;
+    let has_saml = level >= level::SAML;
+
+    let search = Search::new(&text);
+    let offered = Recipe::all().iter().filter(|recipe| has_saml || !recipe.is_saml());
+    let found = offered.filter(|recipe| search.matches(&recipe.label));
+    let mut products: Vec<_> = found.map(|recipe| (recipe, icon_of(recipe.category))).collect();
+    products.sort_by_cached_key(|(recipe, _)| recipe.label.to_lowercase());
+    let (products, others): (Vec<_>, Vec<_>) =
+        products.into_iter().partition(|(recipe, _)| !text.is_empty() || COMMON.contains(&recipe.name));
+
+    page.show(&Catalog {
+        frame: Frame::new(page, Section::Applications, "New application")?,
+        has_recipes: level >= level::CLIENT_OPTIONS,
+        search: text,
+        products,
+        others,
+        kinds: Kind::ALL.into_iter().filter(|kind| *kind != Kind::Saml || has_saml).collect(),
+    })
+}
+
+const fn icon_of(category: Category) -> &'static str {
+    match category {
+        Category::Development => "branch",
+        Category::Infrastructure => "cube",
+        Category::Collaboration => "chat",
+        Category::Frameworks => "code",
+        Category::Saml => "cloud",
+    }
+}

@@ -1,0 +1,57 @@
+//! The fields of the form for a new application. Those that few need are folded away.
+
+use askama::Template;
+use askama::filters::HtmlSafe;
+
+use crate::api::console::applications::fields::{ALLOW_HTTP, CLIENT_SECRET, ID};
+use crate::api::console::applications::{first_rule, proxy};
+use crate::api::console::controls::{Controls, Field, Rejected, Values};
+use crate::api::console::members::assignable_roles;
+use crate::api::console::page::Page;
+use crate::api::console::picker;
+use crate::domain::level;
+use crate::http::problem::Problem;
+
+#[derive(Template)]
+#[template(path = "application_new_controls.html", config = "src/api/console/pages/askama.toml")]
+pub(in crate::api::console::applications) struct NewControls {
+    notes: Controls,
+    main: Controls,
+    /// The groups that the recipe's configuration names.
+    pub(in crate::api::console::applications) recipe_groups: &'static [String],
+    more: Option<Controls>,
+    /// After an error, the fold is open, because it may hold the cause or the remedy.
+    is_open: bool,
+}
+
+impl HtmlSafe for NewControls {}
+
+/// The fields that most forms fold away.
+pub(in crate::api::console::applications) const RARE: [Field; 5] =
+    [ID, CLIENT_SECRET, ALLOW_HTTP, proxy::PUBLIC_PATHS, proxy::SESSION_SECONDS];
+
+impl NewControls {
+    pub(in crate::api::console::applications) fn new(
+        page: &Page<'_>,
+        fields: &[Field],
+        folded: &[Field],
+        initial: &Values,
+        rejected: Option<&Rejected>,
+    ) -> Result<Self, Problem> {
+        let has_rules = level::of(page.view)? >= level::CLIENT_OPTIONS;
+        let offered = fields.iter().filter(|field| has_rules || !first_rule::is_field(field));
+        let (more, main): (Vec<Field>, Vec<Field>) =
+            offered.partition(|field| folded.iter().any(|one| one.name == field.name));
+
+        let roles = assignable_roles(page, page.view)?;
+        let groups = picker::groups(page)?;
+        let controls = |fields: &[Field]| Controls::new(fields, initial, rejected, &roles);
+        Ok(Self {
+            notes: controls(fields).without_fields(),
+            main: controls(&main).without_notes().with_groups(&groups),
+            recipe_groups: &[],
+            more: (!more.is_empty()).then(|| controls(&more).without_notes()),
+            is_open: rejected.is_some(),
+        })
+    }
+}
