@@ -238,7 +238,7 @@ def _split_csv(operation: Json) -> list[Json]:
     shared = [one for one in operation["parameters"] if one.get("name") != "format"]
     unpaged = [one for one in shared if one.get("name") not in ("limit", "cursor")]
     as_csv = {"name": "format", "in": "query", "required": True, "schema": {"enum": ["csv"]}}
-    # As bytes, so that the file is streamed.
+    # As bytes: decoding would drop the byte order mark, which spreadsheets need.
     export = variant({"application/octet-stream": {"schema": {"type": "string"}}}, [as_csv, *unpaged])
     export["operationId"] = re.sub("^(list|get)", "export", operation["operationId"])
     export["summary"] = operation["summary"] + ", as CSV"

@@ -54,5 +54,19 @@ class Schemas(unittest.TestCase):
         compile(python.types_module(api(record(inner=record(**{"$env": odd, "from": odd}), odd=odd))), "types", "exec")
 
 
+class Operations(unittest.TestCase):
+    def test_a_list_with_csv_becomes_two_methods(self):
+        page = record(items={"type": "array", "items": TEXT}, next=TEXT)
+        content = {"application/json": {"schema": page}, "text/csv": {"schema": TEXT}}
+        query = [{"name": name, "in": "query", "schema": TEXT} for name in ("search", "format", "limit", "cursor")]
+        get = {"operationId": "listThings", "tags": [""], "summary": "", "parameters": query, "security": []}
+        paths = {"/v1/things": {"get": get | {"responses": {"200": {"content": content}}}}}
+        operations = load({"info": {"version": "1"}, "paths": paths, "components": {"schemas": {}}}).operations
+        self.assertEqual(
+            [(one.id, one.response.format, [field.name for field in one.query]) for one in operations],
+            [("exportThings", "bytes", ["format", "search"]), ("listThings", "json", ["search", "limit", "cursor"])],
+        )
+
+
 if __name__ == "__main__":
     unittest.main()
