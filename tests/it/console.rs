@@ -13,6 +13,7 @@ mod coverage;
 mod delegation;
 mod deletion;
 mod directories;
+mod effective_access;
 mod form;
 mod forward_auth;
 mod groups;

@@ -3,53 +3,82 @@
 use serde_json::json;
 
 use super::Visitor;
-use crate::harness::{OPENID_BASE, World};
+use crate::harness::{OPENID_BASE, PASSWORD, World};
 
 const TAB: &str = "/applications/wiki?tab=access";
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n an icon";
 
 #[tokio::test]
-async fn a_rule_is_saved_tested_and_undone() {
+async fn a_rule_is_previewed_saved_tested_and_undone() {
+    let world = World::new();
+    let account = world.account().await;
+    let carla = json!({"name": "crossi", "first_name": "Carla", "last_name": "Rossi", "password": PASSWORD});
+    let carla = account.send(&world, 0, "POST", "/users", carla).await.is(201).text("id");
+    let group = account.send(&world, 0, "POST", "/groups", json!({"name": "sales"})).await.is(201).text("id");
+    account.role(&world, "sales", &[]).await;
+    account.send(&world, 0, "POST", "/clients", json!({"id": "wiki", "name": "Wiki"})).await.is(201);
+    let stored = async || account.ask(&world, 2, "GET", "/clients/wiki").await.is(200).json["access"].clone();
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let [assign, unassign] = ["assign", "unassign"].map(|verb| format!("/applications/wiki/{verb}"));
+    let (user_key, group_key) = (format!("user/{carla}"), format!("group/{group}"));
+
+    let tab = ada.get(TAB).await.says(&group_key);
+    assert!(!tab.text.contains("<textarea"));
+    let stale = tab.form("/access-rule");
+    stale.submit(&mut ada).await.says("no changes to save");
+    ada.get(&format!("{assign}?find=carla+rossi")).await.says(&user_key);
+    ada.post(&assign, &[("assignee", "Carla Rossi")]).await.answers(422, &user_key);
+    ada.post(&assign, &[("assignee", "sales")]).await.answers(422, "more than one match");
+
+    let question = ada.post(&assign, &[("assignee", "crossi")]).await.says("1 user loses it");
+    assert_eq!(stored().await, json!(null));
+    question.confirm(&mut ada).await.says("was saved").says("The rule allows 1 user.");
+    // Nobody is in the group, so there is nothing to ask.
+    let tab = ada.post(&assign, &[("assignee", &group_key)]).await.says("was saved").says(">0 users<");
+    tab.form("/access-rule").with(&[("assurance", "aal2")]).submit(&mut ada).await.says("was saved");
+    let rule =
+        json!({"everyone": false, "groups": [group], "roles": [], "users": [carla], "assurance": "aal2"});
+    assert_eq!(stored().await, rule);
+    stale.with(&[("assurance", "phr")]).submit(&mut ada).await.answers(412, "Someone else has changed");
+
+    ada.get(&format!("{TAB}&user=Carla+Rossi")).await.says("<b>Allowed").says("The sign-in requires MFA.");
+    ada.get(&format!("{TAB}&user=me")).await.says("<b>Denied");
+    ada.get(&format!("{TAB}&user=nobody")).await.says("There is no user");
+    ada.get("/applications").await.says("1 group, 1 user · MFA");
+    ada.get(&format!("/users/{carla}")).await.says(TAB);
+    ada.get(&format!("/users/{}", account.root)).await.says("No application allows this user.");
+
+    let removed =
+        ada.post_and_confirm(&unassign, &[("assignee", &user_key)]).await.says("The rule allows 0 users.");
+    removed.form("/restore").submit(&mut ada).await.says("The change was undone.");
+    assert_eq!(stored().await, rule);
+}
+
+#[tokio::test]
+async fn the_form_of_earlier_releases_is_still_saved() {
     let world = World::new();
     let account = world.account().await;
     let ann = account.user(&world, "ann", &[]).await;
     let group = json!({"name": "Sales, North"});
     let group = account.send(&world, 0, "POST", "/groups", group).await.is(201).text("id");
     account.send(&world, 0, "POST", "/clients", json!({"id": "wiki", "name": "Wiki"})).await.is(201);
-    let stored = async || account.ask(&world, 2, "GET", "/clients/wiki").await.is(200).json;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
-    let form = ada.get(TAB).await.form("/access");
-    form.submit(&mut ada).await.says("no changes to save");
-    for (typed, error) in [
-        (&[("users", "ann")][..], "no effect while all users are admitted"),
-        (&[("everyone", "false"), ("groups", "Sales")], "id=\"groups-error\""),
-        (&[("everyone", "false"), ("roles", "none")], "id=\"roles-error\""),
-    ] {
-        form.clone().with(typed).submit(&mut ada).await.answers(422, error);
-    }
+    let revision = ada.get(TAB).await.field("revision");
+    let mut post = async |everyone: &str, groups: &str| {
+        let lists = [("everyone", everyone), ("groups", groups), ("roles", ""), ("users", "ann")];
+        let rest = [("assurance", "aal2"), ("share", "all"), ("revision", revision.as_str())];
+        ada.post("/applications/wiki/access", &[&lists[..], &rest].concat()).await
+    };
 
-    let typed = [
-        ("everyone", "false"),
-        ("groups", "Sales, North"),
-        ("users", "ann"),
-        ("assurance", "aal2"),
-        ("share", "all"),
-    ];
-    let saved =
-        form.clone().with(&typed).submit(&mut ada).await.says("was saved").says("told about all groups");
+    post("true", "").await.answers(400, "no effect while all users are allowed");
+    post("false", "Sales").await.answers(400, "no group");
+    post("false", "Sales, North").await.says("was saved");
+    post("false", "").await.answers(412, "Someone else has changed");
+
+    let stored = account.ask(&world, 2, "GET", "/clients/wiki").await.is(200).json;
     let rule =
         json!({"everyone": false, "groups": [group], "roles": [], "users": [ann.id], "assurance": "aal2"});
-    assert_eq!((&stored().await["access"], &stored().await["shared_groups"]), (&rule, &json!("all")));
-    form.with(&[("assurance", "phr")]).submit(&mut ada).await.answers(412, "Someone else has changed");
-    ada.get(&format!("{TAB}&user=ann")).await.says("Allowed").says("The sign-in requires MFA.");
-    ada.get(&format!("{TAB}&user=me")).await.says("Denied");
-    ada.get(&format!("{TAB}&user=nobody")).await.says("There is no user");
-    ada.get("/applications").await.says("1 group, 1 user · MFA");
-    ada.get(&format!("/users/{}", ann.id)).await.says("/applications/wiki?tab=access");
-    ada.get(&format!("/users/{}", account.root)).await.says("No application admits this user.");
-
-    saved.form("/restore").submit(&mut ada).await.says("The change was undone.");
-    assert_eq!(stored().await.get("access"), None);
+    assert_eq!((&stored["access"], &stored["shared_groups"]), (&rule, &json!("all")));
 }
 
 #[tokio::test]

@@ -68,3 +68,43 @@ async fn a_manager_of_names_gets_their_pages_and_no_others() {
     ada.post("/roles/lead/restore", &[("revision", &undo)]).await.says("was undone");
     assert_eq!(lena.get("/roles/deployer").await.status, 403);
 }
+
+#[tokio::test]
+async fn a_manager_nests_their_groups_and_binds_their_role() {
+    let world = World::new();
+    let account = world.account().await;
+    for name in ["deployer", "payer"] {
+        account.role(&world, name, &[]).await;
+    }
+    let group = async |name: &str| {
+        account.send(&world, 0, "POST", "/groups", json!({"name": name})).await.is(201).text("id")
+    };
+    let (team, inner, board) = (group("Team").await, group("Night").await, group("Board").await);
+    let lead = json!({"name": "lead", "manages": {"roles": ["deployer"], "groups": [team, inner]}});
+    account.send(&world, 0, "POST", "/roles", lead).await.is(201);
+    account.user(&world, "lena", &["lead"]).await;
+    account.user(&world, "tom", &[]).await;
+    let mut lena = Visitor::sign_in(&world, &account, "lena").await;
+
+    let page = lena.get(&format!("/groups/{team}")).await.says(&format!("value=\"{inner}\""));
+    assert!(!page.text.contains("Board"));
+    let [nest, unnest] = ["add-group", "remove-group"].map(|verb| format!("/groups/{team}/{verb}"));
+    lena.post(&nest, &[("group", &board)]).await.answers(422, "You manage no group");
+    lena.post(&nest, &[("group", "Night")]).await.says("was added to");
+    lena.post(&unnest, &[("group", &inner)]).await.says("was removed from");
+    assert_eq!(lena.post(&format!("/groups/{board}/add-group"), &[("group", "Night")]).await.status, 403);
+
+    let form = lena.get("/roles/deployer/bind").await.says("<option value=\"Team\">").form("/bind");
+    form.clone()
+        .with(&[("principal", "nobody")])
+        .submit(&mut lena)
+        .await
+        .answers(422, "id=\"principal-error\"");
+    form.clone().with(&[("principal", "tom")]).submit(&mut lena).await.answers(422, "id=\"on-error\"");
+    let key = format!("group/{team}");
+    form.with(&[("principal", "Team")]).submit(&mut lena).await.says("was assigned to").says(&key);
+
+    let removed = lena.post("/roles/deployer/unbind", &[("principal", &key), ("on", "*")]).await;
+    super::user::undo(&mut lena, &removed.says("was removed from")).await.says("was assigned to");
+    assert_eq!(lena.post("/roles/payer/bind", &[("principal", "Team")]).await.status, 403);
+}
