@@ -330,6 +330,7 @@ def register_application(visitor: Visitor) -> None:
     """Register an application."""
     visitor.press("Applications", "link", "nav.side")
     visitor.press("New application", "link", "main")
+    visitor.press(re.compile("^Web application"), "link", "main")
     visitor.fill(name="Orders", redirect_uris="https://orders.example.com/callback")
     visitor.press("Create application")
     visitor.is_told("Copy the client secret now")

@@ -1,6 +1,7 @@
 //! The console, as a browser without JavaScript sees it, each request at another node.
 
 mod application_access;
+mod application_groups;
 mod applications;
 mod audit;
 mod bindings;

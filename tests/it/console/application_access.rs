@@ -118,6 +118,6 @@ async fn users_start_at_their_tiles_and_see_no_others() {
     assert_eq!(ann.browser.send("GET", &icon, &[]).await.is(200).body, PNG);
     ada.browser.send("GET", &icon, &[]).await.is(404);
 
-    ada.get(TAB).await.form("/remove-icon").submit(&mut ada).await.says("was saved");
+    ada.get("/applications/wiki").await.form("/remove-icon").submit(&mut ada).await.says("was saved");
     ann.browser.send("GET", &icon, &[]).await.is(404);
 }

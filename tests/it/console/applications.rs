@@ -269,9 +269,9 @@ async fn every_setting_is_edited_and_no_tab_changes_another() {
         ("flows", "grant_types", "authorization_code", json!(["authorization_code"])),
         ("flows", "service_account", "robot", service.json["id"].clone()),
         ("flows", "require_pushed_authorization_requests", "true", json!(true)),
-        ("flows", "redirect_prefixes", url, json!([url])),
-        ("flows", "logout_prefixes", url, json!([url])),
-        ("tokens", "subject", "legacy_id", json!("legacy_id")),
+        ("compatibility", "redirect_prefixes", url, json!([url])),
+        ("compatibility", "logout_prefixes", url, json!([url])),
+        ("compatibility", "subject", "legacy_id", json!("legacy_id")),
         ("tokens", "access_token_seconds", "90", json!(90)),
         ("tokens", "refresh_token_seconds", "30 days", json!(2_592_000)),
         ("tokens", "algorithm", "ES256", json!("ES256")),
@@ -299,7 +299,7 @@ async fn every_setting_is_edited_and_no_tab_changes_another() {
     }
     let format =
         [("token_format", "keycloak"), ("keycloak.audiences", "account"), ("keycloak.roles", "[\"a, b\"]")];
-    let saved = form_of(&mut ada, "orders", "tokens").await.with(&format).submit(&mut ada).await;
+    let saved = form_of(&mut ada, "orders", "compatibility").await.with(&format).submit(&mut ada).await;
     saved.says("was saved").says("accepts any redirect URI under");
     expected["token_format"] = json!("keycloak");
     expected["keycloak"] = json!({
@@ -307,7 +307,7 @@ async fn every_setting_is_edited_and_no_tab_changes_another() {
         "groups_claim": null, "group_paths": true, "groups_in": ["id_token", "userinfo", "access_token"],
     });
     assert_eq!(stored(&world, &account, "orders").await, expected);
-    for tab in ["settings", "flows", "tokens", "scopes", "keys"] {
+    for tab in ["settings", "flows", "tokens", "scopes", "api-access", "keys", "compatibility"] {
         form_of(&mut ada, "orders", tab).await.submit(&mut ada).await.says("no changes");
     }
     let keys = form_of(&mut ada, "orders", "keys").await.with(&[("jwks_uri", url)]);
@@ -320,9 +320,9 @@ async fn every_setting_is_edited_and_no_tab_changes_another() {
     for (tab, name, typed) in [
         ("settings", "home_page", "javascript:alert(1)"),
         ("flows", "service_account", "nobody"),
-        ("flows", "redirect_prefixes", "https://a.test"),
+        ("compatibility", "redirect_prefixes", "https://a.test"),
         ("tokens", "access_token_seconds", "2 days"),
-        ("tokens", "keycloak.groups_claim", "sub"),
+        ("compatibility", "keycloak.groups_claim", "sub"),
         ("scopes", "scopes", "iam:usres:read"),
         ("scopes", "resources", "orders"),
         ("keys", "jwks", "{"),
@@ -330,4 +330,32 @@ async fn every_setting_is_edited_and_no_tab_changes_another() {
         let page = form_of(&mut ada, "orders", tab).await.with(&[(name, typed)]).submit(&mut ada).await;
         page.answers(422, &format!("id=\"{name}-error\"")).answers(422, typed);
     }
+}
+
+#[tokio::test]
+async fn each_type_has_few_tabs_and_its_rare_settings_under_advanced() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let links = |page: &Page, label: &str| {
+        let (_, rest) = page.text.split_once(&format!("aria-label=\"{label}\">")).unwrap();
+        let links = rest.split("</nav>").next().unwrap().split_terminator("</a>");
+        links.map(|link| link.rsplit('>').next().unwrap()).collect::<Vec<_>>().join(", ")
+    };
+
+    for (kind, own, tabs) in [
+        ("web", &[("redirect_uris", CALLBACK)][..], "Settings, Access, Claims, Consents"),
+        ("machine", &[], "Settings, Access, Claims"),
+        ("saml", &[("source", "later")], "Settings, SAML, Access, Attributes"),
+        ("proxy", &[("origins", "https://orders.stories.test")], "Settings, Forward auth, Access"),
+        ("ldap", &[], "Settings, LDAP, Access"),
+    ] {
+        create(&mut ada, kind, &[own, &[("name", kind), ("id", kind)]].concat()).await.says("created");
+        let page = ada.get(&format!("/applications/{kind}")).await;
+        assert_eq!(links(&page, "Application"), format!("{tabs}, Advanced, Activity"));
+    }
+
+    let page = ada.get("/applications/web?tab=ldap").await.says("aria-current=\"page\">Advanced");
+    let sections = "Flows, Tokens, Scopes and APIs, Conclave API, Client keys, Compatibility, LDAP";
+    assert_eq!(links(&page, "Advanced"), sections);
 }

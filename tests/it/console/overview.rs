@@ -47,3 +47,25 @@ async fn a_lockout_needs_the_attention_of_those_who_may_read_users() {
     ada.get("/audit").await.says(&format!("{} was locked out", name("ben")));
     Visitor::sign_in(&world, &account, "ann").await.get("").await.says("Nothing needs your attention");
 }
+
+#[tokio::test]
+async fn an_expiring_secret_is_found_among_many_applications() {
+    let world = World::new();
+    let account = world.account().await;
+    for number in 0..200 {
+        let client = json!({"id": format!("a{number}"), "name": "Public", "type": "public"});
+        account.send(&world, 0, "POST", "/clients", client).await.is(201);
+    }
+    for id in ["w", "x", "y", "z"] {
+        account.send(&world, 0, "POST", "/clients", json!({"id": id, "name": id})).await.is(201);
+        let secrets = format!("/clients/{id}/secrets");
+        let first = account.ask(&world, 0, "GET", &secrets).await.is(200).items()[0]["secret_id"].clone();
+        account.send(&world, 0, "POST", &secrets, json!({"expires_in": 86_400})).await.is(201);
+        let revoked =
+            account.ask(&world, 0, "DELETE", &format!("{secrets}/{}", first.as_str().unwrap())).await;
+        assert!(revoked.status < 300, "{revoked:?}");
+    }
+
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    ada.get("").await.says("The secret of \u{2068}w").says("1 more application needs a new secret");
+}

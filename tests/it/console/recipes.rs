@@ -106,6 +106,8 @@ async fn an_untested_recipe_says_with_what_it_was_compared() {
     let account = world.account().await;
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
+    let found = ada.get("/new-application?q=harb").await.says("?type=harbor");
+    assert!(!found.text.contains("?type=grafana"));
     ada.get("/new-application?type=harbor").await.says("not run, only compared with the source of Harbor");
 }
 

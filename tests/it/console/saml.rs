@@ -14,6 +14,7 @@ use crate::harness::{Account, OPENID_BASE, Own, World, eventually};
 
 const CRM: &str = "https://crm.stories.test";
 const TAB: &str = "/applications/crm?tab=saml";
+const SECURITY: &str = "/applications/crm?tab=saml-security";
 
 /// An account with the application `crm`, and its signed-in root user.
 async fn with_application(world: &World) -> (Account, Visitor) {
@@ -87,7 +88,7 @@ async fn a_new_application_shows_what_to_enter_on_its_side() {
         page.form("/saml-metadata").with(&[("metadata", &xml)]).submit(&mut ada).await.says("was saved");
     assert!(!page.text.contains("Nobody can sign in"));
     assert_eq!(stored(&world, &account).await["saml"]["acs_urls"], json!([format!("{CRM}/acs")]));
-    ada.get("/applications/crm?tab=access").await.says("told about all groups");
+    ada.get("/applications/crm?tab=access").await.says("gets all groups");
     form.with(&[("name", "Again")]).submit(&mut ada).await.answers(422, "has this client ID");
 }
 
@@ -164,20 +165,29 @@ async fn settings_are_saved_and_undone() {
     let (account, mut ada) = with_application(&world).await;
     let proxy = json!({"proxy": {"origins": [CRM]}});
     account.send(&world, 0, "PATCH", "/clients/crm", proxy).await.is(200);
-    let (before, form) = (stored(&world, &account).await, ada.get(TAB).await.form("/saml"));
-    form.clone().with(&[("encrypt", "true")]).submit(&mut ada).await.answers(422, "id=\"encrypt-error\"");
-    let wrong = form.clone().with(&[("certificates", "none"), ("session_seconds", "1 second")]);
-    let page = wrong.submit(&mut ada).await;
-    page.answers(422, "id=\"certificates-error\"").answers(422, "id=\"session_seconds-error\"");
+    let before = stored(&world, &account).await;
+    let form = ada.get(SECURITY).await.form("/saml");
+    let logout = ada.get("/applications/crm?tab=saml-logout").await.form("/saml");
+    let connection = ada.get(TAB).await.form("/saml");
+    for (form, name, typed) in [
+        (&form, "encrypt", "true"),
+        (&form, "certificates", "none"),
+        (&logout, "session_seconds", "1 second"),
+    ] {
+        form.clone()
+            .with(&[(name, typed)])
+            .submit(&mut ada)
+            .await
+            .answers(422, &format!("id=\"{name}-error\""));
+    }
 
+    // A change on another tab is no conflict.
+    logout.with(&[("session_seconds", "1 hour")]).submit(&mut ada).await.says("was saved");
+    connection.with(&[("relay_state", "a=1&b")]).submit(&mut ada).await.says("was saved");
+    let between = stored(&world, &account).await;
     let pems = [0, 1].map(|number| testing::key(number).certificate().pem());
     let both = pems.concat().replace('\n', "\r\n");
-    let typed = [
-        ("certificates", both.as_str()),
-        ("encrypt", "true"),
-        ("relay_state", "a=1&b"),
-        ("session_seconds", "1 hour"),
-    ];
+    let typed = [("certificates", both.as_str()), ("encrypt", "true")];
     let page = form.clone().with(&typed).submit(&mut ada).await.says("was saved");
     let after = stored(&world, &account).await;
     assert_eq!(
@@ -189,7 +199,19 @@ async fn settings_are_saved_and_undone() {
     form.with(&[("sign", "response")]).submit(&mut ada).await.answers(412, "Someone else has changed");
 
     page.form("/restore").submit(&mut ada).await.says("was undone");
-    assert_eq!(stored(&world, &account).await["saml"], before["saml"]);
+    assert_eq!(stored(&world, &account).await["saml"], between["saml"]);
+
+    // The form of earlier releases names no tab, and has the fields of all.
+    let mut released = ada.get(TAB).await.form("/saml");
+    for tab in ["saml-security", "saml-logout"] {
+        let other = ada.get(&format!("/applications/crm?tab={tab}")).await.form("/saml");
+        released.values.extend(other.values.into_iter().filter(|(name, _)| other.controls.contains(name)));
+        released.controls.extend(other.controls);
+    }
+    released.values.retain(|(name, _)| name != "tab");
+    released.with(&[("sign", "response"), ("name_id", "email")]).submit(&mut ada).await.says("was saved");
+    let saml = stored(&world, &account).await["saml"].take();
+    assert_eq!([&saml["sign"], &saml["name_id"]], ["response", "email"]);
 }
 
 #[tokio::test]
@@ -198,27 +220,23 @@ async fn attributes_are_edited_and_previewed() {
     let world = World::new();
     let (account, mut ada) = with_application(&world).await;
     account.send(&world, 0, "POST", "/groups", json!({"name": "Sales"})).await.is(201);
-    let form = ada.get(TAB).await.form("/attributes").with(&[
-        ("name", "level"),
-        ("value", "10"),
-        ("if_group", "Nobody"),
-    ]);
+    let form = ada.get("/applications/crm/attributes").await.form("/attributes");
+    let form = form.with(&[("name", "level"), ("from", "text"), ("value", "10"), ("if_group", "Nobody")]);
     form.submit(&mut ada).await.answers(422, "There is no group");
-    let page = form.with(&[("if_group", "Sales")]).submit(&mut ada).await.says("Group: Sales");
-    page.form("/attributes")
-        .with(&[("name", "level"), ("value", "<b>")])
-        .submit(&mut ada)
-        .await
-        .says("was saved");
+    form.clone().with(&[("if_group", "Sales")]).submit(&mut ada).await.says("for the group Sales");
+    form.with(&[("value", "<b>"), ("if_group", "")]).submit(&mut ada).await.says("was saved");
     assert_eq!(stored(&world, &account).await["saml"]["attributes"][5]["value"], "10");
     ada.get(&format!("{TAB}&edit=5")).await.form("edit=5").submit(&mut ada).await.says("no changes");
 
     let preview = ada
         .get(&format!("{TAB}&user=me"))
         .await
-        .says(&format!(">{}</span>", account.root))
-        .says(">&#60;b&#62;</span>");
-    assert!(!preview.text.contains(">10</span>") && !preview.text.contains("SignatureValue"));
+        .says(&format!("<i>{}</i>", account.root))
+        .says("<i>&#60;b&#62;</i>");
+    assert!(!preview.text.contains("<i>10</i>"));
+    assert!(
+        !ada.get(&format!("{TAB}&view=xml")).await.says("AttributeValue").text.contains("SignatureValue")
+    );
     let revision = ada.get(&format!("{TAB}&user=nobody")).await.says("There is no user").field("revision");
     let remove = [("revision", revision.as_str()), ("remove", "0")];
     ada.post("/applications/crm/attributes/remove", &remove).await.says("was saved");
@@ -291,10 +309,10 @@ async fn a_reader_changes_nothing_and_sees_no_user() {
     account.role(&world, "reader", &["iam:clients:read"]).await;
     account.user(&world, "bob", &["reader"]).await;
     let mut bob = Visitor::enter(&world, &account, "bob").await;
-    for tab in ["saml", "attributes&user=me", "saml-keys"] {
+    for tab in ["saml", "saml-security", "attributes&user=me", "saml-keys"] {
         let page = bob.get(&format!("/applications/crm?tab={tab}")).await.says("SAML application");
         let hidden =
-            ["Save changes", "Import", "New attribute", "Assertion preview", "New key", "Recent rejections"];
+            ["Save changes", "Import", "Add attribute", "Assertion preview", "New key", "Recent rejections"];
         assert_eq!(hidden.into_iter().find(|text| page.text.contains(text)), None, "{tab}");
     }
     for action in ["saml", "add-saml", "saml-metadata", "remove-saml", "attributes", "saml-keys"] {
@@ -321,7 +339,7 @@ async fn encryption_for_an_ecdsa_key_is_rejected_at_the_field_that_causes_it() {
         let reply = account.send(&world, 0, "PATCH", "/clients/crm", json!({"saml": saml})).await;
         assert_eq!(reply.is(if field.is_some() { 400 } else { 200 }).json["field"].as_str(), field, "{saml}");
     }
-    let form = ada.get(TAB).await.form("/saml").with(&[("encryption_certificate", "")]);
+    let form = ada.get(SECURITY).await.form("/saml").with(&[("encryption_certificate", "")]);
     form.submit(&mut ada).await.answers(422, "id=\"encryption_certificate-error\"");
 
     let saml = json!({"certificates": [ecdsa], "encrypt": true});
@@ -345,14 +363,14 @@ async fn a_binary_certificate_is_added_to_a_list_and_replaces_a_single_one() {
     account.send(&world, 0, "PATCH", "/clients/crm", json!({"saml": saml})).await.is(200);
 
     let files = [("certificates.add", new.der()), ("encryption_certificate.replace", new.der())];
-    let form = ada.get(TAB).await.form("/saml");
+    let form = ada.get(SECURITY).await.form("/saml");
     assert_eq!(form.upload(&world, &ada, &files).await, 303);
     let saml = stored(&world, &account).await["saml"].take();
     assert_eq!(saml["certificates"], json!([old.pem(), new.pem()]));
     assert_eq!(saml["encryption_certificate"], new.pem());
 
     // Browsers send an empty part for a field without a file.
-    let form = ada.get(TAB).await.form("/saml");
+    let form = ada.get(SECURITY).await.form("/saml");
     assert_eq!(form.upload(&world, &ada, &files.map(|(name, _)| (name, &[][..]))).await, 303);
     assert_eq!(stored(&world, &account).await["saml"], saml);
 }

@@ -21,7 +21,7 @@ async fn a_new_application_shows_values_that_bind() {
         .get("/new-application?type=ldap")
         .await
         .form("ldap")
-        .with(&[("name", "Mail"), ("everyone", "true")]);
+        .with(&[("name", "Mail"), ("allow", "everyone")]);
     form.clone().with(&[("id", "Mail")]).submit(&mut ada).await.answers(422, "lower case");
     let page =
         form.with(&[("id", "mail"), ("posix", "true")]).submit(&mut ada).await.says("Application created");

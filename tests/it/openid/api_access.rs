@@ -285,7 +285,8 @@ async fn the_console_sets_and_removes_the_access() {
         (&[(list, "iam:users:read")], 200, json!({"service": false, "user": ["iam:users:read"]})),
         (&[(switch, ""), ("api_access_service", "true")], 200, json!({"service": true, "user": null})),
     ] {
-        let form = ada.get(&format!("/applications/{}?tab=scopes", application.id)).await.form("/settings");
+        let form =
+            ada.get(&format!("/applications/{}?tab=api-access", application.id)).await.form("/settings");
         assert_eq!(form.with(typed).submit(&mut ada).await.status, status, "{typed:?}");
         let client = account.ask(&world, 1, "GET", &format!("/clients/{}", application.id)).await.is(200);
         assert_eq!(client.json["api_access"], stored);
