@@ -22,7 +22,7 @@ pub(super) struct AccessPreview {
     /// Administrators, applications and roles.
     entries: Vec<Entry>,
     permissions: Vec<Entry>,
-    /// The number of entries of both kinds that are not shown.
+    /// The number of privileges that are not shown.
     more: usize,
     is_complete: bool,
     changes_access: bool,
@@ -32,11 +32,11 @@ pub(super) struct AccessPreview {
     notes: Vec<String>,
 }
 
-/// One privilege.
+/// The privileges of one kind that have the same lines.
 struct Entry {
     icon: &'static str,
     kind: String,
-    name: String,
+    names: Vec<String>,
     lines: Vec<Line>,
 }
 
@@ -50,7 +50,7 @@ struct Line {
     more: String,
 }
 
-/// The most entries of each kind, and the most ways to keep one.
+/// The most permissions, the most other privileges, and the most ways to keep one.
 const MAX_ENTRIES: usize = 100;
 const MAX_WAYS: usize = 5;
 
@@ -86,12 +86,6 @@ impl AccessPreview {
         });
 
         let wording = Wording::new(page, preview.is_complete)?;
-        let describe = |list: &[(&Privilege, &Difference)]| -> Result<Vec<Entry>, Problem> {
-            list.iter()
-                .take(MAX_ENTRIES)
-                .map(|(privilege, difference)| wording.entry(privilege, difference))
-                .collect()
-        };
         let hidden = match (page.holds(permission::READ_CLIENTS)?, page.holds(permission::READ_ROLES)?) {
             (true, true) => None,
             (false, true) => Some("Applications"),
@@ -100,8 +94,8 @@ impl AccessPreview {
         };
 
         Ok(Self {
-            entries: describe(&others)?,
-            permissions: describe(&permissions)?,
+            entries: wording.entries(&others)?,
+            permissions: wording.entries(&permissions)?,
             more: others.len().saturating_sub(MAX_ENTRIES) + permissions.len().saturating_sub(MAX_ENTRIES),
             is_complete: preview.is_complete,
             changes_access: preview.changes_access(),
@@ -114,14 +108,36 @@ impl AccessPreview {
         Self { notes, ..self }
     }
 
-    /// Whether somebody gains or loses something, or may do so.
-    pub(super) const fn changes_access(&self) -> bool {
-        self.changes_access
-    }
-
     /// Whether the change leaves everybody's access, and every way to it, as it is.
     pub(super) fn is_empty(&self) -> bool {
         !self.changes_access && self.entries.is_empty() && self.permissions.is_empty()
+    }
+}
+
+/// A kind of privilege, such as a role on `record/42`.
+#[derive(PartialEq)]
+struct Kind {
+    icon: &'static str,
+    noun: &'static str,
+    place: String,
+}
+
+impl Kind {
+    /// Also returns the name of the privilege.
+    fn of(privilege: &Privilege) -> (Self, String) {
+        let (icon, noun, place, name) = match privilege {
+            Privilege::Administration => ("shield", "Conclave", String::new(), "Administrator rights"),
+            Privilege::Application { name, .. } => ("apps", "Application", String::new(), name.as_str()),
+            Privilege::Role { on, name } if on.is_all() => ("role", "Role", String::new(), name.as_str()),
+            Privilege::Role { on, name } => {
+                ("role", "Role", format!(" on {}", quoted(on.as_str())), name.as_str())
+            }
+            Privilege::Permission(name) => ("key", "Permission", String::new(), name.as_str()),
+            Privilege::ResourcePermission(name) => {
+                ("key", "Permission", " on some resources".to_owned(), name.as_str())
+            }
+        };
+        (Self { icon, noun, place }, name.to_owned())
     }
 }
 
@@ -137,45 +153,52 @@ impl<'w> Wording<'w> {
         Ok(Self { page, names: Names::new(page)?, is_complete })
     }
 
-    fn entry(&self, privilege: &Privilege, difference: &Difference) -> Result<Entry, Problem> {
-        let (icon, kind, name) = match privilege {
-            Privilege::Administration => ("shield", "Conclave".to_owned(), "Administrator rights".to_owned()),
-            Privilege::Application { name, .. } => ("apps", "Application".to_owned(), name.to_string()),
-            Privilege::Role { on, name } if on.is_all() => ("role", "Role".to_owned(), name.to_string()),
-            Privilege::Role { on, name } => {
-                ("role", format!("Role on {}", quoted(on.as_str())), name.to_string())
+    fn entries(&self, list: &[(&Privilege, &Difference)]) -> Result<Vec<Entry>, Problem> {
+        let mut merged: Vec<(Kind, &Difference, Vec<String>)> = Vec::new();
+        for &(privilege, difference) in list.iter().take(MAX_ENTRIES) {
+            let (kind, name) = Kind::of(privilege);
+            match merged.iter_mut().find(|(other, same, _)| *other == kind && *same == difference) {
+                Some((_, _, names)) => names.push(name),
+                None => merged.push((kind, difference, vec![name])),
             }
-            Privilege::Permission(name) => ("key", "Permission".to_owned(), name.to_string()),
-            Privilege::ResourcePermission(name) => {
-                ("key", "Permission on some resources".to_owned(), name.to_string())
-            }
-        };
+        }
+
+        merged.into_iter().map(|(kind, difference, names)| self.entry(&kind, difference, names)).collect()
+    }
+
+    fn entry(&self, kind: &Kind, difference: &Difference, mut names: Vec<String>) -> Result<Entry, Problem> {
+        names.sort_by_cached_key(|name| name.to_lowercase());
+        let (plural, object) = if names.len() == 1 { ("", "it") } else { ("s", "each") };
 
         let mut lines = Vec::new();
         for (tone, verb, tally) in [("bad", "lose", &difference.lost), ("good", "gain", &difference.gained)] {
             if tally.count() > 0 {
-                lines.push(self.line(tone, verb, tally)?);
+                lines.push(self.line(tone, (verb, object), tally)?);
             }
         }
 
         let mut rest = Tally::default();
         for (at, (way, tally)) in difference.kept.iter().enumerate() {
             if at < MAX_WAYS {
-                lines.push(self.kept(way, tally)?);
+                lines.push(Line {
+                    way: self.describe_way(way)?,
+                    ..self.line("off", ("keep", object), tally)?
+                });
             } else {
                 rest.users += tally.users;
                 rest.services += tally.services;
             }
         }
         if rest.count() > 0 {
-            lines.push(Line { way: "in other ways".to_owned(), ..self.line("off", "keep", &rest)? });
+            lines
+                .push(Line { way: "in other ways".to_owned(), ..self.line("off", ("keep", object), &rest)? });
         }
-        Ok(Entry { icon, kind, name, lines })
+
+        Ok(Entry { icon: kind.icon, kind: format!("{}{plural}{}", kind.noun, kind.place), names, lines })
     }
 
-    /// The line for those who keep something in this way.
-    fn kept(&self, way: &Way, tally: &Tally) -> Result<Line, Problem> {
-        let way = match way {
+    fn describe_way(&self, way: &Way) -> Result<String, Problem> {
+        Ok(match way {
             Way::Everyone => "as all users do".to_owned(),
             Way::Direct => "by a direct assignment".to_owned(),
             Way::Group(id) => match GroupLink::new(self.page, *id)? {
@@ -184,11 +207,10 @@ impl<'w> Wording<'w> {
             },
             Way::Role(name) if self.page.holds(permission::READ_ROLES)? => format!("through the role {name}"),
             Way::Role(_) => "through a role".to_owned(),
-        };
-        Ok(Line { way, ..self.line("off", "keep", tally)? })
+        })
     }
 
-    fn line(&self, tone: &'static str, verb: &str, tally: &Tally) -> Result<Line, Problem> {
+    fn line(&self, tone: &'static str, predicate: (&str, &str), tally: &Tally) -> Result<Line, Problem> {
         let mut names = Vec::new();
         for principal in &tally.first {
             let somebody = self.names.of(principal)?;
@@ -202,7 +224,7 @@ impl<'w> Wording<'w> {
 
         Ok(Line {
             tone,
-            count: describe_count(tally, verb, self.is_complete),
+            count: describe_count(tally, predicate, self.is_complete),
             way: String::new(),
             more: if has_more { format!(" and {} more", grouped(unnamed as u64)) } else { String::new() },
             names,
@@ -211,7 +233,7 @@ impl<'w> Wording<'w> {
 }
 
 /// Such as "At least 1,200 users and 1 service account lose it".
-fn describe_count(tally: &Tally, verb: &str, is_complete: bool) -> String {
+fn describe_count(tally: &Tally, (verb, object): (&str, &str), is_complete: bool) -> String {
     let counted = |count: usize, noun: &str| match count {
         0 => None,
         1 => Some(format!("1 {noun}")),
@@ -222,7 +244,7 @@ fn describe_count(tally: &Tally, verb: &str, is_complete: bool) -> String {
     let who = parts.into_iter().flatten().collect::<Vec<_>>().join(" and ");
     let bound = if is_complete { "" } else { "At least " };
     let ending = if tally.count() == 1 { "s" } else { "" };
-    format!("{bound}{who} {verb}{ending} it")
+    format!("{bound}{who} {verb}{ending} {object}")
 }
 
 #[cfg(test)]
@@ -232,10 +254,10 @@ mod tests {
     #[test]
     fn a_count_of_a_cut_preview_is_a_lower_bound() {
         let tally = |users, services| Tally { users, services, first: Vec::new() };
-        assert_eq!(describe_count(&tally(1, 0), "gain", true), "1 user gains it");
-        assert_eq!(describe_count(&tally(0, 2), "keep", true), "2 service accounts keep it");
+        assert_eq!(describe_count(&tally(1, 0), ("gain", "it"), true), "1 user gains it");
+        assert_eq!(describe_count(&tally(0, 2), ("keep", "each"), true), "2 service accounts keep each");
         assert_eq!(
-            describe_count(&tally(1_200, 1), "lose", false),
+            describe_count(&tally(1_200, 1), ("lose", "it"), false),
             "At least 1,200 users and 1 service account lose it"
         );
     }
