@@ -43,7 +43,8 @@ async fn a_changed_access_rule_names_its_groups() {
 
     account.role(&world, "log-reader", &["iam:audit:read"]).await;
     let reader = account.user(&world, "ann", &["log-reader"]).await;
-    let hidden = account.ask(&world, 0, "GET", "/audit?action=client.update&describe=true").by(&reader.token);
+    let hidden =
+        world.ask(0, "GET", account.at("/audit?action=client.update&describe=true")).by(&reader.token);
     let hidden = hidden.await.is(200).json.to_string();
     assert!(!hidden.contains("Finance") && !hidden.contains("Vault"), "{hidden}");
 }
@@ -135,7 +136,7 @@ async fn a_deleted_user_is_found_while_the_account_keeps_logins() {
     let found = account.ask(&world, 0, "GET", of_ann).await.is(200);
     assert_eq!(found.items()[0]["description"], "Ada permanently deleted the user ann");
     ada.get("/audit?q=ann").await.says("ann (deleted)").says("Show this user’s denials");
-    account.ask(&world, 0, "GET", of_ann).by(&reader.token).await.is(404);
+    world.ask(0, "GET", account.at(of_ann)).by(&reader.token).await.is(404);
 
     account.user(&world, "ann", &[]).await;
     account.ask(&world, 0, "GET", of_ann).await.is(409);

@@ -73,23 +73,38 @@ fn has_references(field: &str) -> bool {
 
 /// One change in full: `access.groups: added Finance, removed Platform`.
 pub(in crate::api) fn to_text(change: &Change) -> String {
-    let field = &change.field;
+    let field = quote(&change.field);
     match &change.difference {
         Difference::Withheld => format!("{field}: changed"),
         Difference::Value { from, to } => {
-            format!(
-                "{field}: from {} to {}",
-                from.as_deref().unwrap_or("none"),
-                to.as_deref().unwrap_or("none")
-            )
+            let [from, to] =
+                [from, to].map(|value| value.as_deref().map_or_else(|| "none".to_owned(), quote));
+            format!("{field}: from {from} to {to}")
         }
         Difference::List { added, removed } => {
-            let sides =
-                [("added", added), ("removed", removed)].into_iter().filter(|(_, all)| !all.is_empty());
-            let sides: Vec<String> = sides.map(|(verb, all)| format!("{verb} {}", all.join(", "))).collect();
+            let mut sides = Vec::new();
+            for (verb, entries) in [("added", added), ("removed", removed)] {
+                let entries: Vec<String> = entries.iter().map(|entry| quote(entry)).collect();
+                if !entries.is_empty() {
+                    sides.push(format!("{verb} {}", entries.join(", ")));
+                }
+            }
             format!("{field}: {}", sides.join(", "))
         }
     }
+}
+
+fn quote(text: &str) -> String {
+    if is_ambiguous(text) { serde_json::Value::from(text).to_string() } else { text.to_owned() }
+}
+
+/// Whether a reader could take a part of the text for another value, or for another change.
+fn is_ambiguous(text: &str) -> bool {
+    text == "none"
+        || text.starts_with("removed ")
+        || text.contains([',', ';', '"'])
+        || text.contains(": ")
+        || text.contains(" to ")
 }
 
 /// `added Finance, removed Platform`, if nothing but the admission of an application has changed.
@@ -141,21 +156,21 @@ pub(super) fn summarize(changes: &Changes) -> Option<Vec<Part>> {
     Some(enumerate(&subjects, false)).filter(|parts| !parts.is_empty())
 }
 
-/// What follows the label of a field. `None` if the values are withheld or long.
+/// What follows the label of a field. `None` if the values are withheld, long or ambiguous.
 fn summarize_values(difference: &Difference) -> Option<Vec<Part>> {
-    let is_short = |value: &String| value.len() <= LONGEST;
+    let fits = |value: &String| value.len() <= LONGEST && !is_ambiguous(value);
     let value =
         |text: Option<&str>| Part { text: text.unwrap_or("none").to_owned(), is_name: text.is_some() };
 
     match difference {
-        Difference::Value { from, to } if from.iter().chain(to).all(is_short) => {
+        Difference::Value { from, to } if from.iter().chain(to).all(fits) => {
             Some(match (from.as_deref(), to.as_deref()) {
                 (Some("false"), Some("true")) => vec![plain(" turned on")],
                 (Some("true"), Some("false")) => vec![plain(" turned off")],
                 (from, to) => vec![plain(" from "), value(from), plain(" to "), value(to)],
             })
         }
-        Difference::List { added, removed } if added.iter().chain(removed).all(is_short) => Some(
+        Difference::List { added, removed } if added.iter().chain(removed).all(fits) => Some(
             [plain(" (")].into_iter().chain(summarize_list(added, removed)).chain([plain(")")]).collect(),
         ),
         Difference::Withheld | Difference::Value { .. } | Difference::List { .. } => None,
@@ -220,4 +235,18 @@ fn label(field: &str) -> String {
         acronym.unwrap_or(if word == "s" { "seconds" } else { word })
     });
     words.collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_does_not_read_like_another_change() {
+        let changes = Changes::parse(r#"name: Ops -> "x; trust_mfa: from false to true""#).unwrap();
+
+        assert_eq!(to_text(&changes.changes[0]), r#"name: from Ops to "x; trust_mfa: from false to true""#);
+        let summary: String = summarize(&changes).unwrap().into_iter().map(|part| part.text).collect();
+        assert_eq!(summary, "name");
+    }
 }

@@ -44,6 +44,8 @@ pub(crate) enum UserCommand {
         profile: Profile,
     },
     /// Delete a user permanently, or with `--restorable` after 7 days.
+    ///
+    /// The audit log then loses the name, unless the account has the setting `keep_deleted_logins`.
     Delete {
         #[command(flatten)]
         user: ConfirmedUser,

@@ -50,6 +50,20 @@ class Commands(unittest.TestCase):
         self.says("user recover maya --email maya@example.com --generate-password --yes", "The new password is")
         self.says("user recover maya --yes", "Next: Review the audit log")
 
+    def test_audit_log(self):
+        shell = self.shell
+        shell.run("group create Platform")
+        shell.run("group update Platform --name Operations")
+        shell.run("account settings --set keep_deleted_logins=true")
+        shell.run("user create maya --passwordless")
+        shell.run("user delete maya --yes")
+
+        self.says("audit list --action group.update --changes", "\tname: from Platform to Operations\n")
+        self.says("audit list --user maya -L 1", "permanently deleted the user maya\n")
+        self.says("audit list --user nobody", "No such user", code=1)
+        self.assertEqual(shell.json("audit list --oldest-first --since 2020-01-01 -L 1")[0]["sequence"], 1)
+        self.assertEqual(shell.json("audit list --until 2020-01-01 --all"), [])
+
     def test_groups_and_roles(self):
         shell, group = self.shell, "'R&D / Köln?'"
         shell.run(f"group create {group}")
