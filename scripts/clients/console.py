@@ -419,7 +419,7 @@ OF_ADMINISTRATORS: Tasks = {
     9: (3, remove_factor),
     10: (2, unlock),
     13: (2, export),
-    14: (3, register_application),
+    14: (4, register_application),
     15: (3, add_webhook),
     19: (3, change_mail_text),
     20: (2, ask),
