@@ -26,7 +26,8 @@ pub(super) fn operations() -> Vec<Operation> {
                  from the last 30 days. Requires `iam:audit:read` too, unless you may set the user's password.",
             )
             .query::<FailuresQuery>()
-            .gives::<FailuresView>(),
+            .gives::<FailuresView>()
+            .or_gives_csv(),
     ]
 }
 
