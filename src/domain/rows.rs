@@ -165,7 +165,8 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
             let _ = visit(Err(rejection));
             return;
         }
-        rows.search(&self.key(account, &[]), may_fit, &mut |_, row| {
+        // The store would ask about the bytes of many rows at once, but `may_fit` parses a single row.
+        rows.search(&self.key(account, &[]), &|_| true, &mut |_, row| {
             if may_fit(row.value) { visit(decode(row)) } else { ControlFlow::Continue(()) }
         });
     }
