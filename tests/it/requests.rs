@@ -312,7 +312,7 @@ impl Things {
                 | "rotate" | "secrets" | "rotate-keys" | "recovery-codes" | "reset" | "reset-factors"
                 | "imports" | "stop" | "test" | "retry" | "options" | "password-link" | "secret" | "recover",
             )
-            | ("PUT", "{role}") => {
+            | ("PUT", "{role}" | "deletion") => {
                 return None;
             }
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,

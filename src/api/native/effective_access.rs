@@ -71,7 +71,7 @@ struct UsersQuery {
     /// Only users who have all these words in their username, email address, first or last name, ignoring case and accents. At
     /// most 200 characters.
     search: Option<String>,
-    /// `none`: only users without a second factor.
+    /// `none`: only users without an MFA factor.
     #[param(inline)]
     second_factor: Option<FactorFilter>,
     /// Only users with this status. `active` includes `locked`. `waiting` users are disabled and have never signed in.

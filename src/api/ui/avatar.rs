@@ -21,6 +21,16 @@ pub(in crate::api) fn initials(name: impl Display) -> String {
     first.into_iter().chain(last).filter_map(|letter| letter.to_uppercase().next()).collect()
 }
 
+/// The initials of an application. A name of one word gets its second letter too, because many such names begin alike.
+pub(in crate::api) fn monogram(name: impl Display) -> String {
+    let name = name.to_string();
+    let initials = initials(&name);
+
+    let second = name.chars().filter(|letter| letter.is_alphanumeric()).nth(1);
+    let second = second.filter(|letter| letter.is_lowercase() || letter.is_uppercase());
+    initials.chars().chain(second).take(2).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -36,5 +46,13 @@ mod tests {
         ] {
             assert_eq!(initials(name), expected);
         }
+    }
+
+    #[test]
+    fn monograms_tell_similar_names_apart() {
+        assert_eq!(
+            ["GitLab", "Grafana", "Argo CD", "X", "開発"].map(monogram),
+            ["Gi", "Gr", "AC", "X", "開"]
+        );
     }
 }

@@ -70,7 +70,7 @@ const SERVER: [Field; 2] = [
         "It decides the default filters and attributes, and cannot change.",
     ),
 ];
-const CONNECTION: [Field; 3] = [
+const CONNECTION: [Field; 2] = [
     Field::new(
         "urls",
         "Server URLs",
@@ -78,12 +78,6 @@ const CONNECTION: [Field; 3] = [
         "Up to four replicas, one per line. ldap:// uses StartTLS.",
     )
     .required(),
-    Field::new(
-        "ca_certificates",
-        "CA certificates",
-        Certificates,
-        "Empty: the certificate authorities of the system.",
-    ),
     Field::new(
         "bind_dn",
         "Bind DN",
@@ -98,6 +92,12 @@ const PASSWORD: Field = Field::new(
     "Bind password",
     Secret("Unchanged"),
     "Enter it again if you change the URLs or the certificates.",
+);
+const CERTIFICATES: Field = Field::new(
+    "ca_certificates",
+    "CA certificates",
+    Certificates,
+    "Empty: the certificate authorities of the system.",
 );
 const ENTRIES: [Field; 4] = [
     Field::new(
@@ -176,7 +176,7 @@ const RULES: [Field; 6] = [
 
 pub(super) fn fields(is_new: bool) -> Vec<Field> {
     let (server, password): (&[Field], _) = if is_new { (&SERVER, NEW_PASSWORD) } else { (&[], PASSWORD) };
-    let settings = [&[NAME], server, &CONNECTION, &[password], &ENTRIES, &RULES].concat();
+    let settings = [&[NAME], server, &CONNECTION, &[password, CERTIFICATES], &ENTRIES, &RULES].concat();
     settings.into_iter().chain(ATTRIBUTES.fields()).collect()
 }
 

@@ -59,8 +59,8 @@ struct ProfileView {
     /// `active`, `locked`, `disabled`, or `deleted` while the user can still be restored. The last three cannot sign in now, but
     /// keep their access.
     status: &'static str,
-    /// `on`: the sign-in requires a second factor. `optional`: the user has a passkey, but the password alone also signs in.
-    /// `none`: the user has no second factor here.
+    /// `on`: the sign-in requires MFA. `optional`: the user has a passkey, but the password alone also signs in.
+    /// `none`: the user has no MFA factor here.
     mfa: &'static str,
     /// When the user last signed in (RFC 3339). Missing if never.
     #[serde(skip_serializing_if = "Option::is_none")]
