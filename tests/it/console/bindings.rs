@@ -37,7 +37,7 @@ async fn a_role_of_a_group_reaches_the_members_of_its_groups_and_pages_say_how()
     let inherited = ada.get(&sales).await.says("Member of").says("Through ").says("<bdi>Shop</bdi>");
     assert!(!inherited.text.contains("/unbind"));
     let user = format!("/users/{}", ann.id);
-    ada.get(&user).await.says("<bdi>Staff</bdi></a><small>by ").says("<code>orders:read</code>");
+    ada.get(&user).await.says("<bdi>Staff</bdi></a></div>").says("<code>orders:read</code>");
     ada.get(check).await.says("Allowed.").says("<bdi>Staff</bdi>");
     ada.get("/check?permission=orders:read").await.says("through <bdi>Staff</bdi>");
     ada.get("/roles/clerk").await.says("<bdi>Staff</bdi>").says("All resources");

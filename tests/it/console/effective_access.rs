@@ -15,7 +15,8 @@ fn names(page: &Page) -> Vec<&str> {
 
 /// The tags of all paths in the row with this name.
 fn path_of<'p>(page: &'p Page, name: &str) -> Vec<&'p str> {
-    let rows = page.text.split("<tr>").filter_map(|row| row.split("</tr>").next()?.split_once("<ol"));
+    let rows =
+        page.text.split("<tr>").filter_map(|row| row.split("</tr>").next()?.split_once("class=\"path\""));
     let mut named = rows.filter(|(head, _)| head.contains(&format!("<bdi>{name}</bdi>")));
     let (_, paths) = named.next().unwrap_or_else(|| panic!("no {name}: {}", page.text));
     paths.split("</svg><bdi>").skip(1).map(|tag| tag.split('<').next().unwrap()).collect()
@@ -35,9 +36,12 @@ async fn an_application_lists_its_users_with_paths_and_grantors() {
 
     let tab = ada.get("/applications/vault?tab=access").await.says("The rule allows 2 users");
     assert_eq!(names(&tab), ["ann", "ben"]);
-    assert_eq!(path_of(&tab, "ann"), ["Ops", "Admins", "Vault"]);
-    assert_eq!(path_of(&tab, "ben").len(), 6);
-    tab.says(&format!("/groups/{ops}\"")).says(&format!("<small>by <bdi>{}</bdi>, <time", account.email));
+    assert_eq!(path_of(&tab, "ann"), ["Ops", "Admins"]);
+    assert_eq!(path_of(&tab, "ben").len(), 4);
+    let text = tab.says(&format!("/groups/{ops}\"")).text.replace(['\u{2068}', '\u{2069}'], "");
+    for grant in ["<summary>Vault assigned to Admins", "<li>Added to Ops", "<li>Ops added to Admins"] {
+        assert!(text.contains(&format!("{grant} by <bdi>Ada</bdi>, <time")), "{grant}: {text}");
+    }
 
     let found = ada.get("/applications/vault?tab=access&q=ben").await;
     assert_eq!(names(&found), ["ben"]);
@@ -114,16 +118,16 @@ async fn a_users_page_has_every_protocol_also_for_a_help_desk() {
 
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
     let page = ada.get(&user).await.says("<small>SAML</small>");
-    assert_eq!(path_of(&page, "AWS"), ["Ops", "Admins", "boss", "AWS"]);
-    assert_eq!(path_of(&page, "boss"), ["Ops", "Admins", "boss"]);
-    assert_eq!(path_of(&page, "Admins"), ["Ops", "Admins"]);
+    assert_eq!(path_of(&page, "AWS"), ["Ops", "Admins", "boss"]);
+    assert_eq!(path_of(&page, "boss"), ["Ops", "Admins"]);
+    assert_eq!(path_of(&page, "Admins"), ["Ops"]);
     assert_eq!(path_of(&page, "Ops"), ["Direct"]);
     assert_eq!(page.text.matches("Remove from the group").count(), 1);
     ada.get(&link(&page, "access.csv")).await.says("Ops > Admins > role boss > AWS");
 
     let mut hank = Visitor::sign_in(&world, &account, "hank").await;
     let page = hank.get(&user).await.says("<b>boss</b>");
-    assert_eq!(path_of(&page, "AWS"), ["a group", "a group", "a role", "AWS"]);
+    assert_eq!(path_of(&page, "AWS"), ["a group", "a group", "a role"]);
     assert!(!page.text.contains("Admins") && !page.text.contains("/applications/aws"));
     assert!(!hank.get("/users").await.text.contains("/administrators"));
     for path in

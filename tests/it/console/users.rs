@@ -244,7 +244,7 @@ async fn a_filter_keeps_the_others_and_the_one_by_group_requires_its_permission(
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let page = admin.get(&format!("/users?group={sales}")).await.says("1–1 of 1").says("2 in total");
     let page = page.says(&format!("users/{}\"", ann.id)).says("Group: <bdi>Sales</bdi>");
-    page.says(&format!("href=\"users?group={sales}&#38;state=locked\""));
+    page.says(&format!("href=\"users?group={sales}&#38;members=all&#38;state=locked\""));
 
     let mut reader = Visitor::sign_in(&world, &account, "ann").await;
     assert!(!reader.get("/users").await.says("1–2 of 2").text.contains("Sales"));

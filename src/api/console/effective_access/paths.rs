@@ -10,61 +10,98 @@ use crate::app::effective_access::{Item, Kind, Path, Step};
 #[derive(Template)]
 #[template(path = "access_paths.html", config = "src/api/console/pages/askama.toml")]
 pub(in crate::api::console) struct Paths {
-    paths: Vec<Vec<Hop>>,
+    paths: Vec<ShownPath>,
     /// The number of paths that are not shown.
     more: usize,
 }
 
 impl HtmlSafe for Paths {}
 
-/// A [`Step`] as a tag.
-struct Hop {
+struct ShownPath {
+    tags: Vec<Tag>,
+    /// One for each step.
+    grants: Vec<Grant>,
+    /// The grant that completed the path, and so gave the access. It stands for all until they are unfolded.
+    newest: Option<Grant>,
+}
+
+struct Tag {
     icon: &'static str,
     name: String,
     page: Option<String>,
+}
+
+/// Who granted a step, and when.
+struct Grant {
+    /// Such as `Added to Platform`, or `Vault assigned to Platform`.
+    what: String,
     /// `None` if it was never recorded; the same for `at`.
     by: Option<String>,
     at: Option<Moment>,
 }
 
 impl Paths {
-    /// The first `most` paths to one application, group or role, which the page names.
+    /// The first `most` paths to one application, group or role. The page names it, so it has no tag.
     pub(in crate::api::console) fn to_one(page: &Page<'_>, paths: &[Path], most: usize) -> Self {
-        Self::new(paths, most, |path| match path.steps.as_slice() {
-            [only] => vec![Hop::direct(page, only)],
-            steps => steps.iter().map(|step| Hop::named(page, step)).collect(),
+        Self::new(page, paths, most, |steps| match steps {
+            [] => Vec::new(),
+            [only] => vec![Tag::direct(only)],
+            [between @ .., _] => between.iter().map(|step| Tag::new(page, &step.to)).collect(),
         })
     }
 
     /// The same for paths with different ends, such as the roles that make somebody an administrator.
     pub(super) fn to_several(page: &Page<'_>, paths: &[Path], most: usize) -> Self {
-        Self::new(paths, most, |path| path.steps.iter().map(|step| Hop::named(page, step)).collect())
+        Self::new(page, paths, most, |steps| steps.iter().map(|step| Tag::new(page, &step.to)).collect())
     }
 
-    fn new(paths: &[Path], most: usize, hops: impl Fn(&Path) -> Vec<Hop>) -> Self {
-        Self { paths: paths.iter().take(most).map(hops).collect(), more: paths.len().saturating_sub(most) }
+    fn new(page: &Page<'_>, paths: &[Path], most: usize, tags: impl Fn(&[Step]) -> Vec<Tag>) -> Self {
+        let show = |path: &Path| {
+            let previous = std::iter::once(None).chain(path.steps.iter().map(Some));
+            let mut steps = path.steps.iter().zip(previous);
+            let grant = |(step, previous): (&Step, Option<&Step>)| Grant::new(page, step, previous);
+            ShownPath {
+                tags: tags(&path.steps),
+                grants: steps.clone().map(grant).collect(),
+                newest: steps.find(|(step, _)| Some(*step) == path.latest_step()).map(grant),
+            }
+        };
+        Self { paths: paths.iter().take(most).map(show).collect(), more: paths.len().saturating_sub(most) }
     }
 }
 
-impl Hop {
-    fn named(page: &Page<'_>, step: &Step) -> Self {
+impl Tag {
+    fn new(page: &Page<'_>, item: &Item) -> Self {
+        let icon = match item.kind {
+            Kind::Application => "apps",
+            Kind::Group => "group",
+            Kind::Role => "role",
+            Kind::Root | Kind::Operator => "shield",
+        };
+        Self { icon, name: name_of(item), page: page_of(page, item) }
+    }
+
+    fn direct(step: &Step) -> Self {
+        let (icon, name) = if step.is_open_to_all { ("globe", "Everyone") } else { ("user", "Direct") };
+        Self { icon, name: name.to_owned(), page: None }
+    }
+}
+
+impl Grant {
+    fn new(page: &Page<'_>, step: &Step, previous: Option<&Step>) -> Self {
+        // Unicode isolates keep the direction of a name from changing the rest.
+        let name = |step: &Step| format!("\u{2068}{}\u{2069}", name_of(&step.to));
+        let what = match (step.to.kind == Kind::Group, previous) {
+            (true, None) => format!("Added to {}", name(step)),
+            (true, Some(inner)) => format!("{} added to {}", name(inner), name(step)),
+            (false, None) => "Granted".to_owned(),
+            (false, Some(holder)) => format!("{} assigned to {}", name(step), name(holder)),
+        };
         Self {
-            icon: match step.to.kind {
-                Kind::Application => "apps",
-                Kind::Group => "group",
-                Kind::Role => "role",
-                Kind::Root | Kind::Operator => "shield",
-            },
-            name: name_of(&step.to),
-            page: page_of(page, &step.to),
+            what,
             by: step.granted_by.as_ref().map(ToString::to_string),
             at: step.granted_at.map(|at| Moment::new(at, page.now())),
         }
-    }
-
-    fn direct(page: &Page<'_>, step: &Step) -> Self {
-        let (icon, name) = if step.is_open_to_all { ("globe", "Everyone") } else { ("user", "Direct") };
-        Self { icon, name: name.to_owned(), page: None, ..Self::named(page, step) }
     }
 }
 

@@ -73,7 +73,7 @@ struct Paging {
 
 const PAGE: usize = 50;
 /// Users are stored by ID. Up to this many are read as one batch and sorted by name; in longer lists, each page is a batch.
-const SORTED: usize = 1_000;
+const SORTED: usize = 500;
 /// The most paths in a row.
 const PATHS: usize = 3;
 
