@@ -74,7 +74,7 @@ struct UsersQuery {
     /// `none`: only users without an MFA factor.
     #[param(inline)]
     second_factor: Option<FactorFilter>,
-    /// Only users with this status. `active` includes `locked`. `waiting` users are disabled and have never signed in.
+    /// Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for approval.
     #[param(inline)]
     status: Option<StatusFilter>,
     /// `csv` streams the whole list as a file with one row for each path, and is audited as `access.export`. If that fails, the

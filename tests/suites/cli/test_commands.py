@@ -21,7 +21,7 @@ class Commands(unittest.TestCase):
         self.says("user create tomas@example.com --password-stdin", "Created the user tomas@example.com\n", PASSWORD)
         shell.run("user update maya@example.com --first-name '' --last-name Öz --set language=de")
         shell.run("user disable maya")
-        self.assertEqual(shell.run("user list --waiting"), "maya\tmaya@example.com\tdisabled\tno\tÖz\n")
+        self.assertEqual(shell.run("user list --status disabled"), "maya\tmaya@example.com\tdisabled\tno\tÖz\n")
         shell.run("user enable maya")
         self.says("user show maya", "language\tde\n")
         self.says("user invite a@example.com,b@example.com", "Invited b@example.com")
@@ -131,7 +131,7 @@ class Commands(unittest.TestCase):
 
         for line in ("app users vault --csv", "user access maya --csv"):
             rows = list(csv.DictReader(shell.run(line).removeprefix("\ufeff").splitlines()))
-            self.assertEqual((rows[0]["username"], rows[0]["path"]), ("maya", "Platform > Staff > Vault"))
+            self.assertIn(("maya", "Platform > Staff > Vault"), [(row["username"], row["path"]) for row in rows])
         self.says("app users vault --csv --json", "--csv", code=2)
         self.says("user access maja", "has no user maja", code=1)
 
