@@ -3,6 +3,7 @@
 mod confirmation;
 
 use askama::Template;
+use askama::filters::HtmlSafe;
 
 use super::groups::GroupLink;
 use super::members::{Names, quoted};
@@ -15,7 +16,7 @@ use crate::domain::{Action, Rejection};
 use crate::http::problem::Problem;
 pub(super) use confirmation::{Question, ask_if_access_changes, confirmed};
 
-/// The component. A page renders it with `{{ preview|safe }}`.
+/// The component. A page renders it with `{{ preview }}`.
 #[derive(Template)]
 #[template(path = "access_preview.html", config = "src/api/console/pages/askama.toml")]
 pub(super) struct AccessPreview {
@@ -31,6 +32,8 @@ pub(super) struct AccessPreview {
     /// Further effects of the change, in sentences.
     notes: Vec<String>,
 }
+
+impl HtmlSafe for AccessPreview {}
 
 /// The privileges of one kind that have the same lines.
 struct Entry {

@@ -117,7 +117,7 @@ async fn an_identity_is_linked_and_removed() {
         .with(&[("subject", "<i>42")])
         .submit(&mut ada)
         .await
-        .says("only at an exclusive identity provider");
+        .says("only at an identity provider that enforces SSO");
     assert!(!page.text.contains("<i>42") && !page.text.contains("No password is set"));
     ada.get(&format!("{ann}/export")).await.says(r#""subject":"<i>42""#);
 

@@ -1,6 +1,7 @@
 //! The users who still have a role, or are still in a group, after it was removed from them.
 
 use askama::Template;
+use askama::filters::HtmlSafe;
 
 use crate::api::console::groups::GroupLink;
 use crate::api::console::members::{called, quoted};
@@ -19,6 +20,8 @@ pub(super) struct KeepersPanel {
     first: Vec<(UserId, String, GroupLink)>,
     more: usize,
 }
+
+impl HtmlSafe for KeepersPanel {}
 
 /// The field that carries one of the first users to the next page.
 pub(super) const KEEPER: &str = "keeper";
