@@ -31,14 +31,20 @@ impl Value {
         Self::Withheld(sealed.as_bytes().to_vec())
     }
 
-    /// For a URL that browsers open. Its query may still contain a token.
+    /// For a URL that browsers open. Its query may still contain a token, and its path an email address. It is never withheld
+    /// whole: whoever enters it must not be able to hide where it leads.
     pub(in crate::audit) fn public_url(url: impl Display) -> Self {
         let exact = url.to_string();
         let (origin, rest) = split_url(&exact);
-        let shown = match rest.split_once(['?', '#', ';']) {
+        let with_path = match rest.split_once(['?', '#', ';']) {
             Some((path, _)) => format!("{origin}{path}?{OMITTED}"),
             None => format!("{origin}{rest}"),
         };
+        let only_origin = (!origin.is_empty()).then(|| format!("{origin}/{OMITTED}"));
+        let only_scheme = exact.split_once(':').map(|(scheme, _)| format!("{scheme}:{OMITTED}"));
+
+        let mut forms = [Some(with_path), only_origin, only_scheme].into_iter().flatten();
+        let shown = forms.find(|form| !has_at_sign(form)).unwrap_or_else(|| OMITTED.to_owned());
         Self::Text { exact, shown }
     }
 
@@ -112,7 +118,7 @@ fn has_at_sign(text: &str) -> bool {
 /// Scheme, host and port without the user information, and all that follows them.
 fn split_url(url: &str) -> (String, &str) {
     let Some((scheme, rest)) = url.split_once("://") else { return (String::new(), url) };
-    let (authority, rest) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    let (authority, rest) = rest.split_at(rest.find(['/', '\\', '?', '#']).unwrap_or(rest.len()));
     let host = authority.rsplit('@').next().unwrap_or_default();
     (format!("{scheme}://{host}"), rest)
 }
@@ -146,8 +152,12 @@ mod tests {
             ("https://a.example/T0/B0/x", Some("https://a.example/T0/B0/x"), "https://a.example/..."),
             ("https://a.example?x", Some("https://a.example?..."), "https://a.example/..."),
             ("https://a.example/", Some("https://a.example/"), "https://a.example/"),
-            ("https://a.example/ann%40b.example", None, "https://a.example/..."),
-            ("mailto:ann@b.example", None, "/..."),
+            ("https://a.example/ann%40b.example", Some("https://a.example/..."), "https://a.example/..."),
+            ("https://a.example/@/cb?x", Some("https://a.example/..."), "https://a.example/..."),
+            ("https://a.example\\@b.example", Some("https://a.example/..."), "https://a.example/..."),
+            ("com.example.app:/cb@", Some("com.example.app:..."), "/..."),
+            ("mailto:ann@b.example", Some("mailto:..."), "/..."),
+            ("ann@b.example", Some("..."), "/..."),
         ];
         for (url, public, private) in cases {
             assert_eq!(Value::public_url(url).shown(), public);
