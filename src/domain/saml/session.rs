@@ -18,7 +18,7 @@ use crate::openid::redirect::RedirectUri;
 use crate::openid::session::{self as client_session, Redemption};
 use crate::openid::{email, legacy_id};
 use crate::rows::tables;
-use crate::session::{self, NewRefresh, Session};
+use crate::session::{self, NewRefresh, Session, limits};
 use crate::{
     AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, user,
 };
@@ -159,6 +159,7 @@ pub(super) fn open(context: &mut Context<'_>, sign_in: &SignIn) -> Result<Reply,
     let saml = saml.ok_or(Rejection::BadCredentials)?;
     let parent =
         session::find(context.rows, context.account, *browser)?.ok_or(Rejection::BadCredentials)?.value;
+    let parent = Session { expires_at: limits::expiry_of(context.rows, context.account, &parent)?, ..parent };
     let is_repeated = may_repeat(context, &parent, (client, saml.name_id))?;
     let remaining = Lifetime(parent.expires_at.0.saturating_sub(context.at.0));
     let redemption = Redemption {

@@ -277,6 +277,20 @@ fn assertions_name_one_session_until_it_is_revoked_or_the_name_id_changes() {
 }
 
 #[test]
+fn assertions_name_one_session_after_the_sso_session_is_shortened() {
+    let mut world = World::with_saml();
+    world.sign_in(2, 1);
+    let shorter = crate::sign_in::SignInSetting::SessionLifetime(Lifetime::from_secs(300));
+    world.execute(Actor::System, Action::ChangeSignIn(vec![shorter])).unwrap();
+
+    for id in [10, 11] {
+        world.now += SECOND;
+        world.assert(id, 1, "acs").unwrap();
+        assert_eq!(world.participants(1), [index(10)]);
+    }
+}
+
+#[test]
 fn only_a_newer_encryption_certificate_replaces_the_stored_one() {
     let (mut world, certificate) = (World::with_saml(), |number| Certificate(vec![number]));
     let encrypting = |number| vec![SamlSetting::EncryptionCertificate(Some(certificate(number)))];
