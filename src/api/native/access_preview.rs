@@ -3,19 +3,21 @@
 mod step;
 mod view;
 
+use conclave_cluster::state::View;
 use serde::Deserialize;
 use serde_json::json;
 use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::config::in_background;
-use super::export::begin_long_read;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::reply;
 use crate::api::signed::{Reader, Signed};
+use crate::app::access_preview::compare_access;
 use crate::app::permit::{ReadGroups, ReadRoles, ReadUsers};
 use crate::app::{App, Caller};
 use crate::domain::{MAX_TRANSACTION, Rejection};
+use crate::http::problem::Problem;
 use step::PreviewStep;
 use view::PreviewView;
 
@@ -57,18 +59,26 @@ async fn preview(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
         return Err(Rejection::invalid("actions", "must have 1 to 100 actions").into());
     }
 
-    let reading = begin_long_read(&api.app, caller)?;
+    let (shared, copy) = (api.clone(), rows.clone());
+    let work = move |_: &App, caller: &Caller| preview_steps(&shared, &copy, caller, steps);
+    let view = in_background(api, caller, work).await?;
+    Ok(reply::at(rows.revision(), StatusCode::OK, &view))
+}
+
+/// Blocks: the steps alone can name 100,000 members.
+fn preview_steps(
+    api: &Api,
+    rows: &View,
+    caller: &Caller,
+    steps: Vec<PreviewStep>,
+) -> Result<PreviewView, Problem> {
     let mut actions = Vec::new();
     for step in steps {
         step.authorize(caller, rows)?;
         let parsed = step.parse(api, rows, caller, &actions)?;
         actions.extend(parsed);
     }
-    let preview = api.app.preview_access(caller, rows, actions).await?;
-    drop(reading);
 
-    let copy = rows.clone();
-    let describe = move |_: &App, caller: &Caller| PreviewView::new(&copy, caller, &preview);
-    let view = in_background(api, caller, describe).await?;
-    Ok(reply::at(rows.revision(), StatusCode::OK, &view))
+    let preview = compare_access(caller, rows, api.app.now(rows), &actions)?;
+    PreviewView::new(rows, caller, &preview)
 }

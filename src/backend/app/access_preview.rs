@@ -7,13 +7,13 @@ use conclave_cluster::state::View;
 use super::{App, Caller, Failure};
 use crate::domain::authority::{self, permission};
 use crate::domain::effective::preview::{self, Preview, Privilege};
-use crate::domain::{Action, Rejection};
+use crate::domain::{Action, Rejection, Timestamp};
 
-/// How long a preview compares users. After that it is incomplete, and says so.
+/// How long a preview runs actions and compares users. After that it is incomplete, and says so.
 const TIME_LIMIT: Duration = Duration::from_secs(2);
 
 impl App {
-    /// Runs actions on a copy of `rows`, even those that the caller may not run, and compares the result.
+    /// As [`compare_access`], on a thread that answers no other requests.
     ///
     /// # Errors
     /// The rule that rejects an action.
@@ -23,17 +23,27 @@ impl App {
         rows: &View,
         actions: Vec<Action>,
     ) -> Result<Preview, Failure> {
-        let now = self.now(rows);
-        let account = caller.account();
-        let by = authority::caller(rows, account, &caller.actor(), now)?;
-
-        let copy = rows.clone();
-        let compare = move || preview::of_actions(&copy, (account, &by), now, &actions, &start_timer());
-        let compared = tokio::task::spawn_blocking(compare).await;
-        let preview = compared.map_err(|_| Failure::Internal("the preview of a change panicked"))??;
-
-        Ok(keep_readable(preview, caller, rows)?)
+        let (now, caller, rows) = (self.now(rows), caller.clone(), rows.clone());
+        let comparing = tokio::task::spawn_blocking(move || compare_access(&caller, &rows, now, &actions));
+        Ok(comparing.await.map_err(|_| Failure::Internal("the preview of a change panicked"))??)
     }
+}
+
+/// Runs actions on a copy of `rows`, even those that the caller may not run, and compares the result. Blocks for seconds.
+///
+/// # Errors
+/// The rule that rejects an action.
+pub fn compare_access(
+    caller: &Caller,
+    rows: &View,
+    now: Timestamp,
+    actions: &[Action],
+) -> Result<Preview, Rejection> {
+    let account = caller.account();
+    let by = authority::caller(rows, account, &caller.actor(), now)?;
+
+    let preview = preview::of_actions(rows, (account, &by), now, actions, &start_timer())?;
+    keep_readable(preview, caller, rows)
 }
 
 /// Returns a function that says whether a preview may go on.

@@ -120,9 +120,23 @@ pub fn of_actions(
 
     // The guards can reject the change, or remove further memberships.
     let by = Grantor::of_caller(&context);
-    guard::run(&mut context, &by, |context| {
-        actions.iter().flat_map(Action::each).try_for_each(|action| dispatch(context, action).map(drop))
-    })?;
+    let mut is_cut = false;
+    let applied = guard::run(&mut context, &by, |context| {
+        for (number, action) in actions.iter().flat_map(Action::each).enumerate() {
+            is_cut = number > 0 && !has_time();
+            if is_cut {
+                break;
+            }
+            dispatch(context, action)?;
+        }
+        Ok(())
+    });
+
+    // The remaining actions may undo what the first ones did, so neither their effects nor the guards' verdict count.
+    if is_cut {
+        return Ok(Preview { differences: BTreeMap::new(), is_complete: false });
+    }
+    applied?;
 
     of_changes(base, &changes, account, now, has_time)
 }

@@ -256,3 +256,14 @@ fn a_preview_that_runs_out_of_time_is_never_complete() {
     }
     assert!((1..20).contains(&cut));
 }
+
+#[test]
+fn a_preview_without_time_runs_no_further_action() {
+    let world = world_with_two_ways();
+    let delete = Action::Group(GroupCommand::Delete { group: group(0) });
+    let twice = [delete.clone(), delete];
+    assert!(preview_of(&world, &twice).is_err());
+
+    let cut = preview::of_actions(&world.rows, (account(0), &Caller::System), world.at, &twice, &|| false);
+    assert!(cut.is_ok_and(|cut| !cut.is_complete && cut.differences.is_empty()));
+}
