@@ -13,6 +13,7 @@ use crate::account::{self, NewAccount};
 use crate::apply::perform;
 use crate::authority::{Me, system_only};
 use crate::delegation::{DelegationCommand, Template};
+use crate::effective::Grantor;
 use crate::openid::brand::Brand;
 use crate::openid::settings::OpenIdSetting;
 use crate::openid::{self, Base, OpenIdCommand, cli_client, client};
@@ -24,7 +25,8 @@ use crate::sign_up::{self, SignUp};
 use crate::slug::{self, Slug};
 use crate::user::{self, NewUser, UserStatus};
 use crate::{
-    AccountId, Action, Context, Label, Noun, Principal, Rejection, Reply, RoleName, UserId, level, role,
+    AccountId, Action, Context, Label, Noun, Principal, Rejection, Reply, RoleName, UserId, guard, level,
+    role,
 };
 
 /// Add new variants only at the end: the log stores variants by index.
@@ -184,7 +186,7 @@ fn create_cli_client(context: &mut Context<'_>, account: AccountId) -> Result<()
     let new = cli_client::new()?;
     if client::find(context.rows, account, &new.id)?.is_none() {
         let action = Action::OpenId(OpenIdCommand::CreateClient(new));
-        perform(&mut Context { rows: &mut *context.rows, account, ..*context }, &action)?;
+        perform_in(context, account, &action)?;
     }
     Ok(())
 }
@@ -229,5 +231,12 @@ fn set_sign_up(context: &mut Context<'_>, allowed: SignUp) -> Result<Reply, Reje
 
 /// Performs one step in the account `default`.
 fn in_default(context: &mut Context<'_>, action: &Action) -> Result<Reply, Rejection> {
-    perform(&mut Context { rows: &mut *context.rows, account: AccountId::DEFAULT, ..*context }, action)
+    perform_in(context, AccountId::DEFAULT, action)
+}
+
+/// The guards of the command watch only its own account, so they would not record what a step grants in another.
+fn perform_in(context: &mut Context<'_>, account: AccountId, action: &Action) -> Result<Reply, Rejection> {
+    let context = &mut Context { rows: &mut *context.rows, account, ..*context };
+    let by = Grantor::of_caller(context);
+    guard::attribute(context, &by, |context| perform(context, action))
 }

@@ -6,6 +6,7 @@ use super::*;
 use crate::account::{DefaultAccount, Owner};
 use crate::audit::{self, Trail};
 use crate::delegation::{self, Manages};
+use crate::effective::{self, Audience, Entitlement, Source};
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::operator::{self, Rights};
 use crate::restore::{NewPart, Renewal, RestoredRow, WholeRestore, renew};
@@ -95,6 +96,18 @@ fn set_main(is_main: bool) -> Action {
 
 fn events(rows: &MemoryRows, account: AccountId) -> Vec<String> {
     audit::list(rows, account, Trail::Acts, 0, 100).unwrap().into_iter().map(|record| record.action).collect()
+}
+
+#[test]
+fn the_setup_is_the_grantor_of_what_it_grants() {
+    let mut rows = new_cluster();
+    run(&mut rows, CLUSTER, setup(1, URL)).unwrap();
+
+    let role = Entitlement::Role(RoleName::parse("admin").unwrap());
+    for granted in [role, Entitlement::Application(cli_client::new().unwrap().id)] {
+        let paths = effective::paths_to(&rows, DEFAULT, person(1).id, &Audience::Of(granted)).unwrap();
+        assert_eq!(paths[0][0].granted_by, Some(Grantor::of(Source::System)), "{paths:?}");
+    }
 }
 
 #[test]
