@@ -45,6 +45,11 @@ impl<'t> Reading<'t> {
     }
 }
 
+/// Whether the text is `me` or has the form of an ID.
+pub fn is_id_or_me(text: &str) -> bool {
+    !matches!(Reading::of(text), Reading::Name(_))
+}
+
 /// This prefix marks the rest of the text as a name, whatever it looks like.
 pub const BY_NAME: &str = "by-name/";
 const BY_ID: &str = "by-id/";
@@ -213,6 +218,13 @@ mod tests {
     use crate::{Action, Actor, Command, Email, Origin, PasswordHash, Timestamp, account, key, level};
 
     const ACCOUNT: AccountId = AccountId::DEFAULT;
+
+    #[test]
+    fn ids_and_me_are_told_from_logins() {
+        let id = Uuid::nil();
+        let texts = ["me".to_owned(), id.to_string(), format!("by-id/{id}"), "ann@example.com".to_owned()];
+        assert_eq!(texts.map(|text| is_id_or_me(&text)), [true, true, true, false]);
+    }
 
     fn id(number: u128) -> UserId {
         UserId::new(Uuid::from_u128(number))

@@ -13,9 +13,9 @@ use crate::api::reply::{self, Page, PageQuery};
 use crate::api::sentence::names::Names;
 use crate::api::sentence::{Sentence, changes};
 use crate::api::signed::Reader;
-use crate::app::Caller;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{ChangeView, HeadView, RecordView, TrailName};
+use crate::app::{Caller, Failure};
 use crate::clock::{DATE_LENGTH, parse_rfc3339};
 use crate::domain::audit::search::{Order, Pattern, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Chain, Observation};
@@ -328,8 +328,10 @@ impl AuditQuery {
             about: self.about.as_deref(),
             address: self.address.as_deref(),
         };
-        let user = self.user.as_deref().zip(caller);
-        let involves = user.map(|(text, caller)| find_user(rows, account, caller, text)).transpose()?;
+        let involves = match self.user.as_deref().zip(caller) {
+            Some((text, caller)) => Some(find_user(rows, account, caller, text).await?),
+            None => None,
+        };
         let wanted = Wanted { involves, ..filters.wanted(rows, account, caller.map(Caller::principal))? };
 
         let chain = Chain { account, trail: self.trail().into() };
@@ -367,8 +369,13 @@ impl AuditQuery {
 }
 
 /// The one user, present or deleted, whom the text names.
-fn find_user(rows: &View, account: AccountId, caller: &Caller, text: &str) -> Result<Principal, Problem> {
-    let mut found = deleted_users(rows, account, caller, text)?;
+async fn find_user(
+    rows: &View,
+    account: AccountId,
+    caller: &Caller,
+    text: &str,
+) -> Result<Principal, Problem> {
+    let mut found = deleted_users(rows, account, caller, text).await?;
     match named::user(rows, account, Some(caller.principal()), text) {
         Ok(user) => found.extend(Some(user).filter(|user| !found.contains(user))),
         Err(NotNamed::Missing) => {}
@@ -389,16 +396,23 @@ fn find_user(rows: &View, account: AccountId, caller: &Caller, text: &str) -> Re
 }
 
 /// The deleted users who had this login, if the account keeps them and the caller may read users.
-pub(in crate::api) fn deleted_users(
+pub(in crate::api) async fn deleted_users(
     rows: &View,
     account: AccountId,
     caller: &Caller,
     login: &str,
-) -> Result<Vec<UserId>, Rejection> {
-    if !caller.holds(rows, permission::READ_USERS)? {
+) -> Result<Vec<UserId>, Problem> {
+    if named::is_id_or_me(login.strip_prefix("user/").unwrap_or(login))
+        || !caller.holds(rows, permission::READ_USERS)?
+        || !deleted_logins::are_kept(rows, account)?
+    {
         return Ok(Vec::new());
     }
-    deleted_logins::with_login(rows, account, login)
+
+    // This reads all kept logins.
+    let (rows, login) = (rows.clone(), login.to_owned());
+    let searching = tokio::task::spawn_blocking(move || deleted_logins::with_login(&rows, account, &login));
+    Ok(searching.await.map_err(|_| Failure::Internal("searching deleted users panicked"))??)
 }
 
 /// The filters for audit records, from an API request or a page.

@@ -190,7 +190,7 @@ impl AuditQuery {
 
         // A deleted user's login may have been given to somebody else since.
         let mut found: Vec<Principal> = exact_principal(page, &text)?.into_iter().collect();
-        for deleted in deleted_users(page.view, page.account, page.caller, &text)? {
+        for deleted in deleted_users(page.view, page.account, page.caller, &text).await? {
             found.extend(Some(Principal::User(deleted)).filter(|one| !found.contains(one)));
         }
         if found.is_empty() {
