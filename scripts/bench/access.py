@@ -101,7 +101,7 @@ def access(bench: Any) -> None:
         for label, path, count in LISTS:
             figures.add(f"first page: {label}", company.page_ms(path, min(PAGE, count)), "ms", at_most=AIM_MS)
         nested = "/clients/nested/users"
-        for label, path, size in (("without MFA, in nested teams", f"{nested}?second_factor=none", PAGE),
+        for label, path, size in (("without MFA, in nested teams", f"{nested}?without_mfa=true", PAGE),
                                   ("search for one user", f"{nested}?search=u{NESTED_USERS - 1}@example", 1),
                                   ("administrators", "/administrators", 1)):
             figures.add(f"first page: {label}", company.page_ms(path, size), "ms", at_most=AIM_MS)

@@ -171,6 +171,24 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         });
     }
 
+    /// As [`Self::search`], from the first row whose rest follows `after`.
+    pub(super) fn search_after(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        after: &[u8],
+        may_fit: &dyn Fn(&[u8]) -> bool,
+        visit: &mut dyn FnMut(Result<Stored<V>, Rejection>) -> ControlFlow<()>,
+    ) {
+        if let Err(rejection) = check_available(rows, account) {
+            let _ = visit(Err(rejection));
+            return;
+        }
+        rows.scan(&self.key(account, &[]), Some(self.key(account, after).as_slice()), &mut |_, row| {
+            if may_fit(row.value) { visit(decode(row)) } else { ControlFlow::Continue(()) }
+        });
+    }
+
     /// The number of rows whose rest starts with `prefix`, counted up to `limit`. Does not decode them.
     pub(super) fn count(&self, rows: &dyn Read, account: AccountId, prefix: &[u8], limit: usize) -> usize {
         rows.count(&self.key(account, prefix), limit)

@@ -119,6 +119,20 @@ async fn what_is_wrong_with_a_passkey_is_said_and_opens_nothing() {
 }
 
 #[tokio::test]
+async fn an_administrator_with_an_optional_passkey_lacks_mfa() {
+    let world = World::new();
+    let account = world.account().await;
+    set_address(&world, &account).await;
+    account.role(&world, "reader", &["iam:users:read"]).await;
+    let ann = account.user(&world, "ann", &["reader"]).await;
+    enrol(&world, &account, &ann.token).await;
+
+    let find = async |path: &str| account.ask(&world, 0, "GET", path).await.is(200).json["items"].clone();
+    assert_eq!(find("/administrators?without_mfa=true&search=ann").await[0]["user"]["mfa"], "optional");
+    assert_eq!(find("/users?second_factor=none&search=ann").await, json!([]));
+}
+
+#[tokio::test]
 async fn a_passkey_is_a_second_step_and_a_fresh_proof() {
     let world = World::new();
     let account = world.account().await;

@@ -87,7 +87,7 @@ async fn export_role(page: &Page<'_>, role: &str) -> Answer {
 }
 
 fn export_users(page: &Page<'_>, audience: Audience) -> Answer {
-    let filter = Filters::of_list(page)?.filter(page.now())?;
+    let filter = Filters::of_list(page)?.filter_for_access(page.now())?;
     download(page.api, page.call, open_reader(page)?, Report::Users { audience, filter })
 }
 

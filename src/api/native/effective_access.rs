@@ -9,13 +9,14 @@ use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
 use super::clients::client_id;
 use super::export::begin_long_read;
-use super::users::list::{FactorFilter, StatusFilter, parse_filter};
+use super::users::list::{StatusFilter, parse_filter};
 use super::{Answer, Api, Call, Operation, find_user, resolve_group, route};
 use crate::api::call::{REVISION, bad_id};
 use crate::api::reply::{self, Page, PageQuery};
 use crate::api::signed::{Reader, Signed};
 use crate::app::effective_access::{AccessReader, Report};
 use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
+use crate::app::user_list::Wanted;
 use crate::domain::RoleName;
 use crate::domain::effective::{Audience, Entitlement};
 use crate::http::problem::Problem;
@@ -71,9 +72,8 @@ struct UsersQuery {
     /// Only users who have all these words in their username, email address, first or last name, ignoring case and accents. At
     /// most 200 characters.
     search: Option<String>,
-    /// `none`: only users without an MFA factor.
-    #[param(inline)]
-    second_factor: Option<FactorFilter>,
+    /// `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+    without_mfa: Option<bool>,
     /// Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for approval.
     #[param(inline)]
     status: Option<StatusFilter>,
@@ -139,8 +139,9 @@ async fn list_administrators(api: &Api, call: &Call, by: &Reader<ReadRoles>) -> 
 
 async fn list_users(api: &Api, call: &Call, signed: &Signed, audience: Audience) -> Answer {
     let reader = AccessReader::new(&api.app, &signed.caller, &signed.now, &signed.rows)?;
-    let UsersQuery { search, second_factor, status, format, limit, cursor } = call.query()?;
-    let filter = parse_filter(search.as_deref(), second_factor, status)?;
+    let UsersQuery { search, without_mfa, status, format, limit, cursor } = call.query()?;
+    let filter =
+        Wanted { lacks_mfa: without_mfa == Some(true), ..parse_filter(search.as_deref(), None, status)? };
 
     if format == Some(Format::Csv) {
         if limit.is_some() || cursor.is_some() {

@@ -16,7 +16,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use memchr::memmem;
@@ -52,7 +52,10 @@ pub struct Wanted {
     /// Whether `role` and `group` also match users who have them through a group.
     pub is_effective: bool,
     pub state: Option<State>,
+    /// Users without any second factor.
     pub lacks_factor: bool,
+    /// Users who can sign in without a second factor, even if they have a passkey.
+    pub lacks_mfa: bool,
     /// Users who have not signed in since then. For users who never did, the time of their creation counts.
     pub unused_since: Option<Timestamp>,
 }
@@ -179,12 +182,14 @@ impl Listing {
 impl Wanted {
     /// Whether every user matches.
     pub const fn is_empty(&self) -> bool {
-        let Self { search, role, group, is_effective: _, state, lacks_factor, unused_since } = self;
+        let Self { search, role, group, is_effective: _, state, lacks_factor, lacks_mfa, unused_since } =
+            self;
         search.is_none()
             && role.is_none()
             && group.is_none()
             && state.is_none()
             && !*lacks_factor
+            && !*lacks_mfa
             && unused_since.is_none()
     }
 
@@ -343,7 +348,10 @@ impl Wanted {
             Some(state) => state.is_of(rows, account, user, now)?,
             None => true,
         };
-        if !is_in_state || (self.lacks_factor && factor::has_any(rows, account, user.id)?) {
+        if !is_in_state
+            || (self.lacks_factor && factor::has_any(rows, account, user.id)?)
+            || (self.lacks_mfa && factor::is_on(rows, account, user.id, now)?)
+        {
             return Ok(false);
         }
         let Some(since) = self.unused_since else { return Ok(true) };
@@ -381,16 +389,9 @@ pub(super) fn search_ids(
     after: Option<UserId>,
     most: usize,
 ) -> Result<Vec<UserId>, Rejection> {
-    let (filter, is_full) = (RowFilter::new(text), Cell::new(false));
-    let mut ids = Vec::new();
-    search(rows, account, &|row| !is_full.get() && filter.may_match(row), &mut |user| {
-        if after.is_none_or(|after| user.value.id > after) && text.matches_user(&user.value) {
-            ids.push(user.value.id);
-            is_full.set(ids.len() >= most);
-        }
-        Ok(())
-    })?;
-    Ok(ids)
+    let filter = RowFilter::new(text);
+    let may_match = |row: &[u8]| filter.may_match(row);
+    user::list::search_ids(rows, account, &may_match, &|user| text.matches_user(user), after, most)
 }
 
 /// Rules out users by their stored bytes.

@@ -17,7 +17,7 @@ pub(crate) struct Filter {
     /// Only users with this text in a name or in the email address.
     #[arg(short = 'S', long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
     search: Option<String>,
-    /// Only users without MFA.
+    /// Only users without MFA. Lists with the column MFA include those for whom it is optional.
     #[arg(long, alias = "no-mfa")]
     without_mfa: bool,
     /// Only users with this status. `active` includes `locked`, and `deleted` users can still be restored.
@@ -75,18 +75,26 @@ const ACCESS_COLUMNS: Columns = &[
 ];
 
 impl Filter {
-    pub(super) fn apply(self, request: Request) -> Request {
+    /// For the list of all users, which finds only those without any factor.
+    pub(super) fn apply_to_users(self, request: Request) -> Request {
+        let second_factor = self.without_mfa.then_some("none");
+        self.apply_search_and_status(request).query("second_factor", second_factor)
+    }
+
+    fn apply_to_audience(self, request: Request) -> Request {
+        let without_mfa = self.without_mfa.then_some(true);
+        self.apply_search_and_status(request).query("without_mfa", without_mfa)
+    }
+
+    fn apply_search_and_status(self, request: Request) -> Request {
         let status = self.status.and_then(|status| status.to_possible_value());
-        request
-            .query("search", self.search)
-            .query("second_factor", self.without_mfa.then_some("none"))
-            .query("status", status.as_ref().map(PossibleValue::get_name))
+        request.query("search", self.search).query("status", status.as_ref().map(PossibleValue::get_name))
     }
 }
 
 /// Prints the users of the list at `path`, ordered by name.
 pub(super) async fn list_users(api: &mut Connection, path: &[&str], args: UsersArgs) -> Result<(), Failure> {
-    let request = args.filter.apply(get(path));
+    let request = args.filter.apply_to_audience(get(path));
     if args.csv {
         return print_csv(api, request).await;
     }

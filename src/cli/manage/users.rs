@@ -295,7 +295,7 @@ async fn list(api: &mut Connection, args: ListArgs) -> Result<(), Failure> {
     }
 
     let request = filter
-        .apply(get(&["users"]))
+        .apply_to_users(get(&["users"]))
         .query("role", role.as_ref())
         .query("group", group.as_ref())
         .query("effective", effective.then_some(true))

@@ -36,8 +36,8 @@ pub struct AudienceFilter {
     pub search: Option<String>,
     /// `active`, `locked`, `disabled`, `waiting` or `deleted`.
     pub status: Option<String>,
-    /// Only users without a second factor.
-    pub without_second_factor: bool,
+    /// Only users who can sign in without MFA: they have no second factor, or it is optional.
+    pub without_mfa: bool,
 }
 
 /// A user of an audience.
@@ -209,7 +209,7 @@ impl EffectiveAccess {
         target
             .query("search", filter.search.as_ref())
             .query("status", filter.status.as_ref())
-            .query("second_factor", filter.without_second_factor.then_some("none"))
+            .query("without_mfa", filter.without_mfa.then_some("true"))
     }
 
     fn user_target(&self, user: impl Display) -> Target {

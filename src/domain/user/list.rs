@@ -103,6 +103,30 @@ pub fn search(
     failure.map_or(Ok(()), Err)
 }
 
+/// The first `most` users after `after`, by ID, whose stored bytes pass `may_fit` and who then pass `fits`. It reads no row
+/// before `after`, and none after the last user that it returns.
+pub fn search_ids(
+    rows: &dyn Read,
+    account: AccountId,
+    may_fit: &dyn Fn(&[u8]) -> bool,
+    fits: &dyn Fn(&User) -> bool,
+    after: Option<UserId>,
+    most: usize,
+) -> Result<Vec<UserId>, Rejection> {
+    let mut found = Vec::new();
+    let mut visit = |row: Result<Stored<User>, Rejection>| {
+        let is_wanted = |user: &User| user.status != UserStatus::Deleted && fits(user);
+        found.extend(row.map(|row| is_wanted(&row.value).then_some(row.value.id)).transpose());
+        if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    };
+
+    match after {
+        Some(id) => tables::USER.search_after(rows, account, id.uuid().as_bytes(), may_fit, &mut visit),
+        None => tables::USER.search(rows, account, may_fit, &mut visit),
+    }
+    found.into_iter().take(most).collect()
+}
+
 /// The part of a stored user with the name, the email address, and the first and last name, between ASCII bytes that encode their
 /// lengths. `None` if one of them has more than 127 bytes.
 pub fn names_in(row: &[u8]) -> Option<&[u8]> {
@@ -238,6 +262,22 @@ mod tests {
             let deletion = Deletion { due: Timestamp(5).plus(KEPT_FOR), by: None };
             tables::DELETION.put(&mut rows, account, id.uuid().as_bytes(), &deletion).unwrap();
             assert_eq!(was_disabled(&rows, account, id), Ok(was));
+        }
+    }
+
+    #[test]
+    fn a_search_by_id_reads_only_the_rows_of_its_page() {
+        let rows = filled(&["a", "b", "c", "d", "e", "f"].map(|name| (Some(name), None)));
+        let id = |number: u128| UserId::new(uuid::Uuid::from_u128(number));
+
+        for (after, expected, expected_reads) in [(None, [1, 2], 2), (Some(id(2)), [4, 5], 3)] {
+            let reads = std::cell::Cell::new(0);
+            let may_fit = |_: &[u8]| {
+                reads.set(reads.get() + 1);
+                true
+            };
+            let found = search_ids(&rows, AccountId::DEFAULT, &may_fit, &|user| user.id != id(3), after, 2);
+            assert_eq!((found, reads.get()), (Ok(expected.map(id).to_vec()), expected_reads));
         }
     }
 

@@ -175,7 +175,7 @@ async fn administrators_without_mfa_are_found_also_through_groups() {
         company.list("/administrators").await,
         [ann, "bob: Engineering > role support", "root: root user"]
     );
-    assert_eq!(company.list("/administrators?second_factor=none").await, [ann, "root: root user"]);
+    assert_eq!(company.list("/administrators?without_mfa=true").await, [ann, "root: root user"]);
 
     let bob = company.get("/administrators?search=bob").await["items"][0]["user"].clone();
     assert_eq!((&bob["mfa"], bob["last_sign_in_at"].is_string()), (&json!("on"), true));
@@ -212,7 +212,7 @@ async fn pages_have_each_user_once_with_and_without_filters() {
             .await;
     }
 
-    for (filter, count) in [("", 8), ("&second_factor=none", 8), ("&search=temp", 6), ("&search=cy", 0)] {
+    for (filter, count) in [("", 8), ("&without_mfa=true", 8), ("&search=temp", 6), ("&search=cy", 0)] {
         let mut seen = BTreeSet::new();
         let mut cursor = Some(String::new());
         while let Some(after) = cursor {

@@ -86,7 +86,7 @@ impl UserList {
 
         let total = Count::of(page, audience).await?;
         let batch = if total.exact().is_some_and(|count| count <= SORTED) { SORTED } else { PAGE };
-        let filter = filters.filter(page.now())?;
+        let filter = filters.filter_for_access(page.now())?;
         let mut found = open_reader(page)?.list_users(audience, &filter, after, batch).await?;
         found.users.sort_by_cached_key(|one| called(&one.profile.user).to_lowercase());
 

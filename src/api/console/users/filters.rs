@@ -174,8 +174,14 @@ impl Filters {
             is_effective: self.members == Some(Members::All),
             state,
             lacks_factor: self.factor.is_some(),
+            lacks_mfa: false,
             unused_since: days.map(|days| Timestamp(now.0.saturating_sub(days.saturating_mul(86_400_000)))),
         })
+    }
+
+    /// The same for a list of effective access, where "No MFA" also finds users with optional MFA.
+    pub(in crate::api::console) fn filter_for_access(&self, now: Timestamp) -> Result<Wanted, Problem> {
+        Ok(Wanted { lacks_factor: false, lacks_mfa: self.factor.is_some(), ..self.filter(now)? })
     }
 
     /// The filters as pairs for a query or for hidden fields.
@@ -236,6 +242,14 @@ mod tests {
         assert!(all.filter(Timestamp(1)).unwrap().is_effective);
         assert_eq!(with("/users", &all.pairs()), "/users?role=boss&members=all");
         assert_eq!(Filters::default().with_members(Members::All).pairs(), []);
+    }
+
+    #[test]
+    fn no_mfa_includes_optional_mfa_only_in_lists_of_access() {
+        let filters = Filters { factor: Some("none".to_owned()), ..Filters::default() };
+        let both =
+            [filters.filter(Timestamp(1)), filters.filter_for_access(Timestamp(1))].map(Result::unwrap);
+        assert_eq!(both.map(|one| (one.lacks_factor, one.lacks_mfa)), [(true, false), (false, true)]);
     }
 
     #[test]

@@ -74,7 +74,7 @@ async fn a_file_of_several_parts_has_each_user_once() {
     }
     company.account.import(&company.world, "").file("users.csv", table).run().await;
 
-    for filter in ["", "&second_factor=none", "&search=stories"] {
+    for filter in ["", "&without_mfa=true", "&search=stories"] {
         let file = company.download(&format!("/groups/Crowd/users?format=csv{filter}")).await;
         assert_eq!(file.len(), USERS + 1, "{filter}");
         assert!(file[1..].is_sorted_by(|one, next| one[0] < next[0]), "{filter}");
