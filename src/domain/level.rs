@@ -109,6 +109,8 @@ pub const STATUS_LISTS: u32 = 6;
 pub const SMS: u32 = 6;
 /// Guards that follow the rows, the origin of credentials, and the recovery after a takeover.
 pub const GUARDS: u32 = 7;
+/// A command that cancels a scheduled deletion, and changes nothing else.
+pub const CANCELLED_DELETIONS: u32 = 7;
 /// Invitations with a username and attributes.
 pub const INVITATION_PROFILES: u32 = 7;
 /// Imports that tell absent values from empty ones, and end access whatever else in a record is wrong.

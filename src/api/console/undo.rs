@@ -61,8 +61,13 @@ impl Reversible {
 
     /// Makes the change, and redirects to a page that shows the result. "Undo" is offered if the user may run it.
     pub(super) async fn execute(self, page: &Page<'_>, to: &str) -> Answer {
+        self.execute_if(page, to, None).await
+    }
+
+    /// The same, but only if the resource has this revision. A revision in the form takes precedence.
+    pub(super) async fn execute_if(self, page: &Page<'_>, to: &str, revision: Option<u64>) -> Answer {
         let Self { action, message, opposite, undo, resource } = self;
-        let changed = match resource.clone().zip(seen(page.call)?) {
+        let changed = match resource.clone().zip(seen(page.call)?.or(revision)) {
             Some((resource, revision)) => page.execute_if(resource, revision, action).await?,
             None => page.execute(action).await?,
         };

@@ -74,6 +74,9 @@ const EVENTS: &[Event] = &[
     Event::new("registration.request", "Registration started", "user")
         .target("login/HASH")
         .done("{actor} started to register"),
+    Event::new("user.cancel-delete", "User restored", "user")
+        .target("user/ID")
+        .done("{actor} restored {the other} | {actor} canceled the deletion of their own user"),
     Event::new("user.create", "User created", "user")
         .target("user/ID")
         .done("{actor} created {the other} | {user} became a user"),

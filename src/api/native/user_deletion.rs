@@ -4,10 +4,10 @@ use super::factors::named;
 use super::users::{UserView, changed};
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::signed::{WriteUsers, Writer, signed_command};
-use crate::app::console::bulk::restoring;
+use crate::app::console::bulk::{restoring, revision_for_restoring};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::user::deletion::{self, DeletionCommand};
-use crate::domain::{Action, Resource};
+use crate::domain::{Action, Expectation, Reply, Resource};
 use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -23,7 +23,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[409]),
         route!(DELETE "/v1/accounts/{account}/users/{user}/deletion", Writer<WriteUsers> => restore, user)
             .write("restoreUser", "Restores a user whose deletion is scheduled")
-            .about("A user who was disabled before the deletion stays disabled. Without a scheduled deletion, the status is 404.")
+            .about("A user who was disabled before the deletion stays disabled, or pending approval. Without a scheduled deletion, the status is 404.")
             .guarded()
             .gives_tagged::<UserView>()
             .refuses(&[409]),
@@ -43,11 +43,18 @@ async fn restore(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) ->
     let Writer { caller, request, .. } = by;
     let user = named(api, call, caller, text).await?;
     let rows = api.app.rows_for(request).await?;
-    if deletion::find(&rows, caller.account(), user)?.is_none() {
-        return Err(Problem::not_found("The user is not scheduled for deletion."));
-    }
+    let not_scheduled = || Problem::not_found("The user is not scheduled for deletion.");
+    deletion::find(&rows, caller.account(), user)?.ok_or_else(not_scheduled)?;
 
     let action = restoring(&rows, caller.account(), user)?;
-    let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
-    changed(caller, user, &api.app.execute(&command, request).await?)
+    let mut command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
+    if let Some(revision) = revision_for_restoring(&rows, caller.account(), user)? {
+        command.expect.push(Expectation { resource: Resource::User(user), revision });
+    }
+
+    let done = api.app.execute(&command, request).await?;
+    if done.reply == Reply::Changed(false) {
+        return Err(not_scheduled());
+    }
+    changed(caller, user, &done)
 }

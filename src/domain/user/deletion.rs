@@ -15,7 +15,7 @@ use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::user::{self, UserStatus, deleted_logins};
 use crate::{
     AccountId, Action, Actor, Context, Lifetime, Principal, Read, Rejection, Reply, Resource, Rows,
-    Timestamp, UserId, directory, level, mail, sign_in,
+    Timestamp, UserId, audit, directory, level, mail, sign_in,
 };
 
 /// The scheduled deletion of a user.
@@ -38,6 +38,8 @@ pub enum DeletionCommand {
     KeepLogins(bool),
     /// Erases the kept logins of these deleted users, if they have expired.
     EraseLogins { users: Vec<UserId> },
+    /// Cancels a scheduled deletion, if there is one. Enables the user only if the deletion has disabled them.
+    Cancel { user: UserId },
 }
 
 /// How long a user can still be kept.
@@ -61,6 +63,7 @@ impl Rule for DeletionCommand {
         match self {
             Self::Schedule { .. } => Spec::new(level::CONSOLE, Callers::SignedIn),
             Self::Finish { .. } => Spec::new(level::CONSOLE, Callers::System),
+            Self::Cancel { .. } => Spec::new(level::CANCELLED_DELETIONS, Callers::SignedIn),
             Self::KeepLogins(_) => Spec::new(level::AUDIT_CHANGES, Callers::SignedIn),
             Self::EraseLogins { .. } => {
                 Spec::new(level::AUDIT_CHANGES, Callers::System).standalone(UNAUDITED).unaudited()
@@ -80,6 +83,8 @@ impl Rule for DeletionCommand {
                 }
                 me.delete_user(*user)
             }
+            // It may enable the user.
+            Self::Cancel { user } => me.take_over_user(*user),
             Self::KeepLogins(_) => me.need(permission::WRITE_SETTINGS),
             Self::Finish { .. } | Self::EraseLogins { .. } => Err(system_only()),
         }
@@ -88,6 +93,9 @@ impl Rule for DeletionCommand {
     fn needs_step_up(&self, context: &Context<'_>) -> Result<bool, Rejection> {
         Ok(match self {
             Self::Schedule { .. } => true,
+            Self::Cancel { user } => {
+                user::find(context.rows, context.account, *user)?.is_some_and(|row| !row.value.is_active())
+            }
             Self::KeepLogins(is_on) => *is_on != deleted_logins::are_kept(context.rows, context.account)?,
             Self::Finish { .. } | Self::EraseLogins { .. } => false,
         })
@@ -95,6 +103,7 @@ impl Rule for DeletionCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::Cancel { user } => vec![Effect::TakesControlOf(*user)],
             Self::KeepLogins(_) => vec![Effect::Changes(Audited::DeletedLogins)],
             Self::Schedule { .. } | Self::Finish { .. } | Self::EraseLogins { .. } => vec![],
         }
@@ -107,6 +116,7 @@ impl Rule for DeletionCommand {
                 Some(deletion) if deletion.due <= context.at => user::delete(context, *user),
                 Some(_) | None => Ok(Reply::Changed(false)),
             },
+            Self::Cancel { user } => cancel(context, *user),
             Self::KeepLogins(is_on) => deleted_logins::set_kept(context, *is_on),
             Self::EraseLogins { users } => deleted_logins::erase(context, users),
         }
@@ -116,6 +126,7 @@ impl Rule for DeletionCommand {
         match self {
             Self::Schedule { user } => ("user.schedule-delete", Principal::User(*user).to_string()),
             Self::Finish { user } => ("user.delete", Principal::User(*user).to_string()),
+            Self::Cancel { user } => ("user.cancel-delete", Principal::User(*user).to_string()),
             Self::KeepLogins(_) => ("settings.update", Resource::Settings.to_string()),
             Self::EraseLogins { .. } => ("", String::new()),
         }
@@ -162,6 +173,26 @@ fn schedule(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
     tables::DELETION.put(context.rows, context.account, id.uuid().as_bytes(), &deletion)?;
     leader_work::set(context.rows, context.account, Work::Deletions, true)?;
     Ok(Reply::Changed(true))
+}
+
+fn cancel(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
+    if find(context.rows, context.account, id)?.is_none() {
+        return Ok(Reply::Changed(false));
+    }
+    if stays_disabled(context.rows, context.account, id)? {
+        return forget(context, id).map(Reply::Changed);
+    }
+
+    let reply = user::set_status(context, id, UserStatus::Active)?;
+    // Subscribers learn from this event that a user is back.
+    audit::append_beside(context, "user.enable", Principal::User(id).to_string(), "user.cancel-delete")?;
+    Ok(reply)
+}
+
+/// Whether a user is still disabled once the scheduled deletion is cancelled.
+pub fn stays_disabled(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    Ok(user::list::was_disabled(rows, account, user)?
+        || directory::users::disabled_by(rows, account, user)?.is_some())
 }
 
 /// Cancels the scheduled deletion of a user. Returns whether there was one.

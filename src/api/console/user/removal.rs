@@ -14,7 +14,7 @@ use crate::api::console::members::{called, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
 use crate::api::console::undo::{Irreversible, Reversible};
-use crate::app::console::bulk::restoring;
+use crate::app::console::bulk::{restoring, revision_for_restoring};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::factor::{self, FactorCommand};
 use crate::domain::user::{self, UserStatus, deleted_logins, deletion};
@@ -167,8 +167,7 @@ pub(super) async fn restore(page: &Page<'_>) -> Answer {
         return page.done(&path, "No changes were needed.", None);
     }
     let action = restoring(&rows, page.account, user)?;
-    let is_disabled = !matches!(action, Action::SetUserStatus { .. });
-    let message = if is_disabled {
+    let message = if deletion::stays_disabled(&rows, page.account, user)? {
         "The user was restored, and is still disabled."
     } else {
         "The user was restored and can sign in again."
@@ -180,7 +179,7 @@ pub(super) async fn restore(page: &Page<'_>) -> Answer {
         undo: Undo { action: format!("{path}/delete"), fields: Vec::new() },
         resource: Some(Resource::User(user)),
     };
-    change.execute(page, &path).await
+    change.execute_if(page, &path, revision_for_restoring(&rows, page.account, user)?).await
 }
 
 pub(super) async fn ask_about_user(page: &Page<'_>) -> Answer {

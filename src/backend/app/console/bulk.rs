@@ -30,8 +30,8 @@ use crate::domain::{
     SessionId, Timestamp, UserId, level, mail,
 };
 use crate::replica::Consistency;
-pub use judge::restoring;
 use judge::{Judge, no_password};
+pub use judge::{restoring, revision_for_restoring};
 
 /// The change to each user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -358,7 +358,7 @@ impl App {
         let (rows, account) = (permit.rows(), permit.account());
         let head = audit::head(rows, account, Trail::Acts)?;
         let head = AuditHead { sequence: head.sequence.min(changed.last), ..head };
-        let (action, target) = recorded(&changed.change);
+        let (action, target) = recorded(&changed.change, level::of(rows)?);
         let wanted = audit::search::Wanted {
             action: Some(Pattern::Exact(action.to_owned())),
             target: Some(Pattern::Prefix(target)),
@@ -463,8 +463,9 @@ fn is_about_some(rejection: &Rejection) -> bool {
 }
 
 /// The action in the audit records of a change, and the beginning of their targets.
-fn recorded(change: &Change) -> (&'static str, String) {
+fn recorded(change: &Change, level: u32) -> (&'static str, String) {
     match change {
+        Change::Restore if level >= level::CANCELLED_DELETIONS => ("user.cancel-delete", "user/".to_owned()),
         Change::Enable | Change::Restore => ("user.enable", "user/".to_owned()),
         Change::Disable => ("user.disable", "user/".to_owned()),
         Change::Delete => ("user.schedule-delete", "user/".to_owned()),

@@ -36,6 +36,7 @@ pub(super) fn deletion_commands() -> Vec<DeletionCommand> {
         DeletionCommand::Finish { user },
         DeletionCommand::KeepLogins(true),
         DeletionCommand::EraseLogins { users: vec![user] },
+        DeletionCommand::Cancel { user },
     ]
 }
 

@@ -26,12 +26,12 @@ pub(super) fn action(words: &Words<'_>, labels: &mut Labels) -> Option<Action> {
         "users-leave" => {
             return Some(Action::ChangeSignIn(vec![SignInSetting::UsersLeave(words.at(1) == "yes")]));
         }
-        "schedule-delete" | "finish-delete" => {
+        "schedule-delete" | "cancel-delete" | "finish-delete" => {
             let user = labels.user(words.at(1));
-            let command = if words.verb() == "finish-delete" {
-                DeletionCommand::Finish { user }
-            } else {
-                DeletionCommand::Schedule { user }
+            let command = match words.verb() {
+                "schedule-delete" => DeletionCommand::Schedule { user },
+                "cancel-delete" => DeletionCommand::Cancel { user },
+                _ => DeletionCommand::Finish { user },
             };
             return Some(Action::Console(ConsoleCommand::Deletions(command)));
         }

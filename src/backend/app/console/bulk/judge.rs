@@ -12,8 +12,8 @@ use crate::domain::user::deletion::{self, DeletionCommand};
 use crate::domain::user::list::was_disabled;
 use crate::domain::user::{User, UserStatus};
 use crate::domain::{
-    AccountId, Action, GroupId, PasswordHash, Principal, Read, Rejection, Timestamp, UserId, authority,
-    binding, membership, session,
+    AccountId, Action, GroupId, PasswordHash, Principal, Read, Rejection, Resource, Timestamp, UserId,
+    authority, binding, level, membership, session,
 };
 
 /// The caller, with the rows of one revision.
@@ -137,18 +137,33 @@ impl<'r> Judge<'r> {
     }
 }
 
-/// The action that cancels a scheduled deletion. Only enabling does that, so a user who was disabled before is disabled again at
-/// once. A user whom a directory has disabled cannot be enabled at all.
+/// The action that cancels a scheduled deletion. That of a user whom a directory has disabled enables nobody, and needs fewer
+/// rights. Until all nodes know [`DeletionCommand::Cancel`], only enabling cancels a deletion, so a user who was disabled before is
+/// disabled again at once.
 pub fn restoring(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Action, Rejection> {
     if directory::users::disabled_by(rows, account, user)?.is_some() {
         return Ok(Action::Directory(DirectoryCommand::KeepLeaver { user }));
     }
+    if level::of(rows)? >= level::CANCELLED_DELETIONS {
+        return Ok(DeletionCommand::Cancel { user }.into());
+    }
+
     let enable = Action::SetUserStatus { user, status: UserStatus::Active };
     if !was_disabled(rows, account, user)? {
         return Ok(enable);
     }
     let disable = Action::SetUserStatus { user, status: UserStatus::Disabled };
     Ok(Action::Transaction(vec![enable, disable]))
+}
+
+/// The revision that the user must still have when the action of [`restoring`] runs, if that decides by these rows.
+pub fn revision_for_restoring(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<Option<u64>, Rejection> {
+    let decides_itself = level::of(rows)? >= level::CANCELLED_DELETIONS;
+    (!decides_itself).then(|| Resource::User(user).revision(rows, account)).transpose()
 }
 
 /// For changes that set no password, and for permission checks.
