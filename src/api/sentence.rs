@@ -12,9 +12,12 @@ use askama::filters::HtmlSafe;
 use crate::api::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
-use crate::domain::audit::changes::Changes;
+use crate::domain::audit::changes::{BY_INVITATION, Changes};
 use crate::domain::audit::search::things;
 use names::{Kind, Name, Named, Names, capitalized};
+
+/// The detail of `access.export` if the report is that of a user's failed sign-ins.
+pub(in crate::api) const FAILURES_REPORT: &str = "sign-in failures";
 
 /// A record for people. In a template, it renders as HTML with the names in bold.
 #[derive(Template)]
@@ -181,6 +184,8 @@ impl Values<'_> {
                 count => format!("{count} emails"),
             },
             "fields" => fields(detail),
+            "failures" if detail == FAILURES_REPORT => detail.clone(),
+            "invitation" if self.changes.cause == Some(BY_INVITATION) => "an invitation".to_owned(),
             "topic" => topic(&self.record.action, self.changes)?.to_owned(),
             "order" => {
                 let name = |word: &str| {

@@ -46,13 +46,14 @@ use crate::openid::redirect::RedirectUri;
 use crate::openid::{OpenIdCommand, proxy};
 use crate::reseal::SealedSecret;
 use crate::rows::tables;
+use crate::rule::Audited;
 use crate::saml::SamlCommand;
 use crate::settings::Retention;
 use crate::sms::SmsCommand;
 use crate::user::UserStatus;
 use crate::{
     AccountId, Action, Actor, ApiKeyId, Context, Origin, Principal, Read, Rejection, Reply, Resource,
-    SubjectId, Timestamp, UserName, level, settings, subject_key,
+    SubjectId, Timestamp, UserId, UserName, level, settings, subject_key,
 };
 
 /// One recorded event.
@@ -230,7 +231,19 @@ pub(super) fn append_change(
     append_continuations(context, &target, &continuations)
 }
 
-/// Records what a directory has changed in an object. `cause` names the kind of directory.
+/// Records the attributes that a new user has got from an invitation, if there are any.
+pub(super) fn append_invited_attributes(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    let before = Facts::default();
+    let after = facts_of(context, Audited::Attributes(user))?;
+    if before.list_changes(&after).is_empty() {
+        return Ok(());
+    }
+
+    let target = Principal::User(user).to_string();
+    append_caused(context, "user.set-attributes", &target, changes::BY_INVITATION, &before, &after)
+}
+
+/// Records what a directory or an invitation has changed in an object. `cause` is one that [`changes::Changes`] knows.
 pub(super) fn append_caused(
     context: &mut Context<'_>,
     name: &str,

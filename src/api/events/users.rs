@@ -100,7 +100,8 @@ const EVENTS: &[Event] = &[
         .done("{actor} imported {the user}"),
     Event::new("user.invite", "User invited", "mail")
         .target("role/editor")
-        .done("{actor} invited {recipient} with {the role} | {actor} invited {recipient} | {actor} sent an invitation with {the role} | {actor} sent an invitation"),
+        .done("{actor} invited {recipient} with {the role} | {actor} invited {recipient} | {actor} sent an invitation with {the role} | {actor} sent an invitation")
+        .changes(),
     Event::new("user.prove-password", "Password confirmed", "user")
         .target("user/ID")
         .done("{user} confirmed their password"),
@@ -121,7 +122,7 @@ const EVENTS: &[Event] = &[
         .done("{actor} deleted {the other} | {actor} deleted their own user"),
     Event::new("user.set-attributes", "Attributes changed", "user")
         .target("user/ID")
-        .done("{actor} changed the attributes of {other}: {changes} | {actor} changed the attributes of {other} | {actor} changed their attributes")
+        .done("{user} got attributes from {invitation} | {actor} changed the attributes of {other}: {changes} | {actor} changed the attributes of {other} | {actor} changed their attributes")
         .changes(),
     Event::new("user.set-language", "Language changed", "user")
         .target("user/ID")

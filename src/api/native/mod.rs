@@ -85,7 +85,7 @@ use conclave_cluster::state::View;
 pub use config::config_schema;
 pub(super) use groups::resolve_group;
 pub(super) use openid::{openid_changes, openid_json, passkey_domain};
-pub(super) use sign_in_failures::failures_csv;
+pub(super) use sign_in_failures::export_failures;
 use warp::http::Method;
 
 use super::call::{Call, bad_id};

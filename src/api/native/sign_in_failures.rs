@@ -11,11 +11,14 @@ use warp::reply::Response;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::call::{REVISION, bad_id};
 use crate::api::reply::{self, time};
+use crate::api::sentence::FAILURES_REPORT;
 use crate::api::signed::ReaderOf;
+use crate::app::Caller;
 use crate::app::console::access::Obstacle;
 use crate::app::permit::ReadUsers;
 use crate::app::sign_in_failures::SignInFailure;
-use crate::domain::{Noun, Principal, Rejection, Timestamp, user};
+use crate::domain::audit::{Observation, Trail};
+use crate::domain::{Noun, Principal, Rejection, Timestamp, UserId, user};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -35,7 +38,7 @@ pub(super) fn operations() -> Vec<Operation> {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct FailuresQuery {
-    /// `json` (the default), or `csv` for the failures as a spreadsheet.
+    /// `json` (the default), or `csv` for the failures as a spreadsheet, which is audited as `access.export`.
     #[param(pattern = "^(json|csv)$")]
     format: Option<String>,
 }
@@ -144,7 +147,7 @@ async fn show(api: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     match format.as_deref() {
         None | Some("json") => {}
         Some("csv") => {
-            let mut response = failures_csv(failures.list);
+            let mut response = export_failures(api, call, &signed.caller, id, failures.list);
             response.headers_mut().insert(REVISION, HeaderValue::from(revision));
             return Ok(response);
         }
@@ -161,8 +164,22 @@ async fn show(api: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     Ok(reply::at(revision, StatusCode::OK, &body))
 }
 
-/// The failures as a file for spreadsheets.
-pub(in crate::api) fn failures_csv(failures: Vec<SignInFailure>) -> Response {
+/// Audits the export of a user's failures, and responds with their CSV file.
+pub(in crate::api) fn export_failures(
+    api: &Api,
+    call: &Call,
+    caller: &Caller,
+    user: UserId,
+    failures: Vec<SignInFailure>,
+) -> Response {
+    let seen = call.seen(caller.actor(), "access.export", Principal::User(user).to_string(), true);
+    let record = Observation { trail: Trail::Acts, detail: FAILURES_REPORT.to_owned(), ..seen };
+    api.app.observe(caller.account(), record);
+
+    failures_csv(failures)
+}
+
+fn failures_csv(failures: Vec<SignInFailure>) -> Response {
     let mut text = spreadsheet::BEGINNING.to_owned();
     text += &spreadsheet::line([
         "at",

@@ -22,10 +22,13 @@ pub(super) use write::write;
 /// The event of a record that has further changes of the record before it.
 pub const CONTINUATION: &str = "audit.continue";
 
+/// The cause of the attributes that a new user gets from an invitation.
+pub const BY_INVITATION: &str = "invitation";
+
 /// What the `detail` of a record says.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// `scim` or `ldap`, if a directory has made the changes.
+    /// `scim` or `ldap`, if a directory has made the changes; or [`BY_INVITATION`].
     pub cause: Option<&'static str>,
     pub changes: Vec<Change>,
     /// Whether the next record has more.

@@ -65,6 +65,11 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
     Ok(match audited {
         Audited::User(id) => user::find(rows, account, id)?.map(|row| Facts::of_user(&row.value)),
         Audited::Attributes(id) => Some(Facts::of_attributes(&attributes::of(rows, account, id)?)),
+        Audited::NewInvitations => {
+            // All invitations of one command have the same profile.
+            let first = mail::ItemId { revision: context.revision, number: 0 };
+            Some(Facts::of_attributes(&mail::invitation::profile::of(rows, account, first)?.attributes))
+        }
         Audited::Role(name) => role::find(rows, account, name)?.map(|row| Facts::of_role(&row.value)),
         Audited::RolesOf(who) => {
             Some(Facts::default().with_members(membership::roles_of(rows, account, who)?))

@@ -9,7 +9,7 @@ use super::{ItemId, address, author, invitation, password, sign_in, support};
 use crate::authority::{Me, permission};
 use crate::lockout::beginning_of_hash;
 use crate::rows::tables;
-use crate::rule::{Callers, Effect, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::user::NewUser;
 use crate::{
     AccountId, Context, Email, GroupId, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply,
@@ -290,9 +290,13 @@ impl Rule for LinkCommand {
             }
             Self::UndoAddress { user, link } => vec![Effect::UsesEmailLink(*user, Purpose::Undo, *link)],
             Self::AcceptInvitation { user, .. } => vec![Effect::CreatesLogin(user.login())],
-            Self::Invite { emails, .. }
-            | Self::InviteToGroups { emails, .. }
-            | Self::InviteWithProfile { emails, .. } => emails.iter().map(Effect::SendsEmailTo).collect(),
+            Self::Invite { emails, .. } | Self::InviteToGroups { emails, .. } => {
+                emails.iter().map(Effect::SendsEmailTo).collect()
+            }
+            Self::InviteWithProfile { emails, .. } => {
+                let attributes = Effect::Changes(Audited::NewInvitations);
+                emails.iter().map(Effect::SendsEmailTo).chain([attributes]).collect()
+            }
             Self::AskRegistration { email, .. } | Self::AskSupport { email, .. } => {
                 vec![Effect::SendsEmailTo(email)]
             }

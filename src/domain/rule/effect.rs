@@ -76,6 +76,8 @@ pub enum Audited<'a> {
     EmailTemplate(TextKind, &'a Label),
     Group(GroupId),
     MailServer,
+    /// The attributes in the invitations that the command creates.
+    NewInvitations,
     Operator(UserId),
     PasswordSource,
     Provider(&'a ProviderId),

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use super::{User, UserStatus, find, find_password};
+use crate::mail::link::LinkCommand;
 use crate::rows::tables;
 use crate::user::deletion;
 use crate::{
@@ -70,6 +71,11 @@ impl Touched {
             for (name, detail) in changes(before?.as_ref(), after.as_ref(), cause) {
                 audit::append_beside(context, name, target.clone(), &detail)?;
             }
+        }
+
+        // Subscribers must learn of the user first.
+        if let Action::Link(LinkCommand::AcceptInvitation { user, .. }) = action {
+            audit::append_invited_attributes(context, user.id)?;
         }
         Ok(())
     }

@@ -4,7 +4,7 @@ use super::About;
 use crate::api::Answer;
 use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
-use crate::api::native::failures_csv;
+use crate::api::native::export_failures;
 use crate::app::Failure;
 use crate::app::sign_in_failures::{SignInFailure, SignInFailures};
 use crate::domain::Rejection;
@@ -70,7 +70,8 @@ impl FailureRow {
 }
 
 pub(super) async fn export(page: &Page<'_>) -> Answer {
-    Ok(failures_csv(read(&About::new(page)?)?.list))
+    let about = About::new(page)?;
+    Ok(export_failures(page.api, page.call, page.caller, about.user.id, read(&about)?.list))
 }
 
 fn read(about: &About<'_>) -> Result<SignInFailures, Failure> {

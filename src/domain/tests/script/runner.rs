@@ -328,6 +328,11 @@ impl Runner {
                 let last = records.iter().rev().take(words.number(1)).map(|record| record.action.clone());
                 last.collect::<Vec<_>>().join(" ")
             }
+            "details" => {
+                let records = self.trail(audit::Trail::Acts);
+                let last = records.iter().rev().take(words.number(1)).map(|record| record.detail.clone());
+                last.collect::<Vec<_>>().join(" | ")
+            }
             "refusals" => {
                 let records = self.trail(audit::Trail::Acts);
                 let refused = records.iter().filter(|record| !record.success);

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::{Company, NO_ACCESS, denied};
 use crate::console::Visitor;
+use crate::harness::eventually;
 use crate::openid::Browser;
 
 #[tokio::test]
@@ -50,6 +51,14 @@ async fn a_help_desk_sees_why_its_users_were_denied_and_nothing_else() {
             "{path}"
         );
     }
+
+    eventually("both exports are audited", async || {
+        let log = company.get("/audit?action=access.export&describe=true").await.json;
+        let text = "hank exported the sign-in failures of ben";
+        let records = log["items"].as_array().unwrap().iter().filter(|record| record["description"] == text);
+        (records.map(|record| record["count"].as_u64().unwrap_or(1)).sum::<u64>() == 2).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test]
