@@ -1,8 +1,10 @@
 # shellcheck shell=bash
 runs_on_sample
 prepare() {
+  sign_in_cli
   create_user amara
   create_user jonas
-  LEAD_TOKEN=$(sign_in amara)
-  export LEAD_TOKEN
 }
+
+add_as_lead() { CONCLAVE_TOKEN=$(sign_in amara) conclave group add Checkout jonas; }
+after 'checkout-lead amara' add_as_lead

@@ -1,3 +1,6 @@
 # shellcheck shell=bash
 runs_on_sample
-prepare() { create_user amara; }
+prepare() {
+  sign_in_cli
+  create_user amara
+}
