@@ -3,6 +3,7 @@
 use std::num::NonZeroUsize;
 
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use serde_json::Value;
 
 use super::connection::{Connection, ConnectionArgs, Limit, get};
@@ -31,37 +32,38 @@ pub(crate) struct AuditListArgs {
     connection: ConnectionArgs,
 }
 
+// The API ignores an empty filter, and a script with an unset variable must not get all records.
 #[derive(Debug, Args)]
 struct Filters {
     /// Which log: changes and sign-ins (acts), or access decisions (checks).
     #[arg(long, value_parser = ["acts", "checks"], default_value = "acts")]
     trail: String,
     /// Event type. A final `*` matches any ending.
-    #[arg(long, value_name = "EVENT")]
+    #[arg(long, value_name = "EVENT", value_parser = NonEmptyStringValueParser::new())]
     action: Option<String>,
     /// Records by or about this user: a username, an email address or an ID.
-    #[arg(long, value_name = "USER")]
+    #[arg(long, value_name = "USER", value_parser = NonEmptyStringValueParser::new())]
     user: Option<String>,
     /// Actor: a user, a service account, `me`, `anonymous` or `system`.
-    #[arg(long, value_name = "ACTOR")]
+    #[arg(long, value_name = "ACTOR", value_parser = NonEmptyStringValueParser::new())]
     by: Option<String>,
     /// An ID anywhere in the target, such as a client ID or the name of a role.
-    #[arg(long, value_name = "ID")]
+    #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
     about: Option<String>,
     /// The whole target, such as `client/wiki`. A final `*` matches any ending.
-    #[arg(long)]
+    #[arg(long, value_parser = NonEmptyStringValueParser::new())]
     target: Option<String>,
     /// IP address that the request came from.
-    #[arg(long, value_name = "IP")]
+    #[arg(long, value_name = "IP", value_parser = NonEmptyStringValueParser::new())]
     address: Option<String>,
     /// Only successes (true), or only failures and denials (false).
     #[arg(long, value_name = "BOOL")]
     success: Option<bool>,
     /// Only records from this time on: an RFC 3339 time, or a date for its start in UTC.
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = NonEmptyStringValueParser::new())]
     since: Option<String>,
     /// Only records before this time.
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", value_parser = NonEmptyStringValueParser::new())]
     until: Option<String>,
 }
 
@@ -112,4 +114,21 @@ fn complete_time(text: String) -> String {
 fn list_changes(record: &Value) -> String {
     let changes = record.get("changes").and_then(Value::as_array).into_iter().flatten();
     changes.map(|change| text(change, "text")).collect::<Vec<_>>().join("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Command;
+
+    use super::*;
+
+    #[test]
+    fn an_empty_filter_is_refused() {
+        let is_accepted = |flag: &str, value: &str| {
+            Filters::augment_args(Command::new("list")).try_get_matches_from(["list", flag, value]).is_ok()
+        };
+        for flag in ["--action", "--user", "--by", "--about", "--target", "--address", "--since", "--until"] {
+            assert!(is_accepted(flag, "x") && !is_accepted(flag, ""), "{flag}");
+        }
+    }
 }
