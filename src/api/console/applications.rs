@@ -28,7 +28,8 @@ use super::forms::{ask_first, by_api};
 use super::frame::{Frame, Section, Undo};
 use super::members::quoted;
 use super::page::{Page, page};
-use super::undo::Reversible;
+use super::preview::{AccessPreview, Question};
+use super::undo::{Irreversible, Reversible};
 use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
@@ -106,7 +107,14 @@ async fn set_enabled(page: &Page<'_>, is_enabled: bool) -> Answer {
     let (action, opposite) = (enabling(&client.id, is_enabled), enabling(&client.id, !is_enabled));
     let undo = Undo { action: format!("{path}/{verb}"), fields: Vec::new() };
     let resource = Some(Resource::Client(client.id));
-    Reversible { action, message, opposite, undo, resource }.execute(page, &path).await
+
+    let (title, button) = if is_enabled {
+        (format!("Enable the application {name}?"), "Enable application")
+    } else {
+        (format!("Disable the application {name} and revoke its tokens?"), "Disable application")
+    };
+    let question = Question { section: Section::Applications, title, button, back: path };
+    Reversible { action, message, opposite, undo, resource }.confirm_and_execute(page, question).await
 }
 
 async fn ask_to_revoke_tokens(page: &Page<'_>) -> Answer {
@@ -138,8 +146,19 @@ async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let question = format!("Delete the application {}?", quoted(client.name.as_str()));
     let frame = Frame::new(page, Section::Applications, question)?;
     let text = "Nobody can sign in to it anymore, and its secrets and tokens are revoked. To stop it for a while, disable it instead.";
-    let same = by_api(&frame, "DELETE", &format!("clients/{}", client.id));
-    ask_first(page, frame, text, "Delete application", page_of(page.account, &client.id), same)
+    let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.id.clone() });
+    // Nobody signs in to a machine-to-machine client, but "nobody loses anything" would be untrue of it.
+    let preview = AccessPreview::of(page, &action).await?.filter(|preview| !preview.is_empty());
+
+    page.show(&Irreversible {
+        same: by_api(&frame, "DELETE", &format!("clients/{}", client.id)),
+        frame,
+        text: text.to_owned(),
+        preview,
+        fields: Vec::new(),
+        button: "Delete application",
+        back: page_of(page.account, &client.id),
+    })
 }
 
 async fn delete(page: &Page<'_>) -> Answer {

@@ -288,15 +288,27 @@ fn may_do(
     Ok(result)
 }
 
-/// The first bindings on a resource or on its type that grant the permission.
-fn bindings_on(page: &Page<'_>, requested: &Permission, resource: &Target) -> Result<Vec<Binding>, Problem> {
-    let mut found = Vec::new();
-    for on in std::iter::once(resource.clone()).chain(resource.whole_type().filter(|all| all != resource)) {
-        let filter = Filter { on: Some(on), ..Filter::default() };
-        found.extend(binding::list(page.view, page.account, &filter, None, MAX_EXPLAINED)?);
+/// Select the bindings on a resource, and those on its type.
+fn filters_on(resource: &Target) -> Vec<Filter> {
+    let targets =
+        std::iter::once(resource.clone()).chain(resource.whole_type().filter(|all| all != resource));
+    targets.map(|on| Filter { on: Some(on), ..Filter::default() }).collect()
+}
+
+/// The first bindings on a resource or on its type that grant the permission, and whether there may be more.
+fn bindings_on(
+    page: &Page<'_>,
+    requested: &Permission,
+    resource: &Target,
+) -> Result<(Vec<Binding>, bool), Problem> {
+    let (mut found, mut is_cut) = (Vec::new(), false);
+    for filter in filters_on(resource) {
+        let first = binding::list(page.view, page.account, &filter, None, MAX_EXPLAINED)?;
+        is_cut |= first.len() == MAX_EXPLAINED;
+        found.extend(first);
     }
     found.retain(|one| is_granting(page, one, requested) && applies(page, one, requested, Some(resource)));
-    Ok(found)
+    Ok((found, is_cut))
 }
 
 fn who_may(
@@ -330,10 +342,14 @@ fn who_may(
         }
         count => format!("{count} users and service accounts have {requested}{place}."),
     };
-    let bindings = on.map(|on| bindings_on(page, requested, on)).transpose()?.unwrap_or_default();
+    let (bindings, is_cut) = on.map(|on| bindings_on(page, requested, on)).transpose()?.unwrap_or_default();
     let bound = Grantees::new(page, &bindings)?;
-    let state = if is_yes || !bound.list.is_empty() { "" } else { "off" };
-    let note = "A root user has all permissions, and is not listed.";
+    let state = if is_yes || is_cut || !bound.list.is_empty() { "" } else { "off" };
+    let note = if is_cut {
+        "This resource has too many role bindings to search here. The export lists everybody except the root user."
+    } else {
+        "A root user has all permissions, and is not listed."
+    };
 
     let query = encode(&[("permission", requested.as_str()), ("resource", on.map_or("", Target::as_str))]);
     let export = state.is_empty().then(|| format!("/console/{}/check.csv?{query}", page.account));

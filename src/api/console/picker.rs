@@ -4,11 +4,13 @@ use conclave_cluster::state::View;
 
 use super::members::{FieldInput, quoted};
 use super::page::Page;
+use crate::app::Failure;
 use crate::app::permit::{ReadGroups, ReadRoles};
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
 use crate::domain::role::{self, Role};
-use crate::domain::{GroupId, Stored, directory};
+use crate::domain::search::Search;
+use crate::domain::{GroupId, Rejection, Stored, directory};
 use crate::http::problem::Problem;
 
 /// A form with one field. After an error, the page shows it in place, because only a script could open the dialog.
@@ -99,14 +101,18 @@ pub(super) fn listed_groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
         return Ok(Vec::new());
     };
     let found = listing.groups(None, MAX_PICKS)?;
-    let picks = found.into_iter().map(|row| Pick {
+    Ok(sorted_group_picks(found))
+}
+
+fn sorted_group_picks(groups: Vec<Stored<Group>>) -> Vec<Pick> {
+    let picks = groups.into_iter().map(|row| Pick {
         value: row.value.id.to_string(),
         name: row.value.name.to_string(),
         about: row.value.description.map(String::from).unwrap_or_default(),
     });
     let mut picks: Vec<Pick> = picks.collect();
     picks.sort_by_cached_key(|pick| pick.name.to_lowercase());
-    Ok(picks)
+    picks
 }
 
 /// The same without the groups whose members a directory sets.
@@ -120,6 +126,51 @@ pub(super) fn joinable_groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
         }
     }
     Ok(joinable)
+}
+
+/// The first groups and the first roles whose names match a text, as far as the user may see them.
+pub(super) async fn search_groups_and_roles(
+    page: &Page<'_>,
+    text: &str,
+) -> Result<(Vec<Pick>, Vec<Pick>), Problem> {
+    let reads_groups = page.holds(permission::READ_GROUPS)?;
+    let reads_roles = page.holds(permission::READ_ROLES)?;
+    let (rows, account, search) = (page.view.clone(), page.account, Search::new(text));
+
+    let searching = tokio::task::spawn_blocking(move || -> Result<_, Rejection> {
+        let (mut groups, mut roles) = (Vec::new(), Vec::new());
+        if reads_groups {
+            groups = first_matches::<Stored<Group>>(
+                |last| group::list(&rows, account, last.map(|row| row.value.id), MAX_PICKS),
+                |row| search.matches(row.value.name.as_str()),
+            )?;
+        }
+        if reads_roles {
+            roles = first_matches::<Stored<Role>>(
+                |last| role::list(&rows, account, last.map(|row| &row.value.name), MAX_PICKS),
+                |row| search.matches(row.value.name.as_str()),
+            )?;
+        }
+        Ok((sorted_group_picks(groups), roles.into_iter().map(role_pick).collect::<Vec<_>>()))
+    });
+    Ok(searching.await.map_err(|_| Failure::Internal("a search panicked"))??)
+}
+
+/// Reads a list page by page until it has [`MAX_PICKS`] matches.
+fn first_matches<T: Clone>(
+    read_after: impl Fn(Option<&T>) -> Result<Vec<T>, Rejection>,
+    is_match: impl Fn(&T) -> bool,
+) -> Result<Vec<T>, Rejection> {
+    let (mut found, mut last) = (Vec::new(), None);
+    while found.len() < MAX_PICKS {
+        let rows = read_after(last.as_ref())?;
+        let Some(end) = rows.last() else { break };
+        last = Some(end.clone());
+        found.extend(rows.into_iter().filter(&is_match));
+    }
+
+    found.truncate(MAX_PICKS);
+    Ok(found)
 }
 
 /// The group that a text names, by its name or its ID. A name may look like the ID of another group.
@@ -138,4 +189,16 @@ pub(super) fn find_group(page: &Page<'_>, text: &str) -> Result<Result<Group, Fi
         (None, None) => format!("There is no group {}.", quoted(text)),
     };
     Ok(Err(FieldInput { text: text.to_owned(), error: Some(error), nearest: None }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_limit_applies_to_matches() {
+        let read_after = |last: Option<&usize>| Ok((last.map_or(0, |n| n + 1)..1_000).take(150).collect());
+        assert_eq!(first_matches(read_after, |n| *n == 999).unwrap(), [999]);
+        assert_eq!(first_matches(read_after, |_| true).unwrap(), Vec::from_iter(0..MAX_PICKS));
+    }
 }

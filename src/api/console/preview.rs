@@ -14,7 +14,7 @@ use crate::domain::authority::{self, permission};
 use crate::domain::effective::preview::{Difference, Preview, Privilege, Tally, Way};
 use crate::domain::{Action, Rejection};
 use crate::http::problem::Problem;
-pub(super) use confirmation::{Question, ask_if_access_changes, confirmed};
+pub(super) use confirmation::{Question, Review, ask_if_access_changes, confirmed};
 
 /// The component. A page renders it with `{{ preview }}`.
 #[derive(Template)]
@@ -74,6 +74,7 @@ impl AccessPreview {
         }
 
         let rows = page.rows()?;
+        let _reading = page.begin_long_read()?;
         match page.app.preview_access(page.caller, &rows, vec![action.clone()]).await {
             Ok(preview) => Self::new(page, &preview).map(Ok),
             Err(Failure::Rejected(rejection)) => Ok(Err(rejection)),

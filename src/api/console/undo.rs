@@ -5,7 +5,7 @@ use conclave_cluster::state::View;
 
 use super::frame::{Frame, Undo};
 use super::page::Page;
-use super::preview::{AccessPreview, Question, ask_if_access_changes, confirmed};
+use super::preview::{AccessPreview, Question, Review, ask_if_access_changes, confirmed};
 use crate::api::Answer;
 use crate::api::call::Call;
 use crate::domain::{Action, Reply, Resource};
@@ -51,7 +51,10 @@ impl Reversible {
     /// Like [`Reversible::execute`], but asks first if the change affects somebody's access. "Undo" does not ask.
     pub(super) async fn confirm_and_execute(mut self, page: &Page<'_>, question: Question) -> Answer {
         let to = question.back.clone();
-        if let Some(confirmation) = ask_if_access_changes(page, &self.action, question).await? {
+        let rows = page.rows()?;
+        let revision = self.resource.as_ref().and_then(|one| one.revision(&rows, page.account).ok());
+        let review = Review::of(&(&self.action, revision))?;
+        if let Some(confirmation) = ask_if_access_changes(page, &self.action, review, question).await? {
             return Ok(confirmation);
         }
 

@@ -31,7 +31,10 @@ pub(super) fn operations() -> Vec<Operation> {
                 "Nothing is changed, and no permission to make the change is required. It also requires \
                  `iam:groups:read` and `iam:roles:read`. Applications are listed, and can be named in an action, only \
                  with `iam:clients:read`; to name a service account requires `iam:service-accounts:read`. An action \
-                 that the rules reject gets the error of its own route. Disabled users are counted.",
+                 that the rules reject gets the error of its own route. Disabled users are counted. A higher \
+                 `access.assurance` is no loss here, although weaker sessions of the application end, and users without \
+                 that factor must add it at their next sign-in. Nor are the groups compared that an application gets, \
+                 which follow `access.groups` unless `shared_groups` is set.",
             )
             .takes::<PreviewRequest>(example)
             .gives::<PreviewView>()

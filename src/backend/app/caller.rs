@@ -242,7 +242,7 @@ impl Caller {
     }
 
     /// Whether the session has ended or the token was revoked, for a request that lasts.
-    pub(super) fn is_revoked(&self, rows: &View, now: Timestamp) -> bool {
+    pub fn is_revoked(&self, rows: &View, now: Timestamp) -> bool {
         let is_void = |issued_at| match openid::session::find(rows, self.account, self.session) {
             Ok(Some(own)) => issued_at <= own.void_until,
             Ok(None) | Err(_) => true,

@@ -26,7 +26,7 @@ const WAITING_PARTS: usize = 2;
 
 impl App {
     /// Runs `write` on a thread of its own, and returns the parts that it sends. They end with an error if the file is incomplete.
-    pub(super) fn start_download(
+    pub fn start_download(
         self: &Arc<Self>,
         account: AccountId,
         reading: LongRead,

@@ -109,21 +109,6 @@ impl AccessReader {
         .await
     }
 
-    /// The number of users of the audience, counted up to `most`.
-    ///
-    /// # Errors
-    /// As [`Self::list_users`].
-    pub async fn count_users(&self, audience: &Audience, most: usize) -> Result<usize, Failure> {
-        let audience = audience.clone();
-        self.read_in_background(move |reader| {
-            if !reader.check_audience(&audience)? {
-                return Ok(0);
-            }
-            effective::count_users(reader.rows(), reader.account(), &audience, most)
-        })
-        .await
-    }
-
     /// The user's applications, and those groups and roles that the caller may read.
     ///
     /// # Errors

@@ -20,12 +20,14 @@ pub(crate) struct DryRun {
 
 /// Prints the preview of one action of `POST access/preview`.
 pub(super) async fn show(api: &mut Connection, action: Value) -> Result<(), Failure> {
+    let side_effects = list_side_effects(&action);
     let response = request(api, action).await?.map_err(|error| api.failure(&error))?;
     if api.prints_json {
         return print::json(&response);
     }
 
     describe(&serde_json::from_value(response)?).iter().try_for_each(|line| print::line(line))?;
+    side_effects.into_iter().try_for_each(print::line)?;
     print::line("Dry run: nothing was changed.")
 }
 
@@ -54,6 +56,24 @@ async fn request(api: &mut Connection, action: Value) -> Result<Result<Value, Er
     let request = Request::new(Method::POST, &["access", "preview"]).json(json!({"actions": [action]}));
     let response = Box::pin(api.remote.try_call(|account| account.send(request.clone()))).await?;
     Ok(response.and_then(|response| response.json()))
+}
+
+/// What a change of an access rule can do besides allowing and denying users.
+fn list_side_effects(action: &Value) -> Vec<&'static str> {
+    let mut lines = Vec::new();
+    if action.pointer("/changes/access/assurance").is_some_and(|level| level != "aal1") {
+        lines.push(
+            "Not compared: if the required authentication rises, weaker sessions of the application end, and users \
+             without that factor must add it at their next sign-in.",
+        );
+    }
+    if action.pointer("/changes/access/groups").is_some() {
+        lines.push(
+            "Not compared: unless shared_groups is set, the application gets only the groups that its rule names, \
+             or all if it names none.",
+        );
+    }
+    lines
 }
 
 fn describe(preview: &AccessPreview) -> Vec<String> {
@@ -124,4 +144,17 @@ fn describe_tally(tally: &AccessTally, verb: &str, way: &str, is_complete: bool)
     let bound = if is_complete { "" } else { "At least " };
     let ending = if total == 1 { "s" } else { "" };
     Some(format!("  {bound}{who} {verb}{ending} it{way}: {}{more}", names.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dry_run_names_what_it_does_not_compare() {
+        let lines = |access: Value| list_side_effects(&json!({"changes": {"access": access}})).concat();
+        assert!(lines(json!({"assurance": "phr"})).contains("must add it"));
+        assert!(lines(json!({"groups": []})).contains("shared_groups"));
+        assert_eq!(lines(json!({"assurance": "aal1", "users": []})), "");
+    }
 }

@@ -100,7 +100,7 @@ impl Access {
 
 impl AccessChanges {
     /// A list without `everyone` restricts the client: that is what its author means.
-    pub(super) fn applied_to(&self, before: Option<Access>) -> Access {
+    pub fn applied_to(&self, before: Option<Access>) -> Access {
         let before = before.unwrap_or_else(Access::open);
         let has_list = self.groups.is_some() || self.roles.is_some() || self.users.is_some();
         Access {

@@ -50,6 +50,13 @@ pub enum SharedGroups {
     Only(Vec<GroupId>),
 }
 
+impl SharedGroups {
+    /// Those of a client without a choice of its own. They follow the rule's list even while it admits everyone.
+    pub fn of_rule(rule: &Access) -> Self {
+        if rule.groups.is_empty() { Self::All } else { Self::Only(rule.groups.clone()) }
+    }
+}
+
 /// What products need that cannot be configured otherwise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Integration {
@@ -314,9 +321,7 @@ pub fn shared_groups(
     if let Some(row) = tables::CLIENT_SHARED_GROUPS.get(rows, account, client.as_str().as_bytes())? {
         return Ok(row.value);
     }
-    let named =
-        access::of(rows, account, client)?.map(|access| access.groups).filter(|groups| !groups.is_empty());
-    Ok(named.map_or(SharedGroups::All, SharedGroups::Only))
+    Ok(access::of(rows, account, client)?.as_ref().map_or(SharedGroups::All, SharedGroups::of_rule))
 }
 
 /// The clients whose access rule, shared groups, claims or SAML attributes name one of the groups for which `is_meant` holds.

@@ -35,7 +35,8 @@ async fn a_rule_is_previewed_saved_tested_and_undone() {
     question.confirm(&mut ada).await.says("was saved").says("The rule allows 1 user.");
     // Nobody is in the group, so there is nothing to ask.
     let tab = ada.post(&assign, &[("assignee", &group_key)]).await.says("was saved").says(">0 users<");
-    tab.form("/access-rule").with(&[("assurance", "aal2")]).submit(&mut ada).await.says("was saved");
+    let question = tab.form("/access-rule").with(&[("assurance", "aal2")]).submit(&mut ada).await;
+    question.says("must add one at their next sign-in").confirm(&mut ada).await.says("was saved");
     let rule =
         json!({"everyone": false, "groups": [group], "roles": [], "users": [carla], "assurance": "aal2"});
     assert_eq!(stored().await, rule);
@@ -52,6 +53,33 @@ async fn a_rule_is_previewed_saved_tested_and_undone() {
         ada.post_and_confirm(&unassign, &[("assignee", &user_key)]).await.says("The rule allows 0 users.");
     removed.form("/restore").submit(&mut ada).await.says("The change was undone.");
     assert_eq!(stored().await, rule);
+}
+
+#[tokio::test]
+async fn a_change_of_the_groups_in_tokens_is_confirmed_even_if_nobody_gains_or_loses() {
+    let world = World::new();
+    let account = world.account().await;
+    let mut keys = Vec::new();
+    for name in ["Sales", "Ops"] {
+        let group = account.send(&world, 0, "POST", "/groups", json!({"name": name})).await.is(201);
+        keys.push(format!("group/{}", group.text("id")));
+    }
+    let wiki = json!({"id": "wiki", "name": "Wiki", "groups_claim": "groups", "access": {"users": []}});
+    account.send(&world, 0, "POST", "/clients", wiki).await.is(201);
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    for (verb, key, effect) in [
+        ("assign", &keys[0], "will get only"),
+        ("assign", &keys[1], "will also get"),
+        ("unassign", &keys[0], "will no longer get"),
+        ("unassign", &keys[1], "will get all groups"),
+    ] {
+        let question = ada.post(&format!("/applications/wiki/{verb}"), &[("assignee", key)]).await;
+        question.says(effect).confirm(&mut ada).await.says("was saved");
+    }
+
+    account.send(&world, 0, "PATCH", "/clients/wiki", json!({"shared_groups": "all"})).await.is(200);
+    ada.post("/applications/wiki/assign", &[("assignee", "Ops")]).await.says("was saved");
 }
 
 #[tokio::test]

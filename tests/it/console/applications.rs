@@ -139,11 +139,13 @@ async fn an_application_is_changed_disabled_and_deleted() {
     ada.post(&revoke, &[]).await.says("The secret was revoked");
     assert!(!is_known(&world, &account, &id, &first).await && is_known(&world, &account, &id, &second).await);
 
-    let undo = ada.post(&at("disable"), &[]).await.says("was disabled").says("Undo").field("revision");
+    let undo = ada.post(&at("disable"), &[]).await.says("1 user loses it").confirm(&mut ada).await;
+    let undo = undo.says("was disabled").says("Undo").field("revision");
     assert!(!is_known(&world, &account, &id, &second).await);
-    ada.post(&at("enable"), &[("revision", &undo)]).await.says("was enabled");
+    ada.post(&at("enable"), &[("revision", &undo), ("confirmed", "true")]).await.says("was enabled");
     assert!(is_known(&world, &account, &id, &second).await);
-    ada.get(&at("delete")).await.says("Delete the application").says(&format!("/clients/{id} -H"));
+    let question = ada.get(&at("delete")).await.says("Delete the application").says("1 user loses it");
+    question.says(&format!("/clients/{id} -H"));
     ada.post(&at("delete"), &[]).await.says("was deleted").says("No applications yet");
     ada.get(&at("edit")).await.answers(404, "This application does not exist");
 }

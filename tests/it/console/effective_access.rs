@@ -186,3 +186,25 @@ async fn who_has_a_permission_is_exported_also_for_a_resource() {
     let file = ada.get(&link(&page, "check.csv")).await.says(r#""ben","writer","record/42","Night""#);
     assert_eq!(file.text.lines().count(), 2);
 }
+
+#[tokio::test]
+async fn the_export_and_the_picker_read_past_their_first_page() {
+    let world = World::new();
+    let Company { account, .. } = Company::new(&world).await;
+    let roles: Vec<String> = (0..510).map(|n| format!("writer-{n:03}")).collect();
+    for part in roles.chunks(50) {
+        let actions = part.iter().flat_map(|role| {
+            [
+                json!({"action": "create_role", "name": role, "permissions": ["record:write"]}),
+                json!({"action": "create_binding", "principal": "users/cy", "role": role, "on": "record/42"}),
+            ]
+        });
+        let body = json!({"actions": actions.collect::<Vec<_>>()});
+        account.send(&world, 0, "POST", "/transactions", body).await.is(200);
+    }
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let file = ada.get("/check.csv?permission=write&resource=record/42").await.says("writer-509");
+    assert_eq!(file.text.lines().count(), 1 + roles.len());
+    ada.get("/applications/vault/assign?find=writer-509").await.says("role/writer-509");
+}

@@ -1,5 +1,7 @@
 //! The console says who gains and loses what before it changes memberships.
 
+use serde_json::json;
+
 use super::{Page, Visitor};
 use crate::access_preview::Company;
 use crate::harness::World;
@@ -81,4 +83,36 @@ async fn removing_the_last_permission_of_a_role_has_a_preview() {
     let form = ada.get("/roles/boss/edit").await.form("/edit").with(&[("permissions", "")]);
     let page = form.submit(&mut ada).await.says("Administrator rights").says("2 users lose it");
     page.confirm(&mut ada).await.says("The role boss was saved");
+}
+
+#[tokio::test]
+async fn a_confirmation_does_not_hold_for_a_rule_that_has_changed() {
+    let world = World::new();
+    let Company { account, .. } = Company::new(&world).await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let question =
+        ada.post("/applications/vault/assign", &[("assignee", "cy")]).await.says("1 user gains it");
+    account.send(&world, 0, "PATCH", "/clients/vault", json!({"access": {"everyone": true}})).await.is(200);
+
+    let again = question.confirm(&mut ada).await.says("since the last preview").says("1 user loses it");
+    again.confirm(&mut ada).await.says("was saved");
+}
+
+#[tokio::test]
+async fn copying_roles_asks_again_if_those_of_either_user_have_changed() {
+    let world = World::new();
+    let Company { account, cy, .. } = Company::new(&world).await;
+    for role in ["one", "two", "three"] {
+        account.role(&world, role, &[]).await;
+    }
+    account.user(&world, "dee", &["one"]).await;
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let mut question = ada.post(&format!("/users/{}/same-roles", cy.id), &[("colleague", "dee")]).await;
+    for (user, role) in [("dee", "two"), ("cy", "three")] {
+        account.ask(&world, 0, "PUT", &format!("/users/{user}/roles/{role}")).await.is(200);
+        question = question.confirm(&mut ada).await.says("since the last preview").says(role);
+    }
+    question.confirm(&mut ada).await.says("now has the same roles");
 }

@@ -4,6 +4,7 @@ mod changes;
 mod denials;
 mod entries;
 mod released;
+mod side_effects;
 
 use askama::Template;
 use askama::filters::HtmlSafe;
@@ -50,6 +51,8 @@ pub(super) struct AccessTab {
     warnings: Vec<(&'static str, &'static str)>,
     group_warnings: Vec<shared_groups::Warning>,
     rule: Access,
+    /// Whether the groups of the rule are also those that the application gets.
+    shares_rule_groups: bool,
     entries: Vec<Entry>,
     /// `None` if the signed-in user may not change the rule.
     picker: Option<Picker>,
@@ -118,6 +121,7 @@ impl AccessTab {
             group_warnings: shared_groups::warnings(page, rows, client)?,
             entries: Entry::list(page, &rule).await?,
             rule,
+            shares_rule_groups: shared_groups::follow_rule(page, rows, client)?,
             picker,
             allowed,
             users,

@@ -117,6 +117,12 @@ pub(super) fn warnings(page: &Page<'_>, rows: &View, client: &Client) -> Result<
     Ok(warning.into_iter().collect())
 }
 
+/// Whether the application gets groups, and its access rule decides which.
+pub(super) fn follow_rule(page: &Page<'_>, rows: &View, client: &Client) -> Result<bool, Problem> {
+    let options = options::of(rows, page.account, &client.id)?;
+    Ok(options.shared_groups.is_none() && gets_groups(client, &options))
+}
+
 /// Adds `share` and the selected groups to the values of a client's form. A selection starts with the groups of the rule.
 pub(super) fn add_values(values: &mut Values, client: &Value) {
     let stored = client.get(SELECTED.name);
@@ -161,6 +167,8 @@ const fn tab_of(kind: Kind) -> Tab {
 
 fn gets_groups(client: &Client, options: &Options) -> bool {
     client.groups_claim == GroupsClaim::Groups
+        || options.claims.iter().any(|claim| claim.source == Source::Groups)
+        || options.keycloak.as_ref().is_some_and(|format| format.groups_claim.is_some())
         || options.proxy.is_some()
         || options.saml.iter().flat_map(|saml| &saml.attributes).any(|one| one.source == Source::Groups)
         || options.ldap.is_some()

@@ -48,7 +48,7 @@ const KINDS: [(&str, &str); 18] = [
     ("service-account.*", "Service accounts"),
     ("identity-provider.*", "Identity providers"),
     ("identity.*", "Linked identities"),
-    ("directory.*", "Directories"),
+    ("directory.*", "SCIM provisioning"),
     ("api-key.*", "API keys"),
     ("client.*", "Applications"),
     ("webhook.*", "Webhooks"),

@@ -11,7 +11,7 @@ use crate::api::console::groups::GroupLink;
 use crate::api::console::members::{Names, find_role, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Pick};
-use crate::api::console::preview::{Question, ask_if_access_changes, confirmed};
+use crate::api::console::preview::{Question, Review, ask_if_access_changes, confirmed};
 use crate::api::console::undo::offered;
 use crate::api::{Answer, reply};
 use crate::app::Done;
@@ -215,7 +215,11 @@ pub(super) async fn create_binding(
     let request = page.request()?;
     let before = binding::find(&page.rows_for(&request), page.account, &key)?;
     let action = key.clone().create(end)?;
-    if let Some(confirmation) = ask_if_access_changes(page, &action, owner.question(&key, true)).await? {
+    // Not the action: the same form can give another `end` a moment later.
+    let review = Review::of(&key)?;
+    if let Some(confirmation) =
+        ask_if_access_changes(page, &action, review, owner.question(&key, true)).await?
+    {
         return Ok(Ok(confirmation));
     }
 
@@ -240,7 +244,10 @@ pub(super) async fn delete_binding(page: &Page<'_>, owner: &Owner, key: BindingK
         return page.done(&owner.path, "No changes were needed.", None);
     };
     let action = key.clone().delete();
-    if let Some(confirmation) = ask_if_access_changes(page, &action, owner.question(&key, false)).await? {
+    let review = Review::of(&action)?;
+    if let Some(confirmation) =
+        ask_if_access_changes(page, &action, review, owner.question(&key, false)).await?
+    {
         return Ok(confirmation);
     }
 

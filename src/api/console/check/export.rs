@@ -1,26 +1,23 @@
-//! Exports who has a permission as a table for spreadsheets: a line for each role that grants it to a user or service account.
+//! Exports who has a permission as a table for spreadsheets: a line for each user or service account of each binding that grants it.
 
 use std::io;
 
 use bytes::Bytes;
 use serde::Deserialize;
 use tokio::sync::mpsc;
-use tokio::time::timeout;
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
-use super::{bindings_on, read, read_resource};
+use super::{filters_on, read, read_resource};
 use crate::api::Answer;
 use crate::api::console::csv;
 use crate::api::console::members::{FieldInput, called, email_or_login};
 use crate::api::console::page::Page;
-use crate::app::checks::{Holder, who_can};
-use crate::app::feed::SLOWEST;
 use crate::app::permit::Check;
-use crate::app::{Failure, Permit};
+use crate::app::{App, Caller, Permit};
 use crate::domain::authority::permission;
-use crate::domain::binding::{Binding, Grantee, Target};
+use crate::domain::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::domain::group::{self, nested};
-use crate::domain::{GroupId, Permission, Principal, Rejection, service, user};
+use crate::domain::{GroupId, Permission, Principal, Rejection, Timestamp, role, service, user};
 use crate::http::problem::Problem;
 use crate::http::stream;
 
@@ -33,47 +30,43 @@ struct Question {
 /// Writes lines, with the names that the signed-in user may read.
 struct Table {
     permit: Permit<Check>,
+    now: Timestamp,
     names_users: bool,
     names_services: bool,
     names_groups: bool,
 }
 
+/// Collects lines, and sends them in parts. It blocks while the client is behind.
+struct Output {
+    text: String,
+    to: mpsc::Sender<Bytes>,
+}
+
 const COLUMNS: [&str; 7] = ["type", "id", "name", "login", "role", "on", "through"];
-/// All holders are in memory at once, and a file that lacks some would look complete.
-const MAX_LINES: usize = 1_000_000;
-/// The number of lines that are sent at once.
-const PART: usize = 500;
+/// The number of bindings, or of a group's members, that are read at once.
+const PAGE: usize = 500;
+const PART_BYTES: usize = 64 * 1024;
 
 pub(super) async fn export(page: &Page<'_>) -> Answer {
     let Question { permission: text, resource } = page.call.query()?;
     let invalid = |input: FieldInput| Problem::bad_request("invalid_value", input.sentence());
     let on = resource.as_deref().map(read_resource).transpose().map_err(invalid)?;
     let requested = read(&text, on.as_ref(), &[]).map_err(invalid)?;
-    let bindings = on.map(|on| bindings_on(page, &requested, &on)).transpose()?.unwrap_or_default();
 
     let reading = page.begin_long_read()?;
     let table = Table {
         permit: page.permit()?,
+        now: page.now(),
         names_users: page.holds(permission::READ_USERS)?,
         names_services: page.holds(permission::READ_SERVICES)?,
         names_groups: page.holds(permission::READ_GROUPS)?,
     };
-    let target = requested.to_string();
-    let writing = tokio::task::spawn_blocking(move || table.write_parts(&requested, &bindings));
-    let parts = writing.await.map_err(|_| Failure::Internal("an export panicked"))??;
-    page.audit("check.who-can", target, parts.len() > 1);
+    page.audit("check.who-can", requested.to_string(), true);
 
-    let (sender, receiver) = mpsc::channel(1);
-    tokio::spawn(async move {
-        for part in parts {
-            if !matches!(timeout(SLOWEST, sender.send(Ok(Bytes::from(part)))).await, Ok(Ok(()))) {
-                drop(reading);
-                // Otherwise the incomplete file would look complete.
-                drop(sender.send(Err(io::Error::other("the export was interrupted"))).await);
-                return;
-            }
-        }
-    });
+    let (caller, used) = (page.caller.clone(), table.list_used_permissions());
+    let write = move |to: mpsc::Sender<Bytes>| table.write(&requested, on.as_ref(), to);
+    let receiver =
+        page.app.start_download(page.account, reading, write, move |app| authorize(app, &caller, &used));
 
     let mut response = stream::reply("text/csv; charset=utf-8", receiver);
     let name = HeaderValue::from_static("attachment; filename=\"permission.csv\"");
@@ -81,55 +74,95 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     Ok(response)
 }
 
+/// The download ends with the session, or with one of the permissions that it relies on.
+fn authorize(app: &App, caller: &Caller, permissions: &[&str]) -> Result<(), Rejection> {
+    let newest = app.cluster.view();
+    if caller.is_revoked(&newest, app.now(&newest)) {
+        return Err(Rejection::Unauthenticated);
+    }
+
+    for permission in permissions {
+        if !caller.holds(&newest, permission)? {
+            return Err(Rejection::Forbidden((*permission).to_owned()));
+        }
+    }
+    Ok(())
+}
+
+impl Output {
+    fn push(&mut self, line: &str) -> io::Result<()> {
+        self.text.push_str(line);
+        if self.text.len() < PART_BYTES { Ok(()) } else { self.flush() }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        let part = Bytes::from(std::mem::take(&mut self.text));
+        self.to.blocking_send(part).map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+}
+
 impl Table {
-    /// The first part is the heading. `bindings` grant the permission on one resource.
-    fn write_parts(&self, requested: &Permission, bindings: &[Binding]) -> Result<Vec<String>, Rejection> {
-        let found = who_can(&self.permit, requested, MAX_LINES)?;
-        let everywhere = Target::all();
-        let mut lines: Vec<_> = found.holders.into_iter().map(|holder| (holder, &everywhere)).collect();
-        for binding in bindings {
-            lines.extend(self.list_holders(binding)?.into_iter().map(|holder| (holder, &binding.key.on)));
-            if lines.len() > MAX_LINES {
-                break;
+    fn list_used_permissions(&self) -> Vec<&'static str> {
+        let all = [
+            (permission::CHECK, true),
+            (permission::READ_USERS, self.names_users),
+            (permission::READ_SERVICES, self.names_services),
+            (permission::READ_GROUPS, self.names_groups),
+        ];
+        all.into_iter().filter_map(|(name, is_used)| is_used.then_some(name)).collect()
+    }
+
+    fn write(&self, requested: &Permission, on: Option<&Target>, to: mpsc::Sender<Bytes>) -> io::Result<()> {
+        let (rows, account) = (self.permit.rows(), self.permit.account());
+        let roles = role::which_hold(rows, account, requested.as_str()).map_err(io::Error::other)?;
+        let everywhere = roles.iter().map(|role| Filter {
+            grantee: None,
+            role: Some(role.clone()),
+            on: Some(Target::all()),
+        });
+        // A role on a resource never grants an administrative permission.
+        let resource = on.filter(|_| !permission::is_administrative(requested.as_str()));
+
+        let mut output = Output { text: format!("{}{}", csv::BEGINNING, csv::line(COLUMNS)), to };
+        for filter in everywhere.chain(resource.into_iter().flat_map(filters_on)) {
+            let mut after: Option<BindingKey> = None;
+            loop {
+                let found =
+                    binding::list(rows, account, &filter, after.as_ref(), PAGE).map_err(io::Error::other)?;
+                for one in &found {
+                    if roles.contains(&one.key.role) && !one.validity.has_expired(self.now) {
+                        self.write_binding(&one.key, &mut output)?;
+                    }
+                }
+
+                let Some(last) = found.get(PAGE - 1) else { break };
+                after = Some(last.key.clone());
             }
         }
-        if found.is_cut || lines.len() > MAX_LINES {
-            return Err(Rejection::LimitReached {
-                what: "lines in this export".to_owned(),
-                limit: MAX_LINES as u64,
-            });
-        }
-
-        let mut parts = vec![format!("{}{}", csv::BEGINNING, csv::line(COLUMNS))];
-        for part in lines.chunks(PART) {
-            parts
-                .push(part.iter().map(|(holder, on)| self.write_line(holder, on)).collect::<Result<_, _>>()?);
-        }
-        Ok(parts)
+        output.flush()
     }
 
-    /// The enabled users and service accounts that a binding reaches.
-    fn list_holders(&self, binding: &Binding) -> Result<Vec<Holder>, Rejection> {
+    fn write_binding(&self, key: &BindingKey, output: &mut Output) -> io::Result<()> {
         let (rows, account) = (self.permit.rows(), self.permit.account());
-        let members = match binding.key.grantee {
-            Grantee::Principal(principal) => vec![principal],
-            Grantee::Group(group) => nested::all_members_of(rows, account, group, None, MAX_LINES + 1)?,
-        };
-
-        let mut holders = Vec::new();
-        for principal in members.into_iter().filter(|one| one.standing(rows, account).is_ok()) {
-            let through = match binding.key.grantee {
-                Grantee::Principal(_) => Vec::new(),
-                Grantee::Group(group) => nested::all_groups_of(rows, account, &principal)?.path(group),
+        let mut after: Option<Principal> = None;
+        loop {
+            let members = match key.grantee {
+                Grantee::Principal(principal) => vec![principal],
+                Grantee::Group(group) => nested::all_members_of(rows, account, group, after.as_ref(), PAGE)
+                    .map_err(io::Error::other)?,
             };
-            holders.push(Holder { principal, role: binding.key.role.clone(), through });
+            for member in members.iter().filter(|one| one.standing(rows, account).is_ok()) {
+                output.push(&self.format_line(*member, key).map_err(io::Error::other)?)?;
+            }
+
+            let Some(last) = members.get(PAGE - 1) else { return Ok(()) };
+            after = Some(*last);
         }
-        Ok(holders)
     }
 
-    fn write_line(&self, holder: &Holder, on: &Target) -> Result<String, Rejection> {
+    fn format_line(&self, principal: Principal, key: &BindingKey) -> Result<String, Rejection> {
         let (rows, account) = (self.permit.rows(), self.permit.account());
-        let (kind, names) = match holder.principal {
+        let (kind, names) = match principal {
             Principal::User(id) => {
                 let found = user::find(rows, account, id)?.filter(|_| self.names_users);
                 ("user", found.map(|row| (called(&row.value), email_or_login(&row.value))))
@@ -142,15 +175,19 @@ impl Table {
         };
         let (name, login) = names.unwrap_or_default();
 
-        let groups = holder.through.iter().map(|id| self.name_group(*id)).collect::<Result<Vec<_>, _>>()?;
-        let (id, through) = (holder.principal.id(), groups.join(" > "));
+        let path = match key.grantee {
+            Grantee::Principal(_) => Vec::new(),
+            Grantee::Group(group) => nested::all_groups_of(rows, account, &principal)?.path(group),
+        };
+        let groups = path.iter().map(|id| self.name_group(*id)).collect::<Result<Vec<_>, _>>()?;
+        let (id, through) = (principal.id(), groups.join(" > "));
         Ok(csv::line([
             kind,
             id.as_str(),
             name.as_str(),
             login.as_str(),
-            holder.role.as_str(),
-            on.as_str(),
+            key.role.as_str(),
+            key.on.as_str(),
             through.as_str(),
         ]))
     }

@@ -1,6 +1,10 @@
 //! The page that asks before a form changes somebody's access. It sends the same form again, as confirmed.
 
 use askama::Template;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use serde::Serialize;
+use sha2::{Digest, Sha256};
 use warp::reply::Response;
 
 use super::AccessPreview;
@@ -20,6 +24,14 @@ pub(in crate::api::console) struct Question {
     pub(in crate::api::console) back: String,
 }
 
+/// What the user agrees to. A form is confirmed only for the same review: its handler builds the action anew from the current
+/// state, which somebody else may have changed in between.
+pub(in crate::api::console) struct Review {
+    digest: String,
+    /// Effects that are no gain or loss, in sentences. Each is a reason to ask.
+    notes: Vec<String>,
+}
+
 #[derive(Template)]
 #[template(path = "access_confirmation.html", config = "src/api/console/pages/askama.toml")]
 struct Confirmation {
@@ -28,11 +40,25 @@ struct Confirmation {
     action: String,
     fields: Vec<(String, String)>,
     preview: AccessPreview,
+    /// Whether the user has confirmed a review that is out of date.
+    is_repeated: bool,
     button: &'static str,
     back: String,
 }
 
 const CONFIRMED: &str = "confirmed";
+
+impl Review {
+    /// `basis` identifies the change, and the state that it replaces: usually the action and the revision of its resource.
+    pub(in crate::api::console) fn of(basis: &impl Serialize) -> Result<Self, Problem> {
+        let bytes = serde_json::to_vec(basis).map_err(|_| Problem::internal())?;
+        Ok(Self { digest: URL_SAFE_NO_PAD.encode(Sha256::digest(bytes)), notes: Vec::new() })
+    }
+
+    pub(in crate::api::console) fn with_notes(self, notes: Vec<String>) -> Self {
+        Self { notes, ..self }
+    }
+}
 
 impl Question {
     /// Asks about assigning a role, or removing it. `who` is the text for the grantee.
@@ -71,25 +97,39 @@ pub(in crate::api::console) fn confirmed() -> (String, String) {
     (CONFIRMED.to_owned(), "true".to_owned())
 }
 
-/// The confirmation page, or `None` if the action can run: the form is confirmed, or it changes nobody's access.
+/// The confirmation page, or `None` if the action can run: the review is confirmed, or it changes nobody's access.
 pub(in crate::api::console) async fn ask_if_access_changes(
     page: &Page<'_>,
     action: &Action,
+    review: Review,
     question: Question,
 ) -> Result<Option<Response>, Problem> {
+    let Review { digest, notes } = review;
+    let reviewed = (CONFIRMED.to_owned(), digest);
     let mut fields = query::all_pairs(page.call.form_text()?);
-    if fields.contains(&confirmed()) {
+    if fields.contains(&confirmed()) || fields.contains(&reviewed) {
         return Ok(None);
     }
-    // A removal that leaves the access in place is shown too, because it does not do what its author expects.
-    let Some(preview) = AccessPreview::of(page, action).await?.filter(|preview| !preview.is_empty()) else {
-        return Ok(None);
-    };
 
+    let Some(preview) = AccessPreview::of(page, action).await? else { return Ok(None) };
+    // A removal that leaves the access in place is shown too, because it does not do what its author expects.
+    if preview.is_empty() && notes.is_empty() {
+        return Ok(None);
+    }
+
+    let is_repeated = fields.iter().any(|(name, _)| name == CONFIRMED);
     fields.retain(|(name, _)| name != ONCE && name != CONFIRMED);
-    fields.push(confirmed());
+    fields.push(reviewed);
 
     let Question { section, title, button, back } = question;
-    let frame = Frame::new(page, section, title)?;
-    page.show(&Confirmation { frame, action: page.call.path(), fields, preview, button, back }).map(Some)
+    let confirmation = Confirmation {
+        frame: Frame::new(page, section, title)?,
+        action: page.call.path(),
+        fields,
+        preview: preview.with_notes(notes),
+        is_repeated,
+        button,
+        back,
+    };
+    page.show(&confirmation).map(Some)
 }

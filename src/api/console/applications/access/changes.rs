@@ -6,16 +6,17 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::entries::{self, Assignee, Entry};
+use super::side_effects;
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::applications::edit::done;
 use crate::api::console::applications::tab::Tab;
-use crate::api::console::applications::{existing, page_of};
+use crate::api::console::applications::{existing, page_of, shared_groups};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{FieldInput, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::picker::Picker;
-use crate::api::console::preview::{Question, ask_if_access_changes};
+use crate::api::console::preview::{Question, Review, ask_if_access_changes};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::access::{self, Access, AccessChanges};
 use crate::domain::openid::assurance::Assurance;
@@ -87,6 +88,15 @@ impl Current {
         Ok(access::of(&then, page.account, &self.client.id)?.unwrap_or_else(Access::open) != self.rule)
     }
 
+    fn list_side_effects(&self, page: &Page<'_>, changes: &AccessChanges) -> Result<Vec<String>, Problem> {
+        let after = changes.applied_to(Some(self.rule.clone()));
+        let mut notes = Vec::from_iter(side_effects::describe_assurance(&self.rule, &after));
+        if shared_groups::follow_rule(page, &self.rows, &self.client)? {
+            notes.extend(side_effects::describe_groups(page, &self.rule, &after)?);
+        }
+        Ok(notes)
+    }
+
     async fn change(
         &self,
         page: &Page<'_>,
@@ -95,11 +105,14 @@ impl Current {
         button: &'static str,
     ) -> Answer {
         let client = &self.client.id;
+        let notes = self.list_side_effects(page, &changes)?;
         let settings = vec![ClientSetting::Option(ClientOption::Access(Some(changes)))];
         let action = Action::OpenId(OpenIdCommand::UpdateClient { client: client.clone(), settings });
 
+        // The same action has another effect on another rule.
+        let review = Review::of(&(&action, self.revision))?.with_notes(notes);
         let question = Question { section: Section::Applications, title, button, back: self.tab(page) };
-        if let Some(confirmation) = ask_if_access_changes(page, &action, question).await? {
+        if let Some(confirmation) = ask_if_access_changes(page, &action, review, question).await? {
             return Ok(confirmation);
         }
 

@@ -10,7 +10,6 @@ use crate::domain::authority::permission;
 use crate::domain::effective::Entitlement;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::openid::access::{Access, AccessChanges};
-use crate::domain::search::Search;
 use crate::domain::{GroupId, Principal, RoleName, UserId, group, role};
 use crate::http::problem::Problem;
 
@@ -187,13 +186,10 @@ pub(super) async fn picker(
     rule: &Access,
     input: FieldInput,
 ) -> Result<Picker, Problem> {
-    let search = Search::new(&input.text);
+    let (groups, roles) = picker::search_groups_and_roles(page, &input.text).await?;
     let mut picks = Vec::new();
-    for (kind, label, found) in
-        [("group", "Group", picker::groups(page)?), ("role", "Role", picker::roles(page)?)]
-    {
-        let matching = found.into_iter().filter(|pick| search.matches(&pick.name));
-        picks.extend(matching.map(|pick| Pick {
+    for (kind, label, found) in [("group", "Group", groups), ("role", "Role", roles)] {
+        picks.extend(found.into_iter().map(|pick| Pick {
             value: format!("{kind}/{}", pick.value),
             name: pick.name,
             about: label.to_owned(),
