@@ -1,4 +1,5 @@
 # shellcheck shell=bash
-prepare() { create_user amara; }
-read_code() { CODE=$(email_to amara@example.com 'code to sign in' | grep -Ex '[0-9]{8}'); }
-before sign-in/email/code read_code
+prepare() {
+  sign_in_cli
+  create_user amara
+}

@@ -1,2 +1,2 @@
 # shellcheck shell=bash
-prepare() { create_user maya; }
+prepare() { sign_in_cli; }

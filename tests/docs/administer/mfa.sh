@@ -1,7 +1,6 @@
 # shellcheck shell=bash
-needs oathtool
-
 prepare() {
-  api POST roles '{"name": "engineer", "permissions": []}'
+  sign_in_cli
+  ensure_role engineer
   create_user maya engineer
 }

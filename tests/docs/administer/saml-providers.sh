@@ -3,6 +3,7 @@ needs openssl
 
 prepare() {
   local certificate
+  sign_in_cli
   certificate=$(openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=idp -keyout idp.key -outform DER 2> /dev/null | base64)
   cat > idp-metadata.xml << XML
 <EntityDescriptor xmlns="urn:oasis:names:tc:SAML:2.0:metadata" entityID="urn:example:idp">

@@ -1,9 +1,22 @@
 # shellcheck shell=bash
-create_maya() {
-  curl -fsS "$URL/v1/accounts/$ACCOUNT/users" -H "Authorization: Bearer $TOKEN" --json '{"name": "maya", "password": "KettleOnShelf9"}'
-}
+prepare() { sign_in_cli; }
 after 'python3 gateway.py' eventually curl -s http://127.0.0.1:8088
-after 'sms/test' create_maya
-# Instead of waiting for 30 seconds.
-rewrite 'sleep 30' ':'
-after '/confirm' api DELETE users/maya/lockout
+
+last_code() { tail -1 messages.jsonl | jq -r '.text[:6]'; }
+
+# The requests that reference/mfa-api.md lists, through this page's gateway.
+signs_in_by_sms() {
+  local base=$URL/v1/accounts/$ACCOUNT token factor flow
+  api POST users "{\"name\": \"maya\", \"password\": \"$PASSWORD\"}"
+  token=$(sign_in maya)
+  factor=$(TOKEN=$token api POST users/me/factors/sms '{"phone": "+44 7700 900456"}' | jq -er .id)
+  TOKEN=$token api POST "users/me/factors/$factor/confirm" "{\"code\": \"$(last_code)\"}"
+
+  # Instead of waiting for 30 seconds.
+  api DELETE users/maya/lockout
+
+  flow=$(curl -sS "$base/sign-in" --json "{\"login\": \"maya\", \"password\": \"$PASSWORD\"}" | jq -er .flow)
+  curl -fsS "$base/sign-in/sms" --json "{\"flow\": \"$flow\", \"factor\": \"$factor\"}"
+  curl -fsS "$base/sign-in/factor" --json "{\"flow\": \"$flow\", \"code\": \"$(last_code)\"}" | jq -e .access_token
+}
+after 'sms/test' signs_in_by_sms

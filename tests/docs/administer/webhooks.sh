@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+prepare() { sign_in_cli; }
+
 receives_user() {
   create_user amara
   eventually grep -q '^user.create user/' received.txt
