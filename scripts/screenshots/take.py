@@ -1,0 +1,190 @@
+"""Photographs the console of the sample company, for scripts/screenshots.sh.
+
+Usage: take.py CHROMIUM URL DIRECTORY, with the password of the sample users on standard input.
+"""
+
+import base64
+import io
+import sys
+from dataclasses import dataclass
+from importlib import resources
+from pathlib import Path
+from typing import Any, cast
+
+from PIL import Image, ImageChops
+from playwright.sync_api import FloatRect, Page, sync_playwright
+
+ACCOUNT = "000000000001"
+ADMINISTRATOR = "maya.lindqvist"
+# What the manual shows in place of this machine's URL and IP address.
+SHOWN_URL = "https://id.example.com"
+SHOWN_ADDRESS = "198.51.100.7"
+MARGIN = 16
+COLORS = 112
+EXACT_COLORS = 16
+
+REPLACE_TEXTS = """replacements => {
+    const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+    while (texts.nextNode()) {
+        for (const [real, shown] of replacements) texts.currentNode.data = texts.currentNode.data.replaceAll(real, shown);
+    }
+}"""
+
+
+def build_style() -> str:
+    """The console uses the system's font. A fixed one gives the same pictures on every machine."""
+    font = resources.files("fontpkg_inter") / "files" / "Inter[opsz,wght].ttf"
+    source = base64.b64encode(font.read_bytes()).decode()
+    return f"""
+        @font-face {{ font-family: Inter; font-weight: 100 900; src: url(data:font/ttf;base64,{source}) }}
+        html, body {{ font-family: Inter !important; font-optical-sizing: none }}
+    """
+
+
+@dataclass
+class Console:
+    """A browser at the console, and the API with the same administrator."""
+
+    page: Page
+    url: str
+    directory: Path
+    style: str
+    token: str = ""
+
+    def sign_in(self, password: str) -> None:
+        self.token = self.call("POST", "sign-in", {"login": ADMINISTRATOR, "password": password})["access_token"]
+
+        self.open("")
+        self.page.fill("[name=login]", ADMINISTRATOR)
+        self.page.fill("[name=password]", password)
+        self.page.keyboard.press("Enter")
+        self.page.wait_for_selector("body.console")
+
+    def call(self, method: str, path: str, body: object = None) -> Any:
+        headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+        url = f"{self.url}/v1/accounts/{ACCOUNT}/{path}"
+        return self.page.request.fetch(url, method=method, headers=headers, data=body, fail_on_status_code=True).json()
+
+    def open(self, path: str) -> None:
+        response = self.page.goto(f"{self.url}/console/{ACCOUNT}{path}")
+        if response is None or not response.ok:
+            sys.exit(f"the console has no page {path}")
+
+    def open_object(self, api_path: str, suffix: str = "") -> None:
+        """Opens the page of a user or a group, whose URL has its ID."""
+        collection = api_path.partition("/")[0]
+        self.open(f"/{collection}/{self.call('GET', api_path)['id']}{suffix}")
+
+    def photograph(self, name: str, first: str, last: str, margin: int = MARGIN) -> None:
+        """Saves the element `last`, and what is above it up to `first`."""
+        replacements = [
+            [f"{self.url}/oidc/{ACCOUNT}", SHOWN_URL],
+            [self.url, SHOWN_URL],
+            ["127.0.0.1", SHOWN_ADDRESS],
+        ]
+        self.page.evaluate(REPLACE_TEXTS, replacements)
+        self.page.add_style_tag(content=self.style)
+        self.page.evaluate("document.fonts.load('1em Inter')")
+        self.page.evaluate("scrollTo(0, 0)")
+
+        clip = surround(self.measure(first), self.measure(last), margin)
+        if "tbody" in last:
+            # The margin would show the top of the next row.
+            clip["height"] -= margin
+
+        picture = self.page.screenshot(clip=clip, full_page=True, animations="disabled")
+        save_with_palette(picture, self.directory / name)
+
+    def measure(self, selector: str) -> FloatRect:
+        box = self.page.locator(selector).first.bounding_box()
+        if box is None:
+            sys.exit(f"{selector} is not visible at {self.page.url}")
+        return box
+
+
+def surround(first: FloatRect, last: FloatRect, margin: int) -> FloatRect:
+    top = first["y"] - margin
+    bottom = last["y"] + last["height"] + margin
+    return {"x": last["x"] - margin, "y": top, "width": last["width"] + 2 * margin, "height": bottom - top}
+
+
+def save_with_palette(png: bytes, path: Path) -> None:
+    """Pillow's own palettes merge the light grays of backgrounds and borders, so the most frequent colors are kept exactly."""
+    picture = Image.open(io.BytesIO(png)).convert("RGB")
+    reduced = picture.quantize(COLORS - EXACT_COLORS, Image.Quantize.FASTOCTREE)
+    palette = (reduced.getpalette() or [])[: 3 * (COLORS - EXACT_COLORS)]
+
+    colors = cast(list[tuple[int, tuple[int, int, int]]], picture.getcolors(picture.width * picture.height))
+    for _, color in sorted(colors, reverse=True)[:EXACT_COLORS]:
+        difference = ImageChops.difference(picture, Image.new("RGB", picture.size, color))
+        is_equal = difference.point(lambda value: 255 if value else 0).convert("L").point(lambda value: 0 if value else 255)
+        reduced.paste(len(palette) // 3, mask=is_equal)
+        palette += color
+    reduced.putpalette(palette)
+
+    path.parent.mkdir(parents=True, exist_ok=True)
+    reduced.save(path, optimize=True)
+    print(f"{path}: {path.stat().st_size // 1024} KiB")
+
+
+def select_row(number: int) -> str:
+    return f"tbody tr:nth-child({number})"
+
+
+def photograph_sample(console: Console) -> None:
+    console.open("")
+    console.photograph("console.png", "body", "body", margin=0)
+
+    console.open("/users")
+    console.photograph("images/users.png", "h1", select_row(6))
+
+    console.open("/invitations")
+    console.photograph("images/invitations.png", "h1", "#list")
+
+    console.open("/applications/aws?tab=access")
+    console.photograph("images/application-access.png", "h1", f"#users {select_row(3)}")
+
+    console.open("/administrators?factor=none")
+    console.photograph("images/administrators.png", "h1", "#list")
+
+    console.open_object("users/grace.liu")
+    console.photograph("images/user-access.png", "#application-access", f"#application-access {select_row(5)}")
+
+    console.open_object("users/carla.rossi", "?tab=activity")
+    console.photograph("images/user-failures.png", "#failures", "#failures")
+
+    console.open_object("groups/Platform", "/delete")
+    console.photograph("images/access-preview.png", "h1", "main .panel")
+
+
+def photograph_changes(console: Console) -> None:
+    """These change the sample company, so they come last."""
+    claims = [
+        {"name": "department", "from": "attributes.department"},
+        {"name": "grafana_role", "value": "Admin", "if_group": "Platform"},
+        {"name": "grafana_role", "value": "Viewer"},
+    ]
+    console.call("PATCH", "clients/grafana", {"claims": claims})
+    console.open("/applications/grafana?tab=claims&user=grace.liu")
+    console.photograph("images/application-claims.png", "h1", "main .cards")
+
+    console.call("PATCH", "clients/vault", {"access": {"groups": ["Finance", "Security"]}})
+    console.open("/audit?action=client.update&about=vault")
+    console.page.locator(".list details summary").first.click()
+    console.photograph("images/audit-change.png", ".list details", ".list details", margin=0)
+
+
+def main(chromium: str, url: str, directory: str) -> None:
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=chromium, args=["--font-render-hinting=none"])
+        # The console's Content Security Policy would block the font.
+        page = browser.new_page(viewport={"width": 1320, "height": 860}, device_scale_factor=1.25, bypass_csp=True)
+        console = Console(page, url, Path(directory), build_style())
+
+        console.sign_in(input())
+        photograph_sample(console)
+        photograph_changes(console)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
