@@ -20,7 +20,7 @@ ADMINISTRATOR = "maya.lindqvist"
 SHOWN_URL = "https://id.example.com"
 SHOWN_ADDRESS = "198.51.100.7"
 MARGIN = 16
-COLORS = 112
+COLORS = 96
 EXACT_COLORS = 16
 
 REPLACE_TEXTS = """replacements => {
@@ -119,7 +119,7 @@ def save_with_palette(png: bytes, path: Path) -> None:
         difference = ImageChops.difference(picture, Image.new("RGB", picture.size, color))
         is_equal = difference.point(lambda value: 255 if value else 0).convert("L").point(lambda value: 0 if value else 255)
         reduced.paste(len(palette) // 3, mask=is_equal)
-        palette += color
+        palette.extend(color)
     reduced.putpalette(palette)
 
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -142,7 +142,7 @@ def photograph_sample(console: Console) -> None:
     console.photograph("images/invitations.png", "h1", "#list")
 
     console.open("/applications/aws?tab=access")
-    console.photograph("images/application-access.png", "h1", f"#users {select_row(3)}")
+    console.photograph("images/application-access.png", ".head", f"#users {select_row(3)}")
 
     console.open("/administrators?factor=none")
     console.photograph("images/administrators.png", "h1", "#list")
@@ -166,7 +166,7 @@ def photograph_changes(console: Console) -> None:
     ]
     console.call("PATCH", "clients/grafana", {"claims": claims})
     console.open("/applications/grafana?tab=claims&user=grace.liu")
-    console.photograph("images/application-claims.png", "h1", "main .cards")
+    console.photograph("images/application-claims.png", ".head", "main .cards")
 
     console.call("PATCH", "clients/vault", {"access": {"groups": ["Finance", "Security"]}})
     console.open("/audit?action=client.update&about=vault")
