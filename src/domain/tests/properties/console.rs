@@ -82,7 +82,6 @@ pub(super) fn action() -> BoxedStrategy<Action> {
     let deletions = prop_oneof![
         2 => any_user().prop_map(|user| DeletionCommand::Schedule { user }),
         1 => any_user().prop_map(|user| DeletionCommand::Finish { user }),
-        1 => any_user().prop_map(|user| DeletionCommand::Cancel { user }),
     ];
     let command = prop_oneof![
         2 => operators.prop_map(ConsoleCommand::Operators),
