@@ -2,6 +2,8 @@
 
 mod confirmation;
 
+use std::collections::BTreeMap;
+
 use askama::Template;
 use askama::filters::HtmlSafe;
 
@@ -74,7 +76,11 @@ impl AccessPreview {
         }
 
         let rows = page.rows()?;
-        let _reading = page.begin_long_read()?;
+        // Running exports must not keep an administrator from removing access.
+        let Ok(_reading) = page.begin_long_read() else {
+            let unknown = Preview { differences: BTreeMap::new(), is_complete: false };
+            return Self::new(page, &unknown).map(Ok);
+        };
         match page.app.preview_access(page.caller, &rows, vec![action.clone()]).await {
             Ok(preview) => Self::new(page, &preview).map(Ok),
             Err(Failure::Rejected(rejection)) => Ok(Err(rejection)),

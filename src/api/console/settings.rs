@@ -175,7 +175,7 @@ fn kept(rows: &View, account: AccountId) -> Result<String, Rejection> {
         let AuditHead { sequence, first, .. } = audit::head(rows, account, trail)?;
         Ok::<_, Rejection>(grouped(if first == 0 { 0 } else { (sequence + 1).saturating_sub(first) }))
     };
-    Ok(format!("Stored now: {} events, {} checks", count(Trail::Acts)?, count(Trail::Checks)?))
+    Ok(format!("Stored now: {} events, {} access decisions", count(Trail::Acts)?, count(Trail::Checks)?))
 }
 
 fn named(part: &str) -> Result<Part, Problem> {

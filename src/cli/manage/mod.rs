@@ -56,7 +56,7 @@ pub(super) enum ManageCommand {
     /// Manage roles, and assign them.
     #[command(alias = "roles", after_help = roles::EXAMPLES)]
     Role(Connected<roles::RoleCommand>),
-    /// Manage applications (OIDC clients).
+    /// Manage applications of every protocol.
     #[command(visible_alias = "client", alias = "apps", after_help = apps::EXAMPLES)]
     App(Connected<apps::AppCommand>),
     /// Send a request to the API, and print the response.
