@@ -19,7 +19,7 @@ ADMINISTRATOR = "maya.lindqvist"
 # What the manual shows in place of this machine's URL and IP address.
 SHOWN_URL = "https://id.example.com"
 SHOWN_ADDRESS = "198.51.100.7"
-MARGIN = 16
+MARGIN = 10
 COLORS = 96
 EXACT_COLORS = 16
 

@@ -18,7 +18,7 @@ prepare() {
 
 check_api() {
   api GET clients/aws/users | jq -e 'any(.items[].paths[]; .text == "Platform > Cloud access > AWS")'
-  api GET 'administrators?second_factor=none' | jq -e 'any(.items[]; .user.name == "kenji.tanaka")'
+  api GET 'administrators?without_mfa=true' | jq -e 'any(.items[]; .user.name == "kenji.tanaka")'
   api GET users/grace.liu/access | jq -e 'any(.applications[]; .name == "Vault")'
   api GET users/carla.rossi/sign-in-failures | jq -e 'any(.failures[]; .cause == "not_allowed")'
   api POST access/preview '{"actions": [{"action": "delete_group", "group": "Platform"}]}' |
