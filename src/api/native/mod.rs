@@ -180,20 +180,11 @@ pub(super) fn operations() -> Vec<Section> {
         section(
             "Clients",
             "Applications that sign their users in with OpenID Connect (OIDC).",
-            [
-                clients::operations(),
-                client_access::operations(),
-                client_preview::operations(),
-                client_saml::operations(),
-                consents::operations(),
-                openid::operations(),
-            ]
-            .concat(),
+            client_operations(),
         ),
         section(
             "Effective access",
-            "Who has an application, group or role, why, and who granted it, also as CSV; and who would gain and lose \
-             what by a change.",
+            "Who has an application, group or role, why, and who granted it; previews of changes.",
             [effective_access::operations(), access_preview::operations()].concat(),
         ),
         section("Checks", "Permission checks.", checks::operations()),
@@ -223,6 +214,18 @@ pub(super) fn operations() -> Vec<Section> {
         section("Webhooks", "Deliver events to other systems over HTTP.", webhooks::operations()),
         section("Cluster", "Cluster administration, for operators.", cluster_operations()),
     ]
+}
+
+fn client_operations() -> Vec<Operation> {
+    [
+        clients::operations(),
+        client_access::operations(),
+        client_preview::operations(),
+        client_saml::operations(),
+        consents::operations(),
+        openid::operations(),
+    ]
+    .concat()
 }
 
 fn user_operations() -> Vec<Operation> {

@@ -72,12 +72,11 @@ impl Section {
         match field.name {
             "users_base" | "groups_base" => Self::Entries,
             "domains" | "link" | "create" | "trust_mfa" | "exclusive" => Self::Rules,
-            "claim" => Self::Groups,
+            "claim" | "groups_attribute" => Self::Groups,
             "users_filter" | "groups_filter" | "sync_minutes" | "migrate_passwords" | "scopes"
             | "structured" | "update_profile" | "sign_requests" | "encrypt" => Self::Advanced,
             // It cannot change, so nobody may overlook it.
             "subject_attribute" => Self::Connection,
-            "groups_attribute" => Self::Groups,
             name if name.ends_with("_attribute") => Self::Advanced,
             _ => Self::Connection,
         }
