@@ -3,12 +3,13 @@
 #
 #   scripts/screenshots.sh [DIRECTORY]    writes console.png and images/ there; the default is docs/
 #
-# Needs Python 3 with pip, and Debian's chromium-headless-shell. BIN is the binary; without it, cargo builds one.
+# Needs Python 3 with pip, and Debian's chromium-headless-shell and fonts-inter. BIN is the binary; without it, cargo builds one.
 # PORT [18960], PORT + 20 and PORT + 1000 must be free.
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 
 chromium=$(command -v chromium-headless-shell) || die "this needs the Debian package chromium-headless-shell"
+[ -n "$(fc-list Inter)" ] || die "this needs the Debian package fonts-inter"
 use_binary
 install_python_packages -r "$here/scripts/screenshots/requirements.txt"
 

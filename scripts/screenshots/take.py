@@ -3,11 +3,9 @@
 Usage: take.py CHROMIUM URL DIRECTORY, with the password of the sample users on standard input.
 """
 
-import base64
 import io
 import sys
 from dataclasses import dataclass
-from importlib import resources
 from pathlib import Path
 from typing import Any, cast
 
@@ -22,6 +20,8 @@ SHOWN_ADDRESS = "198.51.100.7"
 MARGIN = 10
 COLORS = 96
 EXACT_COLORS = 16
+# The console uses the system's font. A fixed one gives the same pictures on every machine.
+STYLE = "html, body { font-family: Inter !important }"
 
 REPLACE_TEXTS = """replacements => {
     const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -31,16 +31,6 @@ REPLACE_TEXTS = """replacements => {
 }"""
 
 
-def build_style() -> str:
-    """The console uses the system's font. A fixed one gives the same pictures on every machine."""
-    font = resources.files("fontpkg_inter") / "files" / "Inter[opsz,wght].ttf"
-    source = base64.b64encode(font.read_bytes()).decode()
-    return f"""
-        @font-face {{ font-family: Inter; font-weight: 100 900; src: url(data:font/ttf;base64,{source}) }}
-        html, body {{ font-family: Inter !important; font-optical-sizing: none }}
-    """
-
-
 @dataclass
 class Console:
     """A browser at the console, and the API with the same administrator."""
@@ -48,7 +38,6 @@ class Console:
     page: Page
     url: str
     directory: Path
-    style: str
     token: str = ""
 
     def sign_in(self, password: str) -> None:
@@ -83,8 +72,7 @@ class Console:
             ["127.0.0.1", SHOWN_ADDRESS],
         ]
         self.page.evaluate(REPLACE_TEXTS, replacements)
-        self.page.add_style_tag(content=self.style)
-        self.page.evaluate("document.fonts.load('1em Inter')")
+        self.page.add_style_tag(content=STYLE)
         self.page.evaluate("scrollTo(0, 0)")
 
         clip = surround(self.measure(first), self.measure(last), margin)
@@ -177,9 +165,9 @@ def photograph_changes(console: Console) -> None:
 def main(chromium: str, url: str, directory: str) -> None:
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=chromium, args=["--font-render-hinting=none"])
-        # The console's Content Security Policy would block the font.
+        # The console's Content Security Policy would block the style.
         page = browser.new_page(viewport={"width": 1320, "height": 860}, device_scale_factor=1.25, bypass_csp=True)
-        console = Console(page, url, Path(directory), build_style())
+        console = Console(page, url, Path(directory))
 
         console.sign_in(input())
         photograph_sample(console)
