@@ -180,7 +180,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:audit:read`.
 
-        `trail`: `acts` (the default): changes and sign-ins. `checks`: permission checks.
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions.
         """
         call = Call("GET", "/v1/accounts/{account}/audit/head", ReadOptions, options, query={"trail": trail})
         return cast("types.AuditHead", await self._json(call))
@@ -198,7 +198,7 @@ class AsyncClient(AsyncBaseClient):
 
         `account`: The account ID. Default: the cluster's own audit log.
 
-        `trail`: `acts` (the default): changes and sign-ins. `checks`: permission checks.
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions.
         """
         call = Call("GET", "/v1/cluster/audit/head", ReadOptions, options, query={"account": account, "trail": trail})
         return cast("types.AuditHead", await self._json(call))
@@ -228,6 +228,7 @@ class AsyncClient(AsyncBaseClient):
         action: str | None = None,
         target: str | None = None,
         by: str | None = None,
+        user: str | None = None,
         success: bool | None = None,
         since: str | None = None,
         until: str | None = None,
@@ -235,6 +236,7 @@ class AsyncClient(AsyncBaseClient):
         about: str | None = None,
         address: str | None = None,
         raw: bool | None = None,
+        describe: bool | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         after: int | None = None,
@@ -250,7 +252,7 @@ class AsyncClient(AsyncBaseClient):
         `records_lost`; `first` and `last` are the sequence numbers of the lost records. Continue with `after`.
         Permission: `iam:audit:read`.
 
-        `trail`: `acts` (the default): changes and sign-ins. `checks`: permission checks.
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions.
 
         `action`: An event type, such as `user.create`; a trailing `*` is a wildcard.
 
@@ -259,6 +261,9 @@ class AsyncClient(AsyncBaseClient):
         `by`: The actor: the ID, name or email address of a user or service account, or `me`, `anonymous`,
         `system` or `key-holder`. If a user and a service account have the same name, write `user/by-name/NAME` or
         `service-account/by-name/NAME`.
+
+        `user`: A user who is the actor or is named in the target: an ID, a username or an email address. With the
+        setting `keep_deleted_logins`, also those of a deleted user.
 
         `success`: Whether it succeeded, or for a permission check, whether it is allowed.
 
@@ -273,6 +278,8 @@ class AsyncClient(AsyncBaseClient):
         `address`: The IP address that the request came from.
 
         `raw`: Adds `hashed` to each record: the bytes that its hash covers.
+
+        `describe`: Adds `description` and `changes` to each record. The hash does not cover them.
 
         `limit`: The page size: 1 to 200, by default 50.
 
@@ -290,6 +297,7 @@ class AsyncClient(AsyncBaseClient):
                 "action": action,
                 "target": target,
                 "by": by,
+                "user": user,
                 "success": success,
                 "since": since,
                 "until": until,
@@ -297,6 +305,7 @@ class AsyncClient(AsyncBaseClient):
                 "about": about,
                 "address": address,
                 "raw": raw,
+                "describe": describe,
                 "limit": limit,
                 "cursor": cursor,
                 "after": after,
@@ -311,6 +320,7 @@ class AsyncClient(AsyncBaseClient):
         action: str | None = None,
         target: str | None = None,
         by: str | None = None,
+        user: str | None = None,
         success: bool | None = None,
         since: str | None = None,
         until: str | None = None,
@@ -318,6 +328,7 @@ class AsyncClient(AsyncBaseClient):
         about: str | None = None,
         address: str | None = None,
         raw: bool | None = None,
+        describe: bool | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         after: int | None = None,
@@ -334,6 +345,7 @@ class AsyncClient(AsyncBaseClient):
                 "action": action,
                 "target": target,
                 "by": by,
+                "user": user,
                 "success": success,
                 "since": since,
                 "until": until,
@@ -341,6 +353,7 @@ class AsyncClient(AsyncBaseClient):
                 "about": about,
                 "address": address,
                 "raw": raw,
+                "describe": describe,
                 "limit": limit,
                 "cursor": cursor,
                 "after": after,
@@ -374,7 +387,7 @@ class AsyncClient(AsyncBaseClient):
 
         `account`: The account ID. Default: the cluster's own audit log.
 
-        `trail`: `acts` (the default): changes and sign-ins. `checks`: permission checks.
+        `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions.
 
         `action`: An event type, such as `account.create`; a trailing `*` is a wildcard.
 
@@ -1030,7 +1043,7 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.OpenedAccount:
         """Creates an account with its root user.
 
-        Works while sign-up is closed, and has no rate limit.
+        Works while tenant creation is closed, and has no rate limit.
         """
         call = Call("POST", "/v1/cluster/accounts", WriteOptions, options, json=body)
         return cast("types.OpenedAccount", await self._json(call))
@@ -1095,7 +1108,7 @@ class AsyncClient(AsyncBaseClient):
     async def get_sign_up(self, **options: Unpack[ReadOptions]) -> types.SignUp:
         """Shows whether anybody can create accounts.
 
-        Sign-up is open until the setup for an organization, or an operator, closes it.
+        Tenant creation is open until the setup for an organization, or an operator, closes it.
         """
         call = Call("GET", "/v1/cluster/sign-up", ReadOptions, options)
         return cast("types.SignUp", await self._json(call))
@@ -1445,7 +1458,7 @@ class AsyncClient(AsyncBaseClient):
         await self._send(call)
 
     async def set_sign_up(self, body: types.SignUp, **options: Unpack[WriteOptions]) -> types.SignUp:
-        """Opens or closes sign-up.
+        """Opens or closes tenant creation.
 
         The settings `sign_up` and `key_accounts` of a node must allow it too. Closing both kinds also closes
         registration in the account `default`; only that account's administrators can reopen it.
@@ -1457,8 +1470,8 @@ class AsyncClient(AsyncBaseClient):
         """Creates the first administrator of the account `default`.
 
         Requires the secret of a setup link, which works once. With `organization`, the same command sets the
-        cluster's URL, makes `default` the main account, closes sign-up and registration, and disables users who
-        registered earlier. Without it, the cluster stays open.
+        cluster's URL, makes `default` the main account, closes tenant creation and self-registration, and
+        disables users who registered earlier. Without it, the cluster stays open.
         """
         call = Call("POST", "/v1/setup", WriteOptions, options, json=body, authenticated=False)
         return cast("types.FirstAdmin", await self._json(call))
@@ -1557,7 +1570,7 @@ class AsyncClient(AsyncBaseClient):
         body: types.NewDirectory,
         **options: Unpack[WriteOptions],
     ) -> types.NewDirectoryWithKey:
-        """Creates a directory with its first key.
+        """Creates a directory (SCIM client) with its first key.
 
         Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response.
         Permission: `*`.
@@ -1620,7 +1633,7 @@ class AsyncClient(AsyncBaseClient):
         return cast("types.Directory", await self._json(call))
 
     async def list_directories(self, **options: Unpack[ReadOptions]) -> types.DirectoryPage:
-        """Lists the directories.
+        """Lists the directories (SCIM clients).
 
         Permission: `iam:settings:read`.
         """
@@ -1667,11 +1680,11 @@ class AsyncClient(AsyncBaseClient):
         body: types.ManagedBy,
         **options: Unpack[WriteOptions],
     ) -> types.Changed:
-        """Hands a group to a directory, or takes the group back.
+        """Changes the source of a group: a directory, or none.
 
         A directory needs this for groups that give rights, and groups of another directory. Permission: `*`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
         """
         call = Call(
             "PUT",
@@ -1689,7 +1702,7 @@ class AsyncClient(AsyncBaseClient):
         body: types.ManagedBy,
         **options: Unpack[WriteOptions],
     ) -> types.Changed:
-        """Hands a user to a directory, or takes the user back.
+        """Changes the source of a user: a directory, or none.
 
         A directory needs this for administrators, operators and users of another directory. Permission: `*`.
 
@@ -1727,6 +1740,446 @@ class AsyncClient(AsyncBaseClient):
             json=body,
         )
         return cast("types.Directory", await self._json(call))
+
+    async def export_administrators(
+        self,
+        *,
+        format: Literal["csv"],
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the users with administrative rights, as CSV.
+
+        These are the root user, the cluster's operators, and all users with a role that has an administrative
+        permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/administrators",
+            ReadOptions,
+            options,
+            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def export_client_users(
+        self,
+        client: str,
+        *,
+        format: Literal["csv"],
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the users who may use an application, and why, as CSV.
+
+        These are the users whom its access rule allows, also while they or the application are disabled. A
+        machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/users",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def export_group_users(
+        self,
+        group: str,
+        *,
+        format: Literal["csv"],
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the users of a group and of the groups in it, as CSV.
+
+        It also requires `iam:users:read`. Permission: `iam:groups:read`.
+
+        `group`: The group's ID or name.
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/groups/{group}/users",
+            ReadOptions,
+            options,
+            path_values={"group": group},
+            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def export_role_users(
+        self,
+        role: str,
+        *,
+        format: Literal["csv"],
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the users who have a role, directly or through a group, as CSV.
+
+        For roles on a type or a resource, see `GET /bindings`. It also requires `iam:users:read`. Permission:
+        `iam:roles:read`.
+
+        `role`: The role's name.
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/roles/{role}/users",
+            ReadOptions,
+            options,
+            path_values={"role": role},
+            query={"format": format, "search": search, "without_mfa": without_mfa, "status": status},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def export_user_access(self, user: str, *, format: Literal["csv"], **options: Unpack[ReadOptions]) -> bytes:
+        """Shows a user's applications, groups and roles, and why the user has them, as CSV.
+
+        It has only the groups and roles that the caller may read. Without `iam:clients:read`, applications have
+        only their names and paths. Permission: `iam:users:read`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/access",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+            query={"format": format},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
+    async def get_user_access(self, user: str, **options: Unpack[ReadOptions]) -> types.UserAccess:
+        """Shows a user's applications, groups and roles, and why the user has them.
+
+        It has only the groups and roles that the caller may read. Without `iam:clients:read`, applications have
+        only their names and paths. Permission: `iam:users:read`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/access",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+        )
+        return cast("types.UserAccess", await self._json(call))
+
+    async def list_administrators(
+        self,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.UserWithAccessPage:
+        """Lists the users with administrative rights.
+
+        These are the root user, the cluster's operators, and all users with a role that has an administrative
+        permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+
+        `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
+        limited number of users: it can be short or empty and still have a `next`.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/administrators",
+            ReadOptions,
+            options,
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.UserWithAccessPage", await self._json(call))
+
+    def iter_administrators(
+        self,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.UserWithAccess]:
+        """Yields the items of all pages of `list_administrators`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/administrators",
+            ReadOptions,
+            options,
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_client_users(
+        self,
+        client: str,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.UserWithAccessPage:
+        """Lists the users who may use an application, and why.
+
+        These are the users whom its access rule allows, also while they or the application are disabled. A
+        machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
+
+        `client`: The client's ID (`client_id` in OpenID Connect).
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+
+        `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
+        limited number of users: it can be short or empty and still have a `next`.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/users",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.UserWithAccessPage", await self._json(call))
+
+    def iter_client_users(
+        self,
+        client: str,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.UserWithAccess]:
+        """Yields the items of all pages of `list_client_users`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/clients/{client}/users",
+            ReadOptions,
+            options,
+            path_values={"client": client},
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_group_users(
+        self,
+        group: str,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.UserWithAccessPage:
+        """Lists the users of a group and of the groups in it.
+
+        It also requires `iam:users:read`. Permission: `iam:groups:read`.
+
+        `group`: The group's ID or name.
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+
+        `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
+        limited number of users: it can be short or empty and still have a `next`.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/groups/{group}/users",
+            ReadOptions,
+            options,
+            path_values={"group": group},
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.UserWithAccessPage", await self._json(call))
+
+    def iter_group_users(
+        self,
+        group: str,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.UserWithAccess]:
+        """Yields the items of all pages of `list_group_users`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/groups/{group}/users",
+            ReadOptions,
+            options,
+            path_values={"group": group},
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_role_users(
+        self,
+        role: str,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.UserWithAccessPage:
+        """Lists the users who have a role, directly or through a group.
+
+        For roles on a type or a resource, see `GET /bindings`. It also requires `iam:users:read`. Permission:
+        `iam:roles:read`.
+
+        `role`: The role's name.
+
+        `search`: Only users who have all these words in their username, email address, first or last name,
+        ignoring case and accents. At most 200 characters.
+
+        `without_mfa`: `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`.
+
+        `status`: Only users with this status. `active` includes `locked`. `waiting` users have registered and
+        wait for approval.
+
+        `limit`: The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a
+        limited number of users: it can be short or empty and still have a `next`.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/roles/{role}/users",
+            ReadOptions,
+            options,
+            path_values={"role": role},
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.UserWithAccessPage", await self._json(call))
+
+    def iter_role_users(
+        self,
+        role: str,
+        *,
+        search: str | None = None,
+        without_mfa: bool | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.UserWithAccess]:
+        """Yields the items of all pages of `list_role_users`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/roles/{role}/users",
+            ReadOptions,
+            options,
+            path_values={"role": role},
+            query={"search": search, "without_mfa": without_mfa, "status": status, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def preview_access(
+        self,
+        body: types.AccessPreviewRequest,
+        **options: Unpack[ReadOptions],
+    ) -> types.AccessPreview:
+        """Shows who would gain and lose what by a change.
+
+        Nothing is changed, and no permission to make the change is required. It also requires `iam:groups:read`
+        and `iam:roles:read`. Applications are listed, and can be named in an action, only with
+        `iam:clients:read`; to name a service account requires `iam:service-accounts:read`. An action that the
+        rules reject gets the error of its own route. Disabled users are counted. A higher `access.assurance` is
+        no loss here, although weaker sessions of the application end, and users without that factor must add it
+        at their next sign-in. Nor are the groups compared that an application gets, which follow `access.groups`
+        unless `shared_groups` is set. Permission: `iam:users:read`.
+        """
+        call = Call("POST", "/v1/accounts/{account}/access/preview", ReadOptions, options, json=body)
+        return cast("types.AccessPreview", await self._json(call))
 
     async def complete_password_reset(self, body: types.PasswordReset, **options: Unpack[WriteOptions]) -> None:
         """Sets a new password with the link, and ends the user's sessions.
@@ -2120,9 +2573,9 @@ class AsyncClient(AsyncBaseClient):
         Its members inherit the roles of the outer group. A cycle is rejected with `group_cycle`. Permission:
         `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
-        `member`: The ID of the group that is a member.
+        `member`: The ID or name of the group that is a member.
         """
         call = Call(
             "PUT",
@@ -2143,7 +2596,7 @@ class AsyncClient(AsyncBaseClient):
 
         If it is in the group already, `changed` is `false`. Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
         `service`: The service account's ID or name, or `me` for yourself. Use `by-name/NAME` or `by-id/ID` if the
         value is ambiguous.
@@ -2162,7 +2615,7 @@ class AsyncClient(AsyncBaseClient):
 
         If it is in the group already, `changed` is `false`. Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
@@ -2190,7 +2643,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
         """
         call = Call(
             "DELETE",
@@ -2206,7 +2659,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:read`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
         """
         call = Call("GET", "/v1/accounts/{account}/groups/{group}", ReadOptions, options, path_values={"group": group})
         return cast("types.Group", await self._json(call))
@@ -2224,7 +2677,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:read`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
         `transitive`: `true` includes the members of nested groups, at any depth.
 
@@ -2320,7 +2773,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:read`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
         `transitive`: `true` includes the members of nested groups, at any depth.
 
@@ -2417,9 +2870,9 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
-        `member`: The ID of the group that is a member.
+        `member`: The ID or name of the group that is a member.
         """
         call = Call(
             "DELETE",
@@ -2440,7 +2893,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
         `service`: The service account's ID or name, or `me` for yourself. Use `by-name/NAME` or `by-id/ID` if the
         value is ambiguous.
@@ -2459,7 +2912,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
@@ -2484,7 +2937,7 @@ class AsyncClient(AsyncBaseClient):
         At most 1000 members, each as `users/{user}` or `service-accounts/{service}`. Groups in the group stay.
         Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
         """
         call = Call(
             "PUT",
@@ -2506,7 +2959,7 @@ class AsyncClient(AsyncBaseClient):
 
         Permission: `iam:groups:write`.
 
-        `group`: The group's ID.
+        `group`: The group's ID or name.
         """
         call = Call(
             "PATCH",
@@ -2716,8 +3169,8 @@ class AsyncClient(AsyncBaseClient):
     async def remove_identity(self, user: str, identity: str, **options: Unpack[WriteOptions]) -> None:
         """Removes an identity.
 
-        The sessions that it opened end. Users cannot remove their own last way to sign in, or their identity at
-        an exclusive provider (`last_credential`). Permission: `iam:users:write`, except for requests about
+        The sessions that it opened end. Users cannot remove their own last way to sign in, or their identity at a
+        provider that enforces SSO (`last_credential`). Permission: `iam:users:write`, except for requests about
         yourself.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
@@ -2972,8 +3425,9 @@ class AsyncClient(AsyncBaseClient):
     async def accept_invitation(self, body: types.Invitee, **options: Unpack[WriteOptions]) -> types.User:
         """Accepts an invitation and creates its user.
 
-        The user has the email address and the roles of the invitation. If the password violates the policy, the
-        error `weak_password` lists the rules in `breaches`, and the link still works.
+        The user has the email address, roles, groups and attributes of the invitation. If the invitation has a
+        username that is still free, it replaces `name`. If the password violates the policy, the error
+        `weak_password` lists the rules in `breaches`, and the link still works.
         """
         call = Call(
             "POST",
@@ -2990,10 +3444,10 @@ class AsyncClient(AsyncBaseClient):
 
         At most 100 addresses. Each string in `emails` may hold several, as pasted from an email or a spreadsheet:
         with names, other columns and a header row. The link in the email is valid for 7 days, as long as you
-        could give the roles and groups. A new invitation replaces earlier ones to the same address. An address
-        gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An account can
-        invite at most 1,000 people a day. If the cluster has no SMTP server, the response contains the links,
-        which you pass on yourself. Permission: `iam:users:write`.
+        could give its roles, groups and attributes. A new invitation replaces earlier ones to the same address.
+        An address gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An
+        account can invite at most 1,000 people a day. If the cluster has no SMTP server, the response contains
+        the links, which you pass on yourself. Permission: `iam:users:write`.
         """
         call = Call("POST", "/v1/accounts/{account}/invitations", WriteOptions, options, json=body)
         return cast("types.SentInvitations", await self._json(call))
@@ -3060,6 +3514,33 @@ class AsyncClient(AsyncBaseClient):
         )
         await self._send(call)
 
+    async def export_sign_in_failures(
+        self,
+        user: str,
+        *,
+        format: Literal["csv"],
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Shows why a user's recent sign-ins have failed, as CSV.
+
+        Failed sign-ins, and denials at applications of every protocol: the newest 10 of each audit event, from
+        the last 30 days. Requires `iam:audit:read` too, unless you may set the user's password. Permission:
+        `iam:users:read`, except for requests about yourself.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/sign-in-failures",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+            query={"format": format},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
     async def get_lockout(self, user: str, **options: Unpack[ReadOptions]) -> types.Lockout:
         """Shows whether a user is locked out, and the number of failed attempts.
 
@@ -3078,6 +3559,25 @@ class AsyncClient(AsyncBaseClient):
             path_values={"user": user},
         )
         return cast("types.Lockout", await self._json(call))
+
+    async def get_sign_in_failures(self, user: str, **options: Unpack[ReadOptions]) -> types.SignInFailures:
+        """Shows why a user's recent sign-ins have failed.
+
+        Failed sign-ins, and denials at applications of every protocol: the newest 10 of each audit event, from
+        the last 30 days. Requires `iam:audit:read` too, unless you may set the user's password. Permission:
+        `iam:users:read`, except for requests about yourself.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/sign-in-failures",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+        )
+        return cast("types.SignInFailures", await self._json(call))
 
     async def unlock_user(self, user: str, **options: Unpack[WriteOptions]) -> None:
         """Unlocks a user, and resets the counts of wrong passwords and codes.
@@ -4372,7 +4872,7 @@ class AsyncClient(AsyncBaseClient):
         return cast("types.User", await self._json(call))
 
     async def delete_user(self, user: str, **options: Unpack[ConditionalOptions]) -> None:
-        """Deletes a user and ends its sessions.
+        """Deletes a user permanently, and ends the user's sessions.
 
         The name and email address can be used again. The audit log keeps the ID. **A root user who deletes itself
         closes the whole account**: nobody can sign in, and all tokens are invalid. For 30 days, an operator can
@@ -4477,8 +4977,9 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         role: str | None = None,
         group: str | None = None,
+        effective: bool | None = None,
         second_factor: Literal["none"] | None = None,
-        status: Literal["waiting"] | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -4492,14 +4993,17 @@ class AsyncClient(AsyncBaseClient):
         `search`: Only users who have all these words in their username, email address, first or last name,
         ignoring case and accents. A part of a name is enough. At most 200 characters.
 
-        `role`: Only users to whom this role is assigned.
+        `role`: Only users to whom this role is assigned directly.
 
         `group`: Only direct members of this group, by its ID or name. Requires `iam:groups:read`.
 
+        `effective`: `true`: `role` and `group` also match users who have them through a group, at any depth.
+
         `second_factor`: `none`: only users without an authenticator app, passkey or security key.
 
-        `status`: `waiting`: only disabled users who have never signed in, such as people who registered and wait
-        for approval. Users from a directory or an import do not wait.
+        `status`: Only users with this status. `active` includes `locked`. `deleted` users can still be restored.
+        `waiting` users are disabled and have never signed in, such as people who registered and wait for
+        approval. Users from a directory or an import do not wait.
 
         `limit`: The page size: 1 to 200, by default 50.
 
@@ -4514,6 +5018,7 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "role": role,
                 "group": group,
+                "effective": effective,
                 "second_factor": second_factor,
                 "status": status,
                 "limit": limit,
@@ -4528,8 +5033,9 @@ class AsyncClient(AsyncBaseClient):
         search: str | None = None,
         role: str | None = None,
         group: str | None = None,
+        effective: bool | None = None,
         second_factor: Literal["none"] | None = None,
-        status: Literal["waiting"] | None = None,
+        status: Literal["active", "locked", "disabled", "waiting", "deleted"] | None = None,
         limit: int | None = None,
         cursor: str | None = None,
         **options: Unpack[ReadOptions],
@@ -4544,6 +5050,7 @@ class AsyncClient(AsyncBaseClient):
                 "search": search,
                 "role": role,
                 "group": group,
+                "effective": effective,
                 "second_factor": second_factor,
                 "status": status,
                 "limit": limit,
@@ -4578,6 +5085,24 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.RecoveredUser", await self._json(call))
 
+    async def restore_user(self, user: str, **options: Unpack[ConditionalOptions]) -> types.User:
+        """Restores a user whose deletion is scheduled.
+
+        A user who was disabled before the deletion stays disabled, or pending approval. Without a scheduled
+        deletion, the status is 404. Permission: `iam:users:write`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/users/{user}/deletion",
+            ConditionalOptions,
+            options,
+            path_values={"user": user},
+        )
+        return cast("types.User", await self._json(call))
+
     async def revoke_app_password(self, user: str, app_password: str, **options: Unpack[WriteOptions]) -> None:
         """Revokes an app password.
 
@@ -4597,6 +5122,25 @@ class AsyncClient(AsyncBaseClient):
             path_values={"user": user, "app_password": app_password},
         )
         await self._send(call)
+
+    async def schedule_user_deletion(self, user: str, **options: Unpack[ConditionalOptions]) -> types.User:
+        """Disables a user now, and deletes the user after 7 days.
+
+        The user's sessions end at once. Until `deletion_due_at`, the user keeps the username, the email address,
+        roles and groups, and can be restored. This is not possible for the root user. Permission:
+        `iam:users:write`.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/users/{user}/deletion",
+            ConditionalOptions,
+            options,
+            path_values={"user": user},
+        )
+        return cast("types.User", await self._json(call))
 
     async def set_password(self, user: str, body: types.NewPassword, **options: Unpack[WriteOptions]) -> None:
         """Changes a password and ends the user's other sessions.

@@ -15,6 +15,149 @@ class Accepted(TypedDict):
     """A human-readable confirmation."""
 
 
+class AccessDifference(TypedDict):
+    """What happens to one application, role or permission."""
+
+    gained: AccessTally
+    """Those who do not have it now, and would have it."""
+    id: NotRequired[str]
+    """The client ID of an application."""
+    kept: list[KeptAccess]
+    """Those who would lose one way to it, by a way that remains."""
+    kind: str
+    """`administration` (being an administrator), `application`, `role`, `permission`, or `resource_permission` for a
+    permission on at least one type or resource.
+    """
+    lost: AccessTally
+    """Those who have it now, and would not."""
+    name: NotRequired[str]
+    """The name of the application, the role or the permission."""
+    on: NotRequired[str]
+    """Where a role applies: `*`, a type such as `record/*`, or a resource."""
+
+
+class AccessEntry(TypedDict):
+    """An application, group or role of a user."""
+
+    assurance: NotRequired[str]
+    """For an application that the caller may read: the `assurance` that its access rule requires of a sign-in."""
+    expires_at: NotRequired[str]
+    """For such a role: when it expires (RFC 3339)."""
+    id: NotRequired[str]
+    """The client ID, the group's ID or the role's name. Missing for an application that the caller may not read."""
+    name: str
+    """Its name."""
+    on: NotRequired[str]
+    """For a role that does not apply everywhere: the type or resource that it applies to."""
+    paths: list[AccessPath]
+    """Each way in which the user has it."""
+    protocols: NotRequired[list[str]]
+    """For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap` or `api`."""
+
+
+class AccessGrantor(TypedDict):
+    """Who granted a step, and by which means."""
+
+    id: NotRequired[str]
+    """The ID of the user or service account, if the caller may read it."""
+    login: NotRequired[str]
+    """The username or email address of a user."""
+    name: NotRequired[str]
+    """Its current name. Missing also if it has been deleted."""
+    text: str
+    """The grantor for people, such as `Maya Lindqvist (import)`. Its wording may change."""
+    type: str
+    """`user`, `service_account`, or `system` if neither decided."""
+    via: str
+    """`direct` (the console, the API or configuration as code), `invitation`, `import`, `scim`, `ldap`,
+    `identity_provider`, `registration`, `account_key` or `system`.
+    """
+    via_name: NotRequired[str]
+    """The name of the directory or identity provider. Requires `iam:settings:read`."""
+
+
+class AccessPath(TypedDict):
+    """A chain of grants."""
+
+    steps: list[AccessStep]
+    """The grants, from the user outwards."""
+    text: str
+    """The path for people, such as `Platform > Engineering > Vault`. Its wording may change."""
+
+
+class AccessPreview(TypedDict):
+    """Who would gain and lose what."""
+
+    complete: bool
+    """`false` if the change is too large to compare: more than 100,000 users, 100 roles on resources or 2 seconds.
+    Then each number is a lower bound, and entries may be missing.
+    """
+    differences: list[AccessDifference]
+    """What somebody gains, loses, or keeps only in another way, ordered by `kind` as it is listed there."""
+    includes_applications: bool
+    """`false` if applications are left out, because the caller may not read them."""
+
+
+class AccessPreviewRequest(TypedDict):
+    """A change to preview."""
+
+    actions: list[PreviewStep]
+    """1 to 100 actions, in order. The preview compares the state after the last one with the current state."""
+
+
+class AccessProfile(TypedDict):
+    """What an access review needs to know about a user."""
+
+    email: NotRequired[str]
+    """The user's email address, if there is one."""
+    first_name: NotRequired[str]
+    """The user's first name."""
+    id: str
+    """The user's ID."""
+    last_name: NotRequired[str]
+    """The user's last name."""
+    last_sign_in_at: NotRequired[str]
+    """When the user last signed in (RFC 3339). Missing if never."""
+    mfa: str
+    """`on`: the sign-in requires MFA. `optional`: the user has a passkey, but the password alone also signs in.
+    `none`: the user has no MFA factor here.
+    """
+    name: NotRequired[str]
+    """The username, if there is one."""
+    status: str
+    """`active`, `locked`, `disabled`, or `deleted` while the user can still be restored. The last three cannot sign
+    in now, but keep their access.
+    """
+
+
+class AccessStep(TypedDict):
+    """One grant: the user, or what the step before leads to, has this."""
+
+    everyone: bool
+    """Whether this is an application that allows all users."""
+    granted_at: NotRequired[str]
+    """When it was granted (RFC 3339). Missing if that is unknown."""
+    granted_by: NotRequired[AccessGrantor]
+    """Who granted it. Missing if that is unknown."""
+    id: NotRequired[str]
+    """The group's ID, the role's name or the client ID, if the caller may read it."""
+    name: NotRequired[str]
+    """Its name. Missing for a group or role that the caller may not read."""
+    type: str
+    """`group`, `role` or `application`. For administrators also `root` or `operator`."""
+
+
+class AccessTally(TypedDict):
+    """A number of users and service accounts."""
+
+    first: list[AffectedPrincipal]
+    """At most 5 of them."""
+    service_accounts: int
+    """The number of service accounts."""
+    users: int
+    """The number of users."""
+
+
 class Account(TypedDict):
     created_at: str
     """When it was created (RFC 3339)."""
@@ -50,6 +193,19 @@ class Admin(TypedDict):
     """The administrator's user ID."""
     username: str
     """The name that the user signs in with."""
+
+
+class AffectedPrincipal(TypedDict):
+    """A user or service account in a preview."""
+
+    id: str
+    """Its ID."""
+    kind: str
+    """`user` or `service_account`."""
+    name: NotRequired[str]
+    """The username, else the email address, or the name of the service account. Missing if the caller may not read
+    it.
+    """
 
 
 class ApiAccess(TypedDict):
@@ -115,8 +271,8 @@ class AppPassword(TypedDict):
     created_at: str
     """When it was created (RFC 3339)."""
     expires_at: str | None
-    """For a user of an exclusive identity provider: when it stops working, unless the user signs in again (RFC
-    3339).
+    """For a user of an identity provider that enforces SSO: when it stops working, unless the user signs in again
+    (RFC 3339).
     """
     id: str
     """The app password's ID, by which it is revoked."""
@@ -151,6 +307,34 @@ class AppliedConfig(TypedDict):
     """The revision at which all changes took effect."""
 
 
+AuditChange = TypedDict(
+    "AuditChange",
+    {
+        "added": NotRequired[list[str]],
+        "field": str,
+        "from": NotRequired[str],
+        "removed": NotRequired[list[str]],
+        "text": str,
+        "to": NotRequired[str],
+    },
+)
+"""The change of one field. It has no values if they are secret or personal data, or if only the order of a list has
+changed.
+
+`added`: The entries that a list has gained, such as `group/<id>`.
+
+`field`: The field, such as `access.groups`.
+
+`from`: The old value, if there was one.
+
+`removed`: The entries that a list has lost.
+
+`text`: The change for people, with names in place of IDs.
+
+`to`: The new value, if there is one.
+"""
+
+
 class AuditHead(TypedDict):
     """The first and the last record of an audit log."""
 
@@ -181,8 +365,12 @@ class AuditRecord(TypedDict):
     """When it happened (RFC 3339)."""
     by: str
     """The actor: `anonymous`, `system`, `key-holder`, or a signed-in principal, such as `user/<id>`."""
+    changes: NotRequired[list[AuditChange]]
+    """The changes that `detail` lists; only with `describe=true`."""
     count: int
     """The number of identical checks that this record stands for."""
+    description: NotRequired[str]
+    """The record as a sentence, with the current names that you may read; only with `describe=true`."""
     detail: NotRequired[str]
     """Details of the event, such as the reason for a failure. May be empty."""
     hash: str
@@ -499,6 +687,15 @@ class ClientAccessDecision(TypedDict):
     """Whether the user is admitted. The sign-in must also reach the rule's `assurance`."""
     reason: str
     """The reason, as a sentence for people. Its wording may change."""
+
+
+class ClientAccessPatch(TypedDict):
+    """The settings of a client that decide who may use it."""
+
+    access: NotRequired[ClientAccess | None]
+    """Changes of the access rule. `null` removes it, which admits every user."""
+    enabled: NotRequired[bool | None]
+    """Whether the client is enabled."""
 
 
 class ClientLdap(TypedDict):
@@ -902,8 +1099,8 @@ class CreatedAppPassword(TypedDict):
     created_at: str
     """When it was created (RFC 3339)."""
     expires_at: str | None
-    """For a user of an exclusive identity provider: when it stops working, unless the user signs in again (RFC
-    3339).
+    """For a user of an identity provider that enforces SSO: when it stops working, unless the user signs in again
+    (RFC 3339).
     """
     id: str
     """The app password's ID, by which it is revoked."""
@@ -1220,7 +1417,7 @@ class IdentityProvider(TypedDict):
     client_id: NotRequired[str]
     """The client ID at the provider."""
     create: bool
-    """Whether the first sign-in of an unknown person creates a user."""
+    """Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user."""
     created_at: str
     """When it was created (RFC 3339)."""
     domains: list[str]
@@ -1232,7 +1429,7 @@ class IdentityProvider(TypedDict):
     entity_id: NotRequired[str]
     """For SAML: the provider's entity ID."""
     exclusive: bool
-    """Whether its users can sign in only there."""
+    """Enforce SSO: whether its users can sign in only there."""
     groups: NotRequired[IdentityProviderGroups]
     """The groups whose memberships follow a claim."""
     groups_base: NotRequired[str]
@@ -1353,7 +1550,9 @@ class IdentityProviderSettings(TypedDict):
     client_secret: NotRequired[str | None]
     """The client secret. Required, except for Apple. It is stored encrypted and never shown."""
     create: NotRequired[bool | None]
-    """Whether the first sign-in of an unknown person creates a user. Default: `false`."""
+    """Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. Default:
+    `false`.
+    """
     domains: NotRequired[list[str] | None]
     """If there are any, only verified email addresses in these domains get a new user or a link. Subdomains do not
     count.
@@ -1365,7 +1564,7 @@ class IdentityProviderSettings(TypedDict):
     entity_id: NotRequired[str | None]
     """For SAML: the provider's entity ID. It cannot change."""
     exclusive: NotRequired[bool | None]
-    """Whether its users can sign in only there. It never applies to operators. Default: `false`."""
+    """Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`."""
     groups: NotRequired[IdentityProviderGroups | None]
     """The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`."""
     groups_base: NotRequired[str | None]
@@ -1576,8 +1775,10 @@ class Introspection(TypedDict):
 
 
 class Invitation(TypedDict):
+    attributes: NotRequired[dict[str, Any]]
+    """The attributes of the new user, if the invitation sets any."""
     by: NotRequired[str]
-    """The inviter, as in the audit log. Missing for a self-service registration."""
+    """The inviter, as in the audit log. Missing for a self-registration."""
     created_at: str
     """When it was created (RFC 3339)."""
     email: str
@@ -1590,6 +1791,8 @@ class Invitation(TypedDict):
     """The invitation's ID."""
     link: NotRequired[str]
     """The link to pass on, if no email is sent. Only the response that creates the invitation has it."""
+    name: NotRequired[str]
+    """The username of the new user, if the invitation sets one."""
     roles: list[str]
     """The roles that are assigned when the invitation is accepted."""
 
@@ -1638,6 +1841,19 @@ class JoinToken(TypedDict):
 class JoinTokens(TypedDict):
     tokens: list[JoinToken]
     """All join tokens, including used and expired ones."""
+
+
+class KeptAccess(TypedDict):
+    """Those who keep something in the same way."""
+
+    by: AccessTally
+    """Who they are."""
+    id: NotRequired[str]
+    """The ID of the group. They are its direct members."""
+    name: NotRequired[str]
+    """The name of the group or the role."""
+    through: str
+    """`group`, `role`, `direct`, or `everyone` for an application that admits every user."""
 
 
 class Key(TypedDict):
@@ -1776,7 +1992,7 @@ class LdapSyncCounts(TypedDict):
     groups_missing: int
     """The groups with members whose entries were not found."""
     groups_updated: int
-    """The groups that were renamed or taken over."""
+    """The groups that were renamed, or given this provider as their source."""
     members_added: int
     """The memberships that were added."""
     members_removed: int
@@ -1792,7 +2008,7 @@ class LdapSyncCounts(TypedDict):
     users_missing: int
     """The active users whose entries were not found."""
     users_updated: int
-    """The users that were changed, enabled or taken over."""
+    """The users that were changed, enabled, or given this provider as their source."""
 
 
 class ListServiceAccountPermissionsResponse(TypedDict):
@@ -2507,7 +2723,9 @@ class NewIdentityProvider(TypedDict):
     client_secret: NotRequired[str | None]
     """The client secret. Required, except for Apple. It is stored encrypted and never shown."""
     create: NotRequired[bool | None]
-    """Whether the first sign-in of an unknown person creates a user. Default: `false`."""
+    """Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. Default:
+    `false`.
+    """
     domains: NotRequired[list[str] | None]
     """If there are any, only verified email addresses in these domains get a new user or a link. Subdomains do not
     count.
@@ -2519,7 +2737,7 @@ class NewIdentityProvider(TypedDict):
     entity_id: NotRequired[str | None]
     """For SAML: the provider's entity ID. It cannot change."""
     exclusive: NotRequired[bool | None]
-    """Whether its users can sign in only there. It never applies to operators. Default: `false`."""
+    """Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`."""
     groups: NotRequired[IdentityProviderGroups | None]
     """The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`."""
     groups_base: NotRequired[str | None]
@@ -2596,6 +2814,10 @@ class NewIdentityProvider(TypedDict):
 class NewInvitations(TypedDict):
     """New invitations."""
 
+    attributes: NotRequired[dict[str, Any] | None]
+    """The attributes of each new user: a JSON object of at most 8 KiB. Requires `iam:roles:assign`, also when the
+    invitation is accepted.
+    """
     emails: list[str]
     """The email addresses: at most 100. A string may hold several, as pasted from an email or a spreadsheet."""
     groups: NotRequired[list[str]]
@@ -2604,6 +2826,10 @@ class NewInvitations(TypedDict):
     """
     language: NotRequired[Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"] | None]
     """The language of the email, as a tag such as `de`: one of those of the hosted pages."""
+    name: NotRequired[str | None]
+    """The username of the new user; only with a single address. It is not reserved: if it is taken by the time the
+    invitation is accepted, the user is created without it.
+    """
     roles: NotRequired[list[str]]
     """The roles that are assigned when the invitation is accepted."""
 
@@ -3149,6 +3375,131 @@ class Precondition(TypedDict):
     """The revision in the resource's `ETag`; 0 if the resource must not exist."""
 
 
+class PreviewStepAddGroupMember(TypedDict):
+    action: Literal["add_group_member"]
+    """The kind of action."""
+    group: str
+    """The group's ID or name."""
+    member: str
+    """`users/{user}`, `service-accounts/{service}` or `groups/{group}`."""
+
+
+class PreviewStepAssignRole(TypedDict):
+    action: Literal["assign_role"]
+    """The kind of action."""
+    principal: str
+    """`users/{user}` or `service-accounts/{service}`."""
+    role: str
+    """The role's name."""
+
+
+class PreviewStepCreateBinding(TypedDict):
+    action: Literal["create_binding"]
+    """The kind of action."""
+    expires_at: NotRequired[str | None]
+    """When the binding expires (RFC 3339); by default never. Not allowed if `on` is `*`."""
+    on: str
+    """Where the role applies: `*` for everywhere, a type such as `record/*`, or a resource such as `record/42`."""
+    principal: str
+    """Who gets the role: `users/{user}`, `service-accounts/{service}`, or `groups/` with a group's ID or name."""
+    role: str
+    """The name of an existing role."""
+
+
+class PreviewStepCreateRole(TypedDict):
+    action: Literal["create_role"]
+    """The kind of action."""
+    description: NotRequired[str | None]
+    """What it is for: at most 200 characters."""
+    manages: NotRequired[Manages | None]
+    """The roles and groups that its holders manage. You must have `*`, or manage at least the same. Requires recent
+    MFA.
+    """
+    name: str
+    """The role's name: 1 to 64 ASCII letters, digits and `_ - . :`. It cannot be changed."""
+    permissions: NotRequired[list[str]]
+    """The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard."""
+    template: NotRequired[RoleTemplate | None]
+    """A template to copy, instead of `permissions` and `manages`."""
+
+
+class PreviewStepDeleteBinding(TypedDict):
+    action: Literal["delete_binding"]
+    """The kind of action."""
+    on: str
+    """The binding's `on`."""
+    principal: str
+    """`users/{user}`, `service-accounts/{service}` or `groups/{group}`."""
+    role: str
+    """The role's name."""
+
+
+class PreviewStepDeleteClient(TypedDict):
+    action: Literal["delete_client"]
+    """The kind of action."""
+    client: str
+    """The client ID."""
+
+
+class PreviewStepDeleteGroup(TypedDict):
+    action: Literal["delete_group"]
+    """The kind of action."""
+    group: str
+    """The group's ID or name."""
+
+
+class PreviewStepDeleteRole(TypedDict):
+    action: Literal["delete_role"]
+    """The kind of action."""
+    role: str
+    """The role's name."""
+
+
+class PreviewStepRemoveGroupMember(TypedDict):
+    action: Literal["remove_group_member"]
+    """The kind of action."""
+    group: str
+    """The group's ID or name."""
+    member: str
+    """`users/{user}`, `service-accounts/{service}` or `groups/{group}`."""
+
+
+class PreviewStepSetGroupMembers(TypedDict):
+    action: Literal["set_group_members"]
+    """The kind of action."""
+    group: str
+    """The group's ID or name."""
+    members: list[str]
+    """All its users and service accounts: `users/{user}` or `service-accounts/{service}`."""
+
+
+class PreviewStepUnassignRole(TypedDict):
+    action: Literal["unassign_role"]
+    """The kind of action."""
+    principal: str
+    """`users/{user}` or `service-accounts/{service}`."""
+    role: str
+    """The role's name."""
+
+
+class PreviewStepUpdateClient(TypedDict):
+    action: Literal["update_client"]
+    """The kind of action."""
+    changes: ClientAccessPatch
+    """The changes, as in a `PATCH` request."""
+    client: str
+    """The client ID."""
+
+
+class PreviewStepUpdateRole(TypedDict):
+    action: Literal["update_role"]
+    """The kind of action."""
+    changes: RolePatch
+    """The changes, as in a `PATCH` request."""
+    role: str
+    """The role's name."""
+
+
 class Principal(TypedDict):
     """A user, service account or subject."""
 
@@ -3175,7 +3526,7 @@ class RecoveredUser(TypedDict):
     password_state: str
     """`set`: the password of the request. `link_sent`: an email lets the owner choose one. `missing`: the user has
     none, and no email was sent. `in_directory`: an LDAP directory has it. `at_provider`: the user signs in only
-    at an exclusive identity provider.
+    at an identity provider that enforces SSO.
     """
     revoked: RevokedCredentials
     """What the user had just before."""
@@ -3203,7 +3554,7 @@ class RefreshToken(TypedDict):
 
 
 class Registration(TypedDict):
-    """A self-service registration, with a username, an email address, or both."""
+    """A self-registration, with a username, an email address, or both."""
 
     email: NotRequired[str | None]
     """The email address: at most 254 bytes, unique in the account, ignoring case."""
@@ -3220,7 +3571,7 @@ class Registration(TypedDict):
 
 
 class RegistrationRule(TypedDict):
-    """Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages."""
+    """Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages."""
 
     open: bool
     """Whether anyone can register."""
@@ -3711,6 +4062,14 @@ class SessionPage(TypedDict):
 
 
 class Settings(TypedDict):
+    keep_deleted_logins: bool
+    """Whether the username and email address of a deleted user are kept for the retention period of the audit log,
+    so that the log still shows and finds the user.
+    """
+    keep_signed_in_days: int
+    """The lifetime of the SSO session with "Keep me signed in", in days: at most 30 (the default). 0 removes that
+    choice.
+    """
     lockout: LockoutRule
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
     passkeys_enable_mfa: bool
@@ -3720,7 +4079,7 @@ class Settings(TypedDict):
     passwords: PasswordsRule
     """The password policy for new passwords."""
     registration: RegistrationRule
-    """Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages."""
+    """Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages."""
     registration_domains: list[str]
     """The email domains that may register: at most 100. Empty allows all."""
     registration_needs_approval: bool
@@ -3734,6 +4093,10 @@ class Settings(TypedDict):
     second_factor_kinds: list[SecondFactorKind]
     """The factors that users may enroll: authenticator apps (`totp`), passkeys and security keys (`passkey`), phones
     (`sms`, never alone), or none. Existing factors stay.
+    """
+    session_lifetime_s: int
+    """The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also
+    ends existing sessions, and a longer one revives none. Refresh tokens with `offline_access` are not affected.
     """
     sign_in_by_mail: bool
     """Whether users can sign in without a password, with a code that is emailed to them."""
@@ -3764,6 +4127,14 @@ class SettingsPatch(TypedDict):
 
     confirm: NotRequired[bool]
     """Must be `true` to require MFA for everyone, because the older APIs do not support it."""
+    keep_deleted_logins: NotRequired[bool | None]
+    """Whether the username and email address of a deleted user are kept for the retention period of the audit log.
+    Disabling it erases those that were kept.
+    """
+    keep_signed_in_days: NotRequired[int | None]
+    """The lifetime of the SSO session with "Keep me signed in", in days: at most 30 (the default). 0 removes that
+    choice.
+    """
     lockout: NotRequired[LockoutRule | None]
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
     passkeys_enable_mfa: NotRequired[bool | None]
@@ -3773,7 +4144,7 @@ class SettingsPatch(TypedDict):
     passwords: NotRequired[PasswordsRule | None]
     """The password policy for new passwords."""
     registration: NotRequired[RegistrationRule | None]
-    """Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages."""
+    """Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages."""
     registration_domains: NotRequired[list[str] | None]
     """The email domains that may register: at most 100. Empty allows all."""
     registration_needs_approval: NotRequired[bool | None]
@@ -3787,6 +4158,10 @@ class SettingsPatch(TypedDict):
     second_factor_kinds: NotRequired[list[SecondFactorKind] | None]
     """The factors that users may enroll: authenticator apps (`totp`), passkeys and security keys (`passkey`), phones
     (`sms`, never alone), or none. Existing factors stay.
+    """
+    session_lifetime_s: NotRequired[int | None]
+    """The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also
+    ends existing sessions, and a longer one revives none. Refresh tokens with `offline_access` are not affected.
     """
     sign_in_by_mail: NotRequired[bool | None]
     """Whether users can sign in without a password, with a code that is emailed to them."""
@@ -3828,6 +4203,55 @@ class SetupOffer(TypedDict):
     """When the link expires (RFC 3339)."""
     url: str
     """The setup link. Open it in a browser, which does not send the part after `#`."""
+
+
+class SignInFailure(TypedDict):
+    """Attempts that have failed in the same way, from the same IP address."""
+
+    application: NotRequired[str]
+    """The name of the application. Absent if the sign-in itself has failed, which all applications share."""
+    at: str
+    """The time of the last attempt (RFC 3339)."""
+    cause: str
+    """`not_allowed`, `mfa_required`, `passkey_required`, `wrong_password`, `wrong_mfa_code`, `wrong_email_code`,
+    `locked`, `disabled`, `password_expired`, `no_password`, `not_in_directory`, `provider_required`,
+    `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended` or
+    `other`. Later releases may add others.
+    """
+    client_id: NotRequired[str]
+    """Its client ID. Requires `iam:clients:read`."""
+    count: int
+    """The number of attempts."""
+    event: str
+    """The event of its records in the audit log."""
+    first_at: str
+    """The time of the first attempt (RFC 3339)."""
+    ip_address: NotRequired[str]
+    """The IP address of the request. For a token refresh or an LDAP bind, it is the application's."""
+    message: str
+    """The cause as a sentence."""
+
+
+class SignInFailures(TypedDict):
+    failures: list[SignInFailure]
+    """The failures, the newest first."""
+    obstacle: NotRequired[SignInObstacle]
+    """What keeps the user from signing in now, if anything does."""
+    since: str
+    """Older failures are not listed (RFC 3339)."""
+
+
+class SignInObstacle(TypedDict):
+    """What keeps a user from signing in."""
+
+    cause: str
+    """`account_closed`, `pending_approval`, `disabled`, `locked`, `mfa_locked`, `no_password`, `password_expired` or
+    `mfa_not_set_up`. Later releases may add others.
+    """
+    message: str
+    """The cause as a sentence."""
+    until: NotRequired[str]
+    """When a lockout ends (RFC 3339)."""
 
 
 class SignUp(TypedDict):
@@ -4285,6 +4709,21 @@ class User(TypedDict):
     """When it was last changed (RFC 3339)."""
 
 
+class UserAccess(TypedDict):
+    """Everything that a user has."""
+
+    applications: list[AccessEntry]
+    """The enabled applications of any protocol that allow the user, ordered by name."""
+    groups: list[AccessEntry]
+    """The user's groups and the groups that contain them, ordered by name."""
+    roles: list[AccessEntry]
+    """The user's roles, including those of groups and those on resources, ordered by name."""
+    truncated: bool
+    """Whether roles are missing, because the user has more than 10,000 bindings."""
+    user: AccessProfile
+    """Who it is, with status, MFA and last sign-in."""
+
+
 class UserApplication(TypedDict):
     """An application in a user's launcher."""
 
@@ -4340,6 +4779,24 @@ class UserRecovery(TypedDict):
     """The owner's email address. Required if the user entered the current one, even if it is the same."""
     password: NotRequired[str | None]
     """A new password, which must satisfy the password policy."""
+
+
+class UserWithAccess(TypedDict):
+    """A user, with the paths by which the user has access."""
+
+    paths: list[AccessPath]
+    """Each way in which the user has the access, the shortest first. The access ends only when all of them are gone."""
+    user: AccessProfile
+    """Who it is, with status, MFA and last sign-in."""
+
+
+class UserWithAccessPage(TypedDict):
+    """A page of a list."""
+
+    items: list[UserWithAccess]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
 
 
 class Validity(TypedDict):
@@ -4583,6 +5040,10 @@ Manages: TypeAlias = ManagesAll | ManagesNamed
 """The roles and groups that the holders of a role manage: they can assign them without having the application
 permissions in them.
 """
+
+
+PreviewStep: TypeAlias = PreviewStepCreateRole | PreviewStepUpdateRole | PreviewStepDeleteRole | PreviewStepAssignRole | PreviewStepUnassignRole | PreviewStepCreateBinding | PreviewStepDeleteBinding | PreviewStepAddGroupMember | PreviewStepRemoveGroupMember | PreviewStepSetGroupMembers | PreviewStepDeleteGroup | PreviewStepUpdateClient | PreviewStepDeleteClient
+"""One action. `principal` is `users/{user}` or `service-accounts/{service}`."""
 
 
 Step: TypeAlias = StepCreateUser | StepUpdateUser | StepDisableUser | StepEnableUser | StepDeleteUser | StepCreateRole | StepUpdateRole | StepDeleteRole | StepAssignRole | StepUnassignRole | StepEndSessions | StepCreateBinding | StepDeleteBinding | StepAddGroupMember | StepRemoveGroupMember

@@ -430,7 +430,7 @@ export abstract class Operations {
   /**
    * Creates an account with its root user
    *
-   * Works while sign-up is closed, and has no rate limit.
+   * Works while tenant creation is closed, and has no rate limit.
    */
   createAccountAsOperator(body: t.OperatorNewAccount, options?: c.WriteOptions): c.Call<t.OpenedAccount> {
     return this.call({ method: "POST", path: () => path`/v1/cluster/accounts`, json: body, response: "json", keyed: true }, options);
@@ -484,7 +484,7 @@ export abstract class Operations {
   /**
    * Shows whether anybody can create accounts
    *
-   * Sign-up is open until the setup for an organization, or an operator, closes it.
+   * Tenant creation is open until the setup for an organization, or an operator, closes it.
    */
   getSignUp(options?: c.ReadOptions): c.Call<t.SignUp> {
     return this.call({ method: "GET", path: () => path`/v1/cluster/sign-up`, response: "json" }, options);
@@ -721,7 +721,7 @@ export abstract class Operations {
   }
 
   /**
-   * Opens or closes sign-up
+   * Opens or closes tenant creation
    *
    * The settings `sign_up` and `key_accounts` of a node must allow it too. Closing both kinds also closes
    * registration in the account `default`; only that account's administrators can reopen it.
@@ -734,8 +734,8 @@ export abstract class Operations {
    * Creates the first administrator of the account `default`
    *
    * Requires the secret of a setup link, which works once. With `organization`, the same command sets the
-   * cluster's URL, makes `default` the main account, closes sign-up and registration, and disables users who
-   * registered earlier. Without it, the cluster stays open.
+   * cluster's URL, makes `default` the main account, closes tenant creation and self-registration, and disables
+   * users who registered earlier. Without it, the cluster stays open.
    */
   setUp(body: t.Setup, options?: c.WriteOptions): c.Call<t.FirstAdmin> {
     return this.call({ method: "POST", path: () => path`/v1/setup`, json: body, response: "json", anonymous: true, keyed: true }, options);
@@ -802,7 +802,7 @@ export abstract class Operations {
   }
 
   /**
-   * Creates a directory with its first key
+   * Creates a directory (SCIM client) with its first key
    *
    * Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response.
    * Permission: `*`.
@@ -839,7 +839,7 @@ export abstract class Operations {
   }
 
   /**
-   * Lists the directories
+   * Lists the directories (SCIM clients)
    *
    * Permission: `iam:settings:read`.
    */
@@ -866,7 +866,7 @@ export abstract class Operations {
   }
 
   /**
-   * Hands a group to a directory, or takes the group back
+   * Changes the source of a group: a directory, or none
    *
    * A directory needs this for groups that give rights, and groups of another directory. Permission: `*`.
    */
@@ -875,7 +875,7 @@ export abstract class Operations {
   }
 
   /**
-   * Hands a user to a directory, or takes the user back
+   * Changes the source of a user: a directory, or none
    *
    * A directory needs this for administrators, operators and users of another directory. Permission: `*`.
    */
@@ -890,6 +890,139 @@ export abstract class Operations {
    */
   updateDirectory(directory: string, body: t.DirectoryPatch, options?: c.ConditionalOptions): c.Call<t.Directory> {
     return this.call({ method: "PATCH", path: () => path`/v1/accounts/${this.account}/directories/${directory}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Lists the users with administrative rights, as CSV
+   *
+   * These are the root user, the cluster's operators, and all users with a role that has an administrative
+   * permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+   */
+  exportAdministrators(query: t.ExportAdministratorsQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Lists the users who may use an application, and why, as CSV
+   *
+   * These are the users whom its access rule allows, also while they or the application are disabled. A
+   * machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
+   */
+  exportClientUsers(client: string, query: t.ExportClientUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Lists the users of a group and of the groups in it, as CSV
+   *
+   * It also requires `iam:users:read`. Permission: `iam:groups:read`.
+   */
+  exportGroupUsers(group: string, query: t.ExportGroupUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Lists the users who have a role, directly or through a group, as CSV
+   *
+   * For roles on a type or a resource, see `GET /bindings`. It also requires `iam:users:read`. Permission:
+   * `iam:roles:read`.
+   */
+  exportRoleUsers(role: string, query: t.ExportRoleUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Shows a user's applications, groups and roles, and why the user has them, as CSV
+   *
+   * It has only the groups and roles that the caller may read. Without `iam:clients:read`, applications have only
+   * their names and paths. Permission: `iam:users:read`.
+   */
+  exportUserAccess(user: string, query: t.ExportUserAccessQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/access`, query, response: "bytes" }, options);
+  }
+
+  /**
+   * Shows a user's applications, groups and roles, and why the user has them
+   *
+   * It has only the groups and roles that the caller may read. Without `iam:clients:read`, applications have only
+   * their names and paths. Permission: `iam:users:read`.
+   */
+  getUserAccess(user: string, options?: c.ReadOptions): c.Call<t.UserAccess> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/access`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the users with administrative rights
+   *
+   * These are the root user, the cluster's operators, and all users with a role that has an administrative
+   * permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+   */
+  listAdministrators(query?: t.ListAdministratorsQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listAdministrators`. `limit` is the page size. */
+  iterAdministrators(query?: t.ListAdministratorsQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, response: "json" }, options);
+  }
+
+  /**
+   * Lists the users who may use an application, and why
+   *
+   * These are the users whom its access rule allows, also while they or the application are disabled. A
+   * machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
+   */
+  listClientUsers(client: string, query?: t.ListClientUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listClientUsers`. `limit` is the page size. */
+  iterClientUsers(client: string, query?: t.ListClientUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, response: "json" }, options);
+  }
+
+  /**
+   * Lists the users of a group and of the groups in it
+   *
+   * It also requires `iam:users:read`. Permission: `iam:groups:read`.
+   */
+  listGroupUsers(group: string, query?: t.ListGroupUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listGroupUsers`. `limit` is the page size. */
+  iterGroupUsers(group: string, query?: t.ListGroupUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, response: "json" }, options);
+  }
+
+  /**
+   * Lists the users who have a role, directly or through a group
+   *
+   * For roles on a type or a resource, see `GET /bindings`. It also requires `iam:users:read`. Permission:
+   * `iam:roles:read`.
+   */
+  listRoleUsers(role: string, query?: t.ListRoleUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listRoleUsers`. `limit` is the page size. */
+  iterRoleUsers(role: string, query?: t.ListRoleUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, response: "json" }, options);
+  }
+
+  /**
+   * Shows who would gain and lose what by a change
+   *
+   * Nothing is changed, and no permission to make the change is required. It also requires `iam:groups:read` and
+   * `iam:roles:read`. Applications are listed, and can be named in an action, only with `iam:clients:read`; to
+   * name a service account requires `iam:service-accounts:read`. An action that the rules reject gets the error of
+   * its own route. Disabled users are counted. A higher `access.assurance` is no loss here, although weaker
+   * sessions of the application end, and users without that factor must add it at their next sign-in. Nor are the
+   * groups compared that an application gets, which follow `access.groups` unless `shared_groups` is set.
+   * Permission: `iam:users:read`.
+   */
+  previewAccess(body: t.AccessPreviewRequest, options?: c.ReadOptions): c.Call<t.AccessPreview> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access/preview`, json: body, response: "json" }, options);
   }
 
   /**
@@ -1378,8 +1511,9 @@ export abstract class Operations {
   /**
    * Removes an identity
    *
-   * The sessions that it opened end. Users cannot remove their own last way to sign in, or their identity at an
-   * exclusive provider (`last_credential`). Permission: `iam:users:write`, except for requests about yourself.
+   * The sessions that it opened end. Users cannot remove their own last way to sign in, or their identity at a
+   * provider that enforces SSO (`last_credential`). Permission: `iam:users:write`, except for requests about
+   * yourself.
    */
   removeIdentity(user: string, identity: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/users/${user}/identities/${identity}`, keyed: true }, options);
@@ -1474,7 +1608,8 @@ export abstract class Operations {
   /**
    * Accepts an invitation and creates its user
    *
-   * The user has the email address and the roles of the invitation. If the password violates the policy, the error
+   * The user has the email address, roles, groups and attributes of the invitation. If the invitation has a
+   * username that is still free, it replaces `name`. If the password violates the policy, the error
    * `weak_password` lists the rules in `breaches`, and the link still works.
    */
   acceptInvitation(body: t.Invitee, options?: c.WriteOptions): c.Call<t.User> {
@@ -1486,10 +1621,10 @@ export abstract class Operations {
    *
    * At most 100 addresses. Each string in `emails` may hold several, as pasted from an email or a spreadsheet:
    * with names, other columns and a header row. The link in the email is valid for 7 days, as long as you could
-   * give the roles and groups. A new invitation replaces earlier ones to the same address. An address gets at most
-   * 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An account can invite at most 1,000
-   * people a day. If the cluster has no SMTP server, the response contains the links, which you pass on yourself.
-   * Permission: `iam:users:write`.
+   * give its roles, groups and attributes. A new invitation replaces earlier ones to the same address. An address
+   * gets at most 3 in 15 minutes, and 10 a day; `skipped` lists the addresses beyond that. An account can invite
+   * at most 1,000 people a day. If the cluster has no SMTP server, the response contains the links, which you pass
+   * on yourself. Permission: `iam:users:write`.
    */
   inviteUsers(body: t.NewInvitations, options?: c.WriteOptions): c.Call<t.SentInvitations> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/invitations`, json: body, response: "json", keyed: true }, options);
@@ -1519,6 +1654,17 @@ export abstract class Operations {
   }
 
   /**
+   * Shows why a user's recent sign-ins have failed, as CSV
+   *
+   * Failed sign-ins, and denials at applications of every protocol: the newest 10 of each audit event, from the
+   * last 30 days. Requires `iam:audit:read` too, unless you may set the user's password. Permission:
+   * `iam:users:read`, except for requests about yourself.
+   */
+  exportSignInFailures(user: string, query: t.ExportSignInFailuresQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/sign-in-failures`, query, response: "bytes" }, options);
+  }
+
+  /**
    * Shows whether a user is locked out, and the number of failed attempts
    *
    * Wrong passwords are counted separately for each IP address from which the user has signed in before, so
@@ -1527,6 +1673,17 @@ export abstract class Operations {
    */
   getLockout(user: string, options?: c.ReadOptions): c.Call<t.Lockout> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/lockout`, response: "json" }, options);
+  }
+
+  /**
+   * Shows why a user's recent sign-ins have failed
+   *
+   * Failed sign-ins, and denials at applications of every protocol: the newest 10 of each audit event, from the
+   * last 30 days. Requires `iam:audit:read` too, unless you may set the user's password. Permission:
+   * `iam:users:read`, except for requests about yourself.
+   */
+  getSignInFailures(user: string, options?: c.ReadOptions): c.Call<t.SignInFailures> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/sign-in-failures`, response: "json" }, options);
   }
 
   /**
@@ -2251,7 +2408,7 @@ export abstract class Operations {
   }
 
   /**
-   * Deletes a user and ends its sessions
+   * Deletes a user permanently, and ends the user's sessions
    *
    * The name and email address can be used again. The audit log keeps the ID. **A root user who deletes itself
    * closes the whole account**: nobody can sign in, and all tokens are invalid. For 30 days, an operator can
@@ -2337,6 +2494,16 @@ export abstract class Operations {
   }
 
   /**
+   * Restores a user whose deletion is scheduled
+   *
+   * A user who was disabled before the deletion stays disabled, or pending approval. Without a scheduled deletion,
+   * the status is 404. Permission: `iam:users:write`.
+   */
+  restoreUser(user: string, options?: c.ConditionalOptions): c.Call<t.User> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/users/${user}/deletion`, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Revokes an app password
    *
    * The next operation of each connection that has bound with it is rejected. Permission: `iam:users:write`,
@@ -2344,6 +2511,16 @@ export abstract class Operations {
    */
   revokeAppPassword(user: string, app_password: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/users/${user}/app-passwords/${app_password}`, keyed: true }, options);
+  }
+
+  /**
+   * Disables a user now, and deletes the user after 7 days
+   *
+   * The user's sessions end at once. Until `deletion_due_at`, the user keeps the username, the email address,
+   * roles and groups, and can be restored. This is not possible for the root user. Permission: `iam:users:write`.
+   */
+  scheduleUserDeletion(user: string, options?: c.ConditionalOptions): c.Call<t.User> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/users/${user}/deletion`, response: "json", keyed: true }, options);
   }
 
   /**

@@ -6,6 +6,145 @@ export interface Accepted {
   message: string;
 }
 
+/** What happens to one application, role or permission. */
+export interface AccessDifference {
+  /** Those who do not have it now, and would have it. */
+  gained: AccessTally;
+  /** The client ID of an application. */
+  id?: string;
+  /** Those who would lose one way to it, by a way that remains. */
+  kept: KeptAccess[];
+  /**
+   * `administration` (being an administrator), `application`, `role`, `permission`, or `resource_permission` for a
+   * permission on at least one type or resource.
+   */
+  kind: string;
+  /** Those who have it now, and would not. */
+  lost: AccessTally;
+  /** The name of the application, the role or the permission. */
+  name?: string;
+  /** Where a role applies: `*`, a type such as `record/*`, or a resource. */
+  on?: string;
+}
+
+/** An application, group or role of a user. */
+export interface AccessEntry {
+  /** For an application that the caller may read: the `assurance` that its access rule requires of a sign-in. */
+  assurance?: string;
+  /** For such a role: when it expires (RFC 3339). */
+  expires_at?: string;
+  /** The client ID, the group's ID or the role's name. Missing for an application that the caller may not read. */
+  id?: string;
+  /** Its name. */
+  name: string;
+  /** For a role that does not apply everywhere: the type or resource that it applies to. */
+  on?: string;
+  /** Each way in which the user has it. */
+  paths: AccessPath[];
+  /** For an application that the caller may read: `oidc`, `saml`, `forward_auth`, `ldap` or `api`. */
+  protocols?: string[];
+}
+
+/** Who granted a step, and by which means. */
+export interface AccessGrantor {
+  /** The ID of the user or service account, if the caller may read it. */
+  id?: string;
+  /** The username or email address of a user. */
+  login?: string;
+  /** Its current name. Missing also if it has been deleted. */
+  name?: string;
+  /** The grantor for people, such as `Maya Lindqvist (import)`. Its wording may change. */
+  text: string;
+  /** `user`, `service_account`, or `system` if neither decided. */
+  type: string;
+  /**
+   * `direct` (the console, the API or configuration as code), `invitation`, `import`, `scim`, `ldap`,
+   * `identity_provider`, `registration`, `account_key` or `system`.
+   */
+  via: string;
+  /** The name of the directory or identity provider. Requires `iam:settings:read`. */
+  via_name?: string;
+}
+
+/** A chain of grants. */
+export interface AccessPath {
+  /** The grants, from the user outwards. */
+  steps: AccessStep[];
+  /** The path for people, such as `Platform > Engineering > Vault`. Its wording may change. */
+  text: string;
+}
+
+/** Who would gain and lose what. */
+export interface AccessPreview {
+  /**
+   * `false` if the change is too large to compare: more than 100,000 users, 100 roles on resources or 2 seconds.
+   * Then each number is a lower bound, and entries may be missing.
+   */
+  complete: boolean;
+  /** What somebody gains, loses, or keeps only in another way, ordered by `kind` as it is listed there. */
+  differences: AccessDifference[];
+  /** `false` if applications are left out, because the caller may not read them. */
+  includes_applications: boolean;
+}
+
+/** A change to preview. */
+export interface AccessPreviewRequest {
+  /** 1 to 100 actions, in order. The preview compares the state after the last one with the current state. */
+  actions: PreviewStep[];
+}
+
+/** What an access review needs to know about a user. */
+export interface AccessProfile {
+  /** The user's email address, if there is one. */
+  email?: string;
+  /** The user's first name. */
+  first_name?: string;
+  /** The user's ID. */
+  id: string;
+  /** The user's last name. */
+  last_name?: string;
+  /** When the user last signed in (RFC 3339). Missing if never. */
+  last_sign_in_at?: string;
+  /**
+   * `on`: the sign-in requires MFA. `optional`: the user has a passkey, but the password alone also signs in.
+   * `none`: the user has no MFA factor here.
+   */
+  mfa: string;
+  /** The username, if there is one. */
+  name?: string;
+  /**
+   * `active`, `locked`, `disabled`, or `deleted` while the user can still be restored. The last three cannot sign
+   * in now, but keep their access.
+   */
+  status: string;
+}
+
+/** One grant: the user, or what the step before leads to, has this. */
+export interface AccessStep {
+  /** Whether this is an application that allows all users. */
+  everyone: boolean;
+  /** When it was granted (RFC 3339). Missing if that is unknown. */
+  granted_at?: string;
+  /** Who granted it. Missing if that is unknown. */
+  granted_by?: AccessGrantor;
+  /** The group's ID, the role's name or the client ID, if the caller may read it. */
+  id?: string;
+  /** Its name. Missing for a group or role that the caller may not read. */
+  name?: string;
+  /** `group`, `role` or `application`. For administrators also `root` or `operator`. */
+  type: string;
+}
+
+/** A number of users and service accounts. */
+export interface AccessTally {
+  /** At most 5 of them. */
+  first: AffectedPrincipal[];
+  /** The number of service accounts. */
+  service_accounts: number;
+  /** The number of users. */
+  users: number;
+}
+
 export interface Account {
   /** When it was created (RFC 3339). */
   created_at: string;
@@ -40,6 +179,19 @@ export interface Admin {
   id: string;
   /** The name that the user signs in with. */
   username: string;
+}
+
+/** A user or service account in a preview. */
+export interface AffectedPrincipal {
+  /** Its ID. */
+  id: string;
+  /** `user` or `service_account`. */
+  kind: string;
+  /**
+   * The username, else the email address, or the name of the service account. Missing if the caller may not read
+   * it.
+   */
+  name?: string;
 }
 
 export type AlgorithmRequest = "RS256" | "ES256";
@@ -105,8 +257,8 @@ export interface AppPassword {
   /** When it was created (RFC 3339). */
   created_at: string;
   /**
-   * For a user of an exclusive identity provider: when it stops working, unless the user signs in again (RFC
-   * 3339).
+   * For a user of an identity provider that enforces SSO: when it stops working, unless the user signs in again
+   * (RFC 3339).
    */
   expires_at: string | null;
   /** The app password's ID, by which it is revoked. */
@@ -146,6 +298,25 @@ export type AssuranceLevel = "aal1" | "aal2";
 
 export type AudienceRequest = "issuer" | "token_endpoint";
 
+/**
+ * The change of one field. It has no values if they are secret or personal data, or if only the order of a list
+ * has changed.
+ */
+export interface AuditChange {
+  /** The entries that a list has gained, such as `group/<id>`. */
+  added?: string[];
+  /** The field, such as `access.groups`. */
+  field: string;
+  /** The old value, if there was one. */
+  from?: string;
+  /** The entries that a list has lost. */
+  removed?: string[];
+  /** The change for people, with names in place of IDs. */
+  text: string;
+  /** The new value, if there is one. */
+  to?: string;
+}
+
 /** The first and the last record of an audit log. */
 export interface AuditHead {
   /** The account that the audit log belongs to. */
@@ -174,8 +345,12 @@ export interface AuditRecord {
   at: string;
   /** The actor: `anonymous`, `system`, `key-holder`, or a signed-in principal, such as `user/<id>`. */
   by: string;
+  /** The changes that `detail` lists; only with `describe=true`. */
+  changes?: AuditChange[];
   /** The number of identical checks that this record stands for. */
   count: number;
+  /** The record as a sentence, with the current names that you may read; only with `describe=true`. */
+  description?: string;
   /** Details of the event, such as the reason for a failure. May be empty. */
   detail?: string;
   /** The SHA-256 hash of this record, in hex. */
@@ -479,6 +654,14 @@ export interface ClientAccessDecision {
   allowed: boolean;
   /** The reason, as a sentence for people. Its wording may change. */
   reason: string;
+}
+
+/** The settings of a client that decide who may use it. */
+export interface ClientAccessPatch {
+  /** Changes of the access rule. `null` removes it, which admits every user. */
+  access?: ClientAccess | null;
+  /** Whether the client is enabled. */
+  enabled?: boolean | null;
 }
 
 /** A read-only LDAP tree of the users that `access` admits, and of their shared groups. */
@@ -889,8 +1072,8 @@ export interface CreatedAppPassword {
   /** When it was created (RFC 3339). */
   created_at: string;
   /**
-   * For a user of an exclusive identity provider: when it stops working, unless the user signs in again (RFC
-   * 3339).
+   * For a user of an identity provider that enforces SSO: when it stops working, unless the user signs in again
+   * (RFC 3339).
    */
   expires_at: string | null;
   /** The app password's ID, by which it is revoked. */
@@ -1207,7 +1390,7 @@ export interface IdentityProvider {
   certificates?: string[];
   /** The client ID at the provider. */
   client_id?: string;
-  /** Whether the first sign-in of an unknown person creates a user. */
+  /** Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. */
   create: boolean;
   /** When it was created (RFC 3339). */
   created_at: string;
@@ -1219,7 +1402,7 @@ export interface IdentityProvider {
   encrypt?: boolean;
   /** For SAML: the provider's entity ID. */
   entity_id?: string;
-  /** Whether its users can sign in only there. */
+  /** Enforce SSO: whether its users can sign in only there. */
   exclusive: boolean;
   /** The groups whose memberships follow a claim. */
   groups?: IdentityProviderGroups;
@@ -1339,7 +1522,10 @@ export interface IdentityProviderSettings {
   client_id?: string | null;
   /** The client secret. Required, except for Apple. It is stored encrypted and never shown. */
   client_secret?: string | null;
-  /** Whether the first sign-in of an unknown person creates a user. Default: `false`. */
+  /**
+   * Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. Default:
+   * `false`.
+   */
   create?: boolean | null;
   /**
    * If there are any, only verified email addresses in these domains get a new user or a link. Subdomains do not
@@ -1352,7 +1538,7 @@ export interface IdentityProviderSettings {
   encrypt?: boolean | null;
   /** For SAML: the provider's entity ID. It cannot change. */
   entity_id?: string | null;
-  /** Whether its users can sign in only there. It never applies to operators. Default: `false`. */
+  /** Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`. */
   exclusive?: boolean | null;
   /** The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`. */
   groups?: IdentityProviderGroups | null;
@@ -1567,7 +1753,9 @@ export interface Introspection {
 }
 
 export interface Invitation {
-  /** The inviter, as in the audit log. Missing for a self-service registration. */
+  /** The attributes of the new user, if the invitation sets any. */
+  attributes?: { [key: string]: unknown };
+  /** The inviter, as in the audit log. Missing for a self-registration. */
   by?: string;
   /** When it was created (RFC 3339). */
   created_at: string;
@@ -1581,6 +1769,8 @@ export interface Invitation {
   id: string;
   /** The link to pass on, if no email is sent. Only the response that creates the invitation has it. */
   link?: string;
+  /** The username of the new user, if the invitation sets one. */
+  name?: string;
   /** The roles that are assigned when the invitation is accepted. */
   roles: string[];
 }
@@ -1627,6 +1817,18 @@ export interface JoinToken {
 export interface JoinTokens {
   /** All join tokens, including used and expired ones. */
   tokens: JoinToken[];
+}
+
+/** Those who keep something in the same way. */
+export interface KeptAccess {
+  /** Who they are. */
+  by: AccessTally;
+  /** The ID of the group. They are its direct members. */
+  id?: string;
+  /** The name of the group or the role. */
+  name?: string;
+  /** `group`, `role`, `direct`, or `everyone` for an application that admits every user. */
+  through: string;
 }
 
 export interface Key {
@@ -1763,7 +1965,7 @@ export interface LdapSyncCounts {
   groups_created: number;
   /** The groups with members whose entries were not found. */
   groups_missing: number;
-  /** The groups that were renamed or taken over. */
+  /** The groups that were renamed, or given this provider as their source. */
   groups_updated: number;
   /** The memberships that were added. */
   members_added: number;
@@ -1779,7 +1981,7 @@ export interface LdapSyncCounts {
   users_disabled: number;
   /** The active users whose entries were not found. */
   users_missing: number;
-  /** The users that were changed, enabled or taken over. */
+  /** The users that were changed, enabled, or given this provider as their source. */
   users_updated: number;
 }
 
@@ -2475,7 +2677,10 @@ export interface NewIdentityProvider {
   client_id?: string | null;
   /** The client secret. Required, except for Apple. It is stored encrypted and never shown. */
   client_secret?: string | null;
-  /** Whether the first sign-in of an unknown person creates a user. Default: `false`. */
+  /**
+   * Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. Default:
+   * `false`.
+   */
   create?: boolean | null;
   /**
    * If there are any, only verified email addresses in these domains get a new user or a link. Subdomains do not
@@ -2488,7 +2693,7 @@ export interface NewIdentityProvider {
   encrypt?: boolean | null;
   /** For SAML: the provider's entity ID. It cannot change. */
   entity_id?: string | null;
-  /** Whether its users can sign in only there. It never applies to operators. Default: `false`. */
+  /** Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`. */
   exclusive?: boolean | null;
   /** The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`. */
   groups?: IdentityProviderGroups | null;
@@ -2573,6 +2778,11 @@ export interface NewIdentityProvider {
 
 /** New invitations. */
 export interface NewInvitations {
+  /**
+   * The attributes of each new user: a JSON object of at most 8 KiB. Requires `iam:roles:assign`, also when the
+   * invitation is accepted.
+   */
+  attributes?: { [key: string]: unknown } | null;
   /** The email addresses: at most 100. A string may hold several, as pasted from an email or a spreadsheet. */
   emails: string[];
   /**
@@ -2582,6 +2792,11 @@ export interface NewInvitations {
   groups?: string[];
   /** The language of the email, as a tag such as `de`: one of those of the hosted pages. */
   language?: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant" | null;
+  /**
+   * The username of the new user; only with a single address. It is not reserved: if it is taken by the time the
+   * invitation is accepted, the user is created without it.
+   */
+  name?: string | null;
   /** The roles that are assigned when the invitation is accepted. */
   roles?: string[];
 }
@@ -3113,6 +3328,135 @@ export interface Precondition {
   revision: number;
 }
 
+/** One action. `principal` is `users/{user}` or `service-accounts/{service}`. */
+export type PreviewStep = PreviewStepCreateRole | PreviewStepUpdateRole | PreviewStepDeleteRole | PreviewStepAssignRole | PreviewStepUnassignRole | PreviewStepCreateBinding | PreviewStepDeleteBinding | PreviewStepAddGroupMember | PreviewStepRemoveGroupMember | PreviewStepSetGroupMembers | PreviewStepDeleteGroup | PreviewStepUpdateClient | PreviewStepDeleteClient;
+
+export interface PreviewStepAddGroupMember {
+  /** The kind of action. */
+  action: "add_group_member";
+  /** The group's ID or name. */
+  group: string;
+  /** `users/{user}`, `service-accounts/{service}` or `groups/{group}`. */
+  member: string;
+}
+
+export interface PreviewStepAssignRole {
+  /** The kind of action. */
+  action: "assign_role";
+  /** `users/{user}` or `service-accounts/{service}`. */
+  principal: string;
+  /** The role's name. */
+  role: string;
+}
+
+export interface PreviewStepCreateBinding {
+  /** The kind of action. */
+  action: "create_binding";
+  /** When the binding expires (RFC 3339); by default never. Not allowed if `on` is `*`. */
+  expires_at?: string | null;
+  /** Where the role applies: `*` for everywhere, a type such as `record/*`, or a resource such as `record/42`. */
+  on: string;
+  /** Who gets the role: `users/{user}`, `service-accounts/{service}`, or `groups/` with a group's ID or name. */
+  principal: string;
+  /** The name of an existing role. */
+  role: string;
+}
+
+export interface PreviewStepCreateRole {
+  /** The kind of action. */
+  action: "create_role";
+  /** What it is for: at most 200 characters. */
+  description?: string | null;
+  /**
+   * The roles and groups that its holders manage. You must have `*`, or manage at least the same. Requires recent
+   * MFA.
+   */
+  manages?: Manages | null;
+  /** The role's name: 1 to 64 ASCII letters, digits and `_ - . :`. It cannot be changed. */
+  name: string;
+  /** The permissions that the role grants, such as `orders:read`. A trailing `*` is a wildcard. */
+  permissions?: string[];
+  /** A template to copy, instead of `permissions` and `manages`. */
+  template?: RoleTemplate | null;
+}
+
+export interface PreviewStepDeleteBinding {
+  /** The kind of action. */
+  action: "delete_binding";
+  /** The binding's `on`. */
+  on: string;
+  /** `users/{user}`, `service-accounts/{service}` or `groups/{group}`. */
+  principal: string;
+  /** The role's name. */
+  role: string;
+}
+
+export interface PreviewStepDeleteClient {
+  /** The kind of action. */
+  action: "delete_client";
+  /** The client ID. */
+  client: string;
+}
+
+export interface PreviewStepDeleteGroup {
+  /** The kind of action. */
+  action: "delete_group";
+  /** The group's ID or name. */
+  group: string;
+}
+
+export interface PreviewStepDeleteRole {
+  /** The kind of action. */
+  action: "delete_role";
+  /** The role's name. */
+  role: string;
+}
+
+export interface PreviewStepRemoveGroupMember {
+  /** The kind of action. */
+  action: "remove_group_member";
+  /** The group's ID or name. */
+  group: string;
+  /** `users/{user}`, `service-accounts/{service}` or `groups/{group}`. */
+  member: string;
+}
+
+export interface PreviewStepSetGroupMembers {
+  /** The kind of action. */
+  action: "set_group_members";
+  /** The group's ID or name. */
+  group: string;
+  /** All its users and service accounts: `users/{user}` or `service-accounts/{service}`. */
+  members: string[];
+}
+
+export interface PreviewStepUnassignRole {
+  /** The kind of action. */
+  action: "unassign_role";
+  /** `users/{user}` or `service-accounts/{service}`. */
+  principal: string;
+  /** The role's name. */
+  role: string;
+}
+
+export interface PreviewStepUpdateClient {
+  /** The kind of action. */
+  action: "update_client";
+  /** The changes, as in a `PATCH` request. */
+  changes: ClientAccessPatch;
+  /** The client ID. */
+  client: string;
+}
+
+export interface PreviewStepUpdateRole {
+  /** The kind of action. */
+  action: "update_role";
+  /** The changes, as in a `PATCH` request. */
+  changes: RolePatch;
+  /** The role's name. */
+  role: string;
+}
+
 /** A user, service account or subject. */
 export interface Principal {
   /** The principal's ID. */
@@ -3136,7 +3480,7 @@ export interface RecoveredUser {
   /**
    * `set`: the password of the request. `link_sent`: an email lets the owner choose one. `missing`: the user has
    * none, and no email was sent. `in_directory`: an LDAP directory has it. `at_provider`: the user signs in only
-   * at an exclusive identity provider.
+   * at an identity provider that enforces SSO.
    */
   password_state: string;
   /** What the user had just before. */
@@ -3170,7 +3514,7 @@ export interface RefreshToken {
   refresh_token: string;
 }
 
-/** A self-service registration, with a username, an email address, or both. */
+/** A self-registration, with a username, an email address, or both. */
 export interface Registration {
   /** The email address: at most 254 bytes, unique in the account, ignoring case. */
   email?: string | null;
@@ -3188,7 +3532,7 @@ export interface Registration {
 
 export type RegistrationRequest = "off" | "open";
 
-/** Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
+/** Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
 export interface RegistrationRule {
   /** Whether anyone can register. */
   open: boolean;
@@ -3674,6 +4018,16 @@ export interface SessionPage {
 }
 
 export interface Settings {
+  /**
+   * Whether the username and email address of a deleted user are kept for the retention period of the audit log,
+   * so that the log still shows and finds the user.
+   */
+  keep_deleted_logins: boolean;
+  /**
+   * The lifetime of the SSO session with "Keep me signed in", in days: at most 30 (the default). 0 removes that
+   * choice.
+   */
+  keep_signed_in_days: number;
   /** The lockout policy: how many wrong passwords lock a user out, and for how long. */
   lockout: LockoutRule;
   /**
@@ -3683,7 +4037,7 @@ export interface Settings {
   passkeys_enable_mfa: boolean;
   /** The password policy for new passwords. */
   passwords: PasswordsRule;
-  /** Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
+  /** Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
   registration: RegistrationRule;
   /** The email domains that may register: at most 100. Empty allows all. */
   registration_domains: string[];
@@ -3700,6 +4054,11 @@ export interface Settings {
    * (`sms`, never alone), or none. Existing factors stay.
    */
   second_factor_kinds: SecondFactorKind[];
+  /**
+   * The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also
+   * ends existing sessions, and a longer one revives none. Refresh tokens with `offline_access` are not affected.
+   */
+  session_lifetime_s: number;
   /** Whether users can sign in without a password, with a code that is emailed to them. */
   sign_in_by_mail: boolean;
   /**
@@ -3732,6 +4091,16 @@ export interface Settings {
 export interface SettingsPatch {
   /** Must be `true` to require MFA for everyone, because the older APIs do not support it. */
   confirm?: boolean;
+  /**
+   * Whether the username and email address of a deleted user are kept for the retention period of the audit log.
+   * Disabling it erases those that were kept.
+   */
+  keep_deleted_logins?: boolean | null;
+  /**
+   * The lifetime of the SSO session with "Keep me signed in", in days: at most 30 (the default). 0 removes that
+   * choice.
+   */
+  keep_signed_in_days?: number | null;
   /** The lockout policy: how many wrong passwords lock a user out, and for how long. */
   lockout?: LockoutRule | null;
   /**
@@ -3741,7 +4110,7 @@ export interface SettingsPatch {
   passkeys_enable_mfa?: boolean | null;
   /** The password policy for new passwords. */
   passwords?: PasswordsRule | null;
-  /** Self-service registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
+  /** Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
   registration?: RegistrationRule | null;
   /** The email domains that may register: at most 100. Empty allows all. */
   registration_domains?: string[] | null;
@@ -3758,6 +4127,11 @@ export interface SettingsPatch {
    * (`sms`, never alone), or none. Existing factors stay.
    */
   second_factor_kinds?: SecondFactorKind[] | null;
+  /**
+   * The lifetime of the SSO session, in seconds since the sign-in: 300 to 43200 (the default). A shorter one also
+   * ends existing sessions, and a longer one revives none. Refresh tokens with `offline_access` are not affected.
+   */
+  session_lifetime_s?: number | null;
   /** Whether users can sign in without a password, with a code that is emailed to them. */
   sign_in_by_mail?: boolean | null;
   /**
@@ -3805,6 +4179,55 @@ export interface SetupOffer {
 
 /** `"all"`, or at most 50 group IDs. Requests may use names. */
 export type SharedGroups = string | string[];
+
+/** Attempts that have failed in the same way, from the same IP address. */
+export interface SignInFailure {
+  /** The name of the application. Absent if the sign-in itself has failed, which all applications share. */
+  application?: string;
+  /** The time of the last attempt (RFC 3339). */
+  at: string;
+  /**
+   * `not_allowed`, `mfa_required`, `passkey_required`, `wrong_password`, `wrong_mfa_code`, `wrong_email_code`,
+   * `locked`, `disabled`, `password_expired`, `no_password`, `not_in_directory`, `provider_required`,
+   * `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended` or
+   * `other`. Later releases may add others.
+   */
+  cause: string;
+  /** Its client ID. Requires `iam:clients:read`. */
+  client_id?: string;
+  /** The number of attempts. */
+  count: number;
+  /** The event of its records in the audit log. */
+  event: string;
+  /** The time of the first attempt (RFC 3339). */
+  first_at: string;
+  /** The IP address of the request. For a token refresh or an LDAP bind, it is the application's. */
+  ip_address?: string;
+  /** The cause as a sentence. */
+  message: string;
+}
+
+export interface SignInFailures {
+  /** The failures, the newest first. */
+  failures: SignInFailure[];
+  /** What keeps the user from signing in now, if anything does. */
+  obstacle?: SignInObstacle;
+  /** Older failures are not listed (RFC 3339). */
+  since: string;
+}
+
+/** What keeps a user from signing in. */
+export interface SignInObstacle {
+  /**
+   * `account_closed`, `pending_approval`, `disabled`, `locked`, `mfa_locked`, `no_password`, `password_expired` or
+   * `mfa_not_set_up`. Later releases may add others.
+   */
+  cause: string;
+  /** The cause as a sentence. */
+  message: string;
+  /** When a lockout ends (RFC 3339). */
+  until?: string;
+}
 
 /** What anonymous callers may create. */
 export interface SignUp {
@@ -4242,6 +4665,20 @@ export interface User {
   updated_at: string;
 }
 
+/** Everything that a user has. */
+export interface UserAccess {
+  /** The enabled applications of any protocol that allow the user, ordered by name. */
+  applications: AccessEntry[];
+  /** The user's groups and the groups that contain them, ordered by name. */
+  groups: AccessEntry[];
+  /** The user's roles, including those of groups and those on resources, ordered by name. */
+  roles: AccessEntry[];
+  /** Whether roles are missing, because the user has more than 10,000 bindings. */
+  truncated: boolean;
+  /** Who it is, with status, MFA and last sign-in. */
+  user: AccessProfile;
+}
+
 /** An application in a user's launcher. */
 export interface UserApplication {
   /** The text below its name. */
@@ -4296,6 +4733,22 @@ export interface UserRecovery {
   email?: string | null;
   /** A new password, which must satisfy the password policy. */
   password?: string | null;
+}
+
+/** A user, with the paths by which the user has access. */
+export interface UserWithAccess {
+  /** Each way in which the user has the access, the shortest first. The access ends only when all of them are gone. */
+  paths: AccessPath[];
+  /** Who it is, with status, MFA and last sign-in. */
+  user: AccessProfile;
+}
+
+/** A page of a list. */
+export interface UserWithAccessPage {
+  /** The items on this page. */
+  items: UserWithAccess[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
 }
 
 export interface Validity {
@@ -4465,14 +4918,14 @@ export interface FollowEventsQuery {
 }
 
 export interface GetAuditHeadQuery {
-  /** `acts` (the default): changes and sign-ins. `checks`: permission checks. */
+  /** `acts` (the default): changes and sign-ins. `checks`: access decisions. */
   trail?: "acts" | "checks";
 }
 
 export interface GetClusterAuditHeadQuery {
   /** The account ID. Default: the cluster's own audit log. */
   account?: string;
-  /** `acts` (the default): changes and sign-ins. `checks`: permission checks. */
+  /** `acts` (the default): changes and sign-ins. `checks`: access decisions. */
   trail?: "acts" | "checks";
 }
 
@@ -4485,7 +4938,7 @@ export interface GetStatisticsQuery {
 }
 
 export interface ListAuditQuery {
-  /** `acts` (the default): changes and sign-ins. `checks`: permission checks. */
+  /** `acts` (the default): changes and sign-ins. `checks`: access decisions. */
   trail?: "acts" | "checks";
   /** An event type, such as `user.create`; a trailing `*` is a wildcard. */
   action?: string;
@@ -4497,6 +4950,11 @@ export interface ListAuditQuery {
    * `service-account/by-name/NAME`.
    */
   by?: string;
+  /**
+   * A user who is the actor or is named in the target: an ID, a username or an email address. With the setting
+   * `keep_deleted_logins`, also those of a deleted user.
+   */
+  user?: string;
   /** Whether it succeeded, or for a permission check, whether it is allowed. */
   success?: boolean;
   /** Only records from this time on (RFC 3339). */
@@ -4511,6 +4969,8 @@ export interface ListAuditQuery {
   address?: string;
   /** Adds `hashed` to each record: the bytes that its hash covers. */
   raw?: boolean;
+  /** Adds `description` and `changes` to each record. The hash does not cover them. */
+  describe?: boolean;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
   /** `next` from the previous page. */
@@ -4522,7 +4982,7 @@ export interface ListAuditQuery {
 export interface ListClusterAuditQuery {
   /** The account ID. Default: the cluster's own audit log. */
   account?: string;
-  /** `acts` (the default): changes and sign-ins. `checks`: permission checks. */
+  /** `acts` (the default): changes and sign-ins. `checks`: access decisions. */
   trail?: "acts" | "checks";
   /** An event type, such as `account.create`; a trailing `*` is a wildcard. */
   action?: string;
@@ -4630,6 +5090,162 @@ export interface ExportConfigQuery {
   all_settings?: boolean;
 }
 
+export interface ExportAdministratorsQuery {
+  format: "csv";
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+}
+
+export interface ExportClientUsersQuery {
+  format: "csv";
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+}
+
+export interface ExportGroupUsersQuery {
+  format: "csv";
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+}
+
+export interface ExportRoleUsersQuery {
+  format: "csv";
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+}
+
+export interface ExportUserAccessQuery {
+  format: "csv";
+}
+
+export interface ListAdministratorsQuery {
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /**
+   * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
+   * of users: it can be short or empty and still have a `next`.
+   */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListClientUsersQuery {
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /**
+   * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
+   * of users: it can be short or empty and still have a `next`.
+   */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListGroupUsersQuery {
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /**
+   * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
+   * of users: it can be short or empty and still have a `next`.
+   */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListRoleUsersQuery {
+  /**
+   * Only users who have all these words in their username, email address, first or last name, ignoring case and
+   * accents. At most 200 characters.
+   */
+  search?: string;
+  /** `true`: only users who can sign in without MFA. Their `mfa` is `none` or `optional`. */
+  without_mfa?: boolean;
+  /**
+   * Only users with this status. `active` includes `locked`. `waiting` users have registered and wait for
+   * approval.
+   */
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
+  /**
+   * The page size: 1 to 200, by default 50. Users are ordered by ID. With a filter, a page scans a limited number
+   * of users: it can be short or empty and still have a `next`.
+   */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
 export interface ListMailsQuery {
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
@@ -4735,6 +5351,10 @@ export interface ListInvitationsQuery {
   cursor?: string;
 }
 
+export interface ExportSignInFailuresQuery {
+  format: "csv";
+}
+
 export interface ListRoleMembersQuery {
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
@@ -4779,17 +5399,20 @@ export interface ListUsersQuery {
    * accents. A part of a name is enough. At most 200 characters.
    */
   search?: string;
-  /** Only users to whom this role is assigned. */
+  /** Only users to whom this role is assigned directly. */
   role?: string;
   /** Only direct members of this group, by its ID or name. Requires `iam:groups:read`. */
   group?: string;
+  /** `true`: `role` and `group` also match users who have them through a group, at any depth. */
+  effective?: boolean;
   /** `none`: only users without an authenticator app, passkey or security key. */
   second_factor?: "none";
   /**
-   * `waiting`: only disabled users who have never signed in, such as people who registered and wait for approval.
-   * Users from a directory or an import do not wait.
+   * Only users with this status. `active` includes `locked`. `deleted` users can still be restored. `waiting`
+   * users are disabled and have never signed in, such as people who registered and wait for approval. Users from a
+   * directory or an import do not wait.
    */
-  status?: "waiting";
+  status?: "active" | "locked" | "disabled" | "waiting" | "deleted";
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
   /** `next` from the previous page. */
