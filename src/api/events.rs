@@ -9,6 +9,7 @@
 //! | `{user}`, `{other}` | the users and service accounts in the target; `{other}` has no value if that is the actor |
 //! | `{client}`, `{directory}`, `{provider}`, `{group}`, `{role}`, `{webhook}`, `{node}`, `{recipient}` | these objects in the target |
 //! | `{parent}`, `{child}` | the first and the second group in the target |
+//! | `{source}` | the identity provider whose group mapping has caused the record |
 //! | `{the group}` and so on | the same after their noun: "the group On-call" |
 //! | `{changes}`, `{admission}` | what has changed; `{admission}` only if that is who may use an application |
 //! | others | texts from the record, see `Sentence` |

@@ -58,7 +58,12 @@ impl Sentence {
     pub(in crate::api) fn new(names: &Names<'_>, record: &AuditRecord) -> Result<Self, Rejection> {
         let mut found = changes::read(record);
         changes::insert_names(names, &mut found)?;
-        Ok(Self::compose(record, names.of_record(record)?, found))
+
+        let mut named = names.of_record(record)?;
+        if let Some(object) = named.targets.first_mut() {
+            changes::recall_name(record, &mut found, names.may_read(object.kind), object);
+        }
+        Ok(Self::compose(record, named, found))
     }
 
     fn compose(record: &AuditRecord, named: Named, changes: Changes) -> Self {
@@ -125,6 +130,7 @@ impl Values<'_> {
             "client" => list(&|name| name.kind == Kind::Client),
             "directory" => list(&|name| name.kind == Kind::Directory),
             "provider" => list(&|name| name.kind == Kind::Provider),
+            "source" => Some(self.name(self.named.source.as_ref()?, has_noun)),
             "group" => list(&|name| name.kind == Kind::Group),
             "parent" => Some(self.name(group(0)?, has_noun)),
             "child" => Some(self.name(group(1)?, has_noun)),

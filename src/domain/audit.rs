@@ -46,7 +46,7 @@ use crate::openid::redirect::RedirectUri;
 use crate::openid::{OpenIdCommand, proxy};
 use crate::reseal::SealedSecret;
 use crate::rows::tables;
-use crate::rule::Audited;
+use crate::rule::{Audited, NamedObject};
 use crate::saml::SamlCommand;
 use crate::settings::Retention;
 use crate::sms::SmsCommand;
@@ -241,6 +241,18 @@ pub(super) fn append_invited_attributes(context: &mut Context<'_>, user: UserId)
 
     let target = Principal::User(user).to_string();
     append_caused(context, "user.set-attributes", &target, changes::BY_INVITATION, &before, &after)
+}
+
+/// Records an object that a directory or an import has created, with its name.
+pub(super) fn append_created(
+    context: &mut Context<'_>,
+    name: &str,
+    target: &str,
+    cause: &str,
+    object: NamedObject<'_>,
+) -> Result<(), Rejection> {
+    let after = facts_of(context, Audited::Name(object))?;
+    append_caused(context, name, target, cause, &Facts::default(), &after)
 }
 
 /// Records what a directory or an invitation has changed in an object. `cause` is one that [`changes::Changes`] knows.

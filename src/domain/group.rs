@@ -15,7 +15,7 @@ use crate::configuration::{self, Object};
 use crate::membership::Membership;
 use crate::openid::options;
 use crate::rows::tables;
-use crate::rule::{Audited, Callers, Effect, Rule, Spec};
+use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
     address, delegation, directory, level,
@@ -134,10 +134,10 @@ impl Rule for GroupCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::Create(new) => vec![Effect::creates_or_deletes(NamedObject::Group(new.id))],
+            Self::Delete { group } => vec![Effect::creates_or_deletes(NamedObject::Group(*group))],
             Self::Update { group, .. } => vec![Effect::Changes(Audited::Group(*group))],
-            Self::Create(_)
-            | Self::Delete { .. }
-            | Self::AddMember { .. }
+            Self::AddMember { .. }
             | Self::RemoveMember { .. }
             | Self::SetMembers { .. }
             | Self::AddGroup { .. }

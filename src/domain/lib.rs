@@ -112,7 +112,7 @@ use reseal::Resealed;
 use restore::{NewPart, RestoreCommand, WholeRestore};
 use role::{NewRole, RoleChanges};
 pub use rows::{RawRow, Read, Rows, Stored};
-pub use rule::{Audited, Effect, Logins};
+pub use rule::{Audited, Effect, Logins, NamedObject};
 pub use secret::{PasswordHash, Sealed, SecretHash};
 use service::{Client, NewApiKey, NewServiceAccount};
 use session::{NewSession, Rotation, Succession};

@@ -6,7 +6,7 @@ mod flat;
 use crate::authority::Me;
 use crate::console::ConsoleCommand;
 use crate::{Action, Context, Rejection, Reply};
-pub use effect::{Audited, Effect, Logins};
+pub use effect::{Audited, Effect, Logins, NamedObject};
 
 /// Everything that [`apply`](crate::apply()) needs to know about a command, in the order in which it asks. No method has a
 /// default, so that nothing is allowed by omission.

@@ -17,7 +17,7 @@ use crate::authority::{Me, permission, system_only};
 use crate::configuration::{self, Object};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
-use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec, UNAUDITED};
 use crate::{
     AccountId, Actor, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, Resource, Sealed,
     Stored, Timestamp, WebhookId, audit, level,
@@ -192,12 +192,12 @@ impl Rule for WebhookCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::Create(new) => vec![Effect::creates_or_deletes(NamedObject::Webhook(new.id))],
+            Self::Delete { webhook } => vec![Effect::creates_or_deletes(NamedObject::Webhook(*webhook))],
             Self::Update { webhook, .. } | Self::SetHeader { webhook, .. } => {
                 vec![Effect::Changes(Audited::Webhook(*webhook))]
             }
-            Self::Create(_)
-            | Self::Delete { .. }
-            | Self::Pause { .. }
+            Self::Pause { .. }
             | Self::Resume { .. }
             | Self::ReplaceSecret { .. }
             | Self::Replay { .. }

@@ -50,6 +50,26 @@ async fn a_changed_access_rule_names_its_groups() {
 }
 
 #[tokio::test]
+async fn a_deletion_names_what_was_deleted() {
+    let world = World::new();
+    let account = world.account().await;
+    let client = json!({"name": "Doomed", "redirect_uris": ["https://wiki.example.com/cb"]});
+    let objects = [
+        ("/groups", json!({"name": "Doomed"}), "group.delete", "Ada deleted the group Doomed"),
+        ("/clients", client, "client.delete", "Ada deleted the application Doomed"),
+    ];
+
+    for (path, body, action, description) in objects {
+        let id = account.send(&world, 0, "POST", path, body).await.is(201).text("id");
+        assert!(account.ask(&world, 0, "DELETE", &format!("{path}/{id}")).await.status < 300);
+
+        let record = newest(&world, &account, action).await;
+        assert_eq!(record["detail"], "name: Doomed -> none");
+        assert_eq!(record["description"], description);
+    }
+}
+
+#[tokio::test]
 async fn secrets_and_personal_data_stay_out_of_the_log() {
     let world = World::new();
     let account = world.account().await;

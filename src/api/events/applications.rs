@@ -14,13 +14,15 @@ const EVENTS: &[Event] = &[
         .done("{actor} revoked an app password of {other} for {client} | An app password of {user} for {client} was revoked"),
     Event::new("client.create", "Application created", "apps")
         .target("client/ID")
-        .done("{actor} created {the client}"),
+        .done("{actor} created {the client}")
+        .changes(),
     Event::new("client.decide-device", "Device approved or denied", "apps")
         .target("allowed")
         .done("{actor} approved the sign-in of a device"),
     Event::new("client.delete", "Application deleted", "apps")
         .target("client/ID")
-        .done("{actor} deleted {the client}"),
+        .done("{actor} deleted {the client}")
+        .changes(),
     Event::new("client.end-on-reuse", "Session revoked: authorization code reused", "apps")
         .target("client/ID session/ID")
         .failed("A session in {client} was revoked because its authorization code was reused"),

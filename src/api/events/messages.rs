@@ -32,10 +32,12 @@ const EVENTS: &[Event] = &[
         .done("{actor} sent a test email"),
     Event::new("webhook.create", "Webhook created", "bolt")
         .target("webhook/ID at HOST")
-        .done("{actor} created {the webhook}"),
+        .done("{actor} created {the webhook}")
+        .changes(),
     Event::new("webhook.delete", "Webhook deleted", "bolt")
         .target("webhook/ID")
-        .done("{actor} deleted {the webhook}"),
+        .done("{actor} deleted {the webhook}")
+        .changes(),
     Event::new("webhook.disable", "Webhook disabled", "bolt")
         .target("webhook/ID")
         .failed("{actor} disabled {the webhook} because its deliveries fail"),

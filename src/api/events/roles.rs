@@ -18,10 +18,12 @@ const EVENTS: &[Event] = &[
         .done("{actor} added {user} to {the group} | {actor} added {the child} to {the parent}"),
     Event::new("group.create", "Group created", "group")
         .target("group/ID")
-        .done("{actor} created {the group}"),
+        .done("{actor} created {the group}")
+        .changes(),
     Event::new("group.delete", "Group deleted", "group")
         .target("group/ID")
-        .done("{actor} deleted {the group}"),
+        .done("{actor} deleted {the group}")
+        .changes(),
     Event::new("group.remove-member", "Group member removed", "group")
         .target("group/ID user/ID")
         .done("{actor} removed {user} from {the group} | {actor} removed {the child} from {the parent}"),

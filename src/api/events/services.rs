@@ -17,10 +17,12 @@ const EVENTS: &[Event] = &[
         .done("{actor} assigned {user} to {the directory} | {actor} assigned {the group} to {the directory}"),
     Event::new("directory.create", "Directory created", "tree")
         .target("directory/ID")
-        .done("{actor} created {the directory}"),
+        .done("{actor} created {the directory}")
+        .changes(),
     Event::new("directory.delete", "Directory deleted", "tree")
         .target("directory/ID")
-        .done("{actor} deleted {the directory}"),
+        .done("{actor} deleted {the directory}")
+        .changes(),
     Event::new("directory.release", "User or group released from a directory", "tree")
         .target("user/ID")
         .done("{actor} released {user} from their directory | {actor} released {the group} from its directory"),
@@ -30,10 +32,12 @@ const EVENTS: &[Event] = &[
         .changes(),
     Event::new("service-account.create", "Service account created", "bot")
         .target("service-account/ID")
-        .done("{actor} created {the user}"),
+        .done("{actor} created {the user}")
+        .changes(),
     Event::new("service-account.delete", "Service account deleted", "bot")
         .target("service-account/ID")
-        .done("{actor} deleted {the user}"),
+        .done("{actor} deleted {the user}")
+        .changes(),
     Event::new("service-account.disable", "Service account disabled", "bot")
         .target("service-account/ID")
         .done("{actor} disabled {the user}"),

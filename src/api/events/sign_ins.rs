@@ -11,10 +11,12 @@ const EVENTS: &[Event] = &[
         .failed("{actor} was denied access: missing permission {permission} | {actor} was denied access"),
     Event::new("identity-provider.create", "Identity provider created", "link")
         .target("identity-provider/ID")
-        .done("{actor} created {the provider}"),
+        .done("{actor} created {the provider}")
+        .changes(),
     Event::new("identity-provider.delete", "Identity provider deleted", "link")
         .target("identity-provider/ID")
-        .done("{actor} deleted {the provider}"),
+        .done("{actor} deleted {the provider}")
+        .changes(),
     Event::new("identity-provider.refresh-certificates", "Identity provider certificates refreshed", "link")
         .target("identity-provider/ID")
         .done("The certificates of {the provider} were refreshed from its metadata")

@@ -1,11 +1,11 @@
 //! The changes of a record for people: with names in place of IDs, and in words.
 
-use super::names::Names;
+use super::names::{Name, Names};
 use super::{Part, plain};
 use crate::api::events;
 use crate::domain::Rejection;
 use crate::domain::audit::AuditRecord;
-use crate::domain::audit::changes::{Change, Changes, Difference};
+use crate::domain::audit::changes::{Change, Changes, Difference, HOST, NAME};
 
 /// The most fields, or entries of a list, that a sentence names. The rest are counted.
 const LISTED: usize = 3;
@@ -44,7 +44,29 @@ pub(in crate::api) fn read(record: &AuditRecord) -> Changes {
     for change in found.changes.iter_mut().filter(|change| change.field.is_empty()) {
         list.clone_into(&mut change.field);
     }
+    // Having no rule is the same as admitting everyone, so the fields of the rule say it all.
+    if found.changes.iter().any(|change| change.field.starts_with("access.")) {
+        found.changes.retain(|change| change.field != "access");
+    }
     found
+}
+
+/// Gives a created or deleted object the name in the record, or withholds that name from a viewer who may not read it.
+pub(super) fn recall_name(record: &AuditRecord, changes: &mut Changes, may_read: bool, object: &mut Name) {
+    let Some((_, verb @ ("create" | "delete"))) = record.action.split_once('.') else { return };
+    let is_name = |change: &&mut Change| matches!(change.field.as_str(), NAME | HOST);
+    let Some(change) = changes.changes.iter_mut().find(is_name) else { return };
+    if !may_read {
+        change.difference = Difference::Withheld;
+        return;
+    }
+
+    let Difference::Value { from, to } = &change.difference else { return };
+    object.is_deleted |= object.text.is_none();
+    // After a deletion, another application or provider can have the same ID.
+    if object.is_deleted || verb == "delete" {
+        object.text = from.as_ref().or(to.as_ref()).cloned();
+    }
 }
 
 /// Replaces IDs by the names that the viewer may read.
@@ -76,6 +98,9 @@ pub(in crate::api) fn to_text(change: &Change) -> String {
     let field = quote(&change.field);
     match &change.difference {
         Difference::Withheld => format!("{field}: changed"),
+        Difference::Value { to, .. } if field == "access" => {
+            format!("access: rule {}", if to.as_deref() == Some("true") { "added" } else { "removed" })
+        }
         Difference::Value { from, to } => {
             let [from, to] =
                 [from, to].map(|value| value.as_deref().map_or_else(|| "none".to_owned(), quote));

@@ -1,5 +1,6 @@
-//! Looks up the names of what audit records refer to. Records contain only IDs, because nothing can be removed from the log.
+//! Looks up the names of what audit records refer to. Targets contain only IDs, because nothing can be removed from the log.
 //! So a name is the current one, and a viewer gets only names that they may read elsewhere in the console.
+//! For the name that a creation or a deletion records, see `changes::recall_name`.
 
 use conclave_cluster::state::View;
 
@@ -65,6 +66,8 @@ pub(in crate::api) enum Kind {
 pub(in crate::api) struct Named {
     pub(in crate::api) actor: Name,
     pub(in crate::api) targets: Vec<Name>,
+    /// The identity provider whose group mapping has caused the record.
+    pub(in crate::api) source: Option<Name>,
     /// The kind of MFA method, if it is known: `a passkey`.
     pub(in crate::api) factor: Option<&'static str>,
 }
@@ -135,7 +138,8 @@ impl<'r> Names<'r> {
             Actor::System => Name::new(Kind::System, "system"),
             Actor::KeyHolder(_) => Name::new(Kind::AccountKey, "key-holder"),
         };
-        Ok(Named { actor, targets, factor: self.factor(own_objects(record))? })
+        let source = if is_mapped(record) { self.of_word(&record.detail)? } else { None };
+        Ok(Named { actor, targets, source, factor: self.factor(own_objects(record))? })
     }
 
     /// What a word of a target refers to, such as `group/<id>`. `None` for other words.
@@ -379,6 +383,12 @@ impl Kind {
             Self::Anonymous => "someone",
         }
     }
+}
+
+/// Whether the record is of a membership that the group mapping of an identity provider has changed.
+pub(super) fn is_mapped(record: &AuditRecord) -> bool {
+    matches!(record.action.as_str(), "group.add-member" | "group.remove-member")
+        && matches!(Kind::of_word(&record.detail), Some((Kind::Provider, _)))
 }
 
 /// The target without the resource of a binding. Applications name their resources, so one can look like any object here.

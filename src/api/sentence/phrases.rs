@@ -1,5 +1,6 @@
 //! Chooses the sentence of a record, and words the stored details of sign-ins.
 
+use super::names::is_mapped;
 use crate::api::events;
 use crate::domain::Actor;
 use crate::domain::audit::AuditRecord;
@@ -40,6 +41,22 @@ fn special(record: &AuditRecord) -> Option<(&'static str, bool)> {
         "mail.settle" if has_only(" delayed") => ("Delivery of {emails} to {recipient} was delayed | Delivery of {emails} was delayed", false),
         "mail.settle" if has_only(" refused") => ("The SMTP server rejected {emails} to {recipient} | The SMTP server rejected {emails}", true),
         "mail.settle" if has_only(" over") => ("{emails} expired in the outbox", false),
+        _ => return word_membership(record).map(|phrase| (phrase, false)),
+    })
+}
+
+/// The phrase of a membership that follows from a sign-up or a sign-in. The user is its actor, but has not granted it.
+#[rustfmt::skip]
+fn word_membership(record: &AuditRecord) -> Option<&'static str> {
+    let is_without_actor = matches!(record.by, Actor::Anonymous);
+    Some(match (record.action.as_str(), record.detail.as_str()) {
+        ("group.add-member", _) if is_mapped(record) => "{user} joined {the group} by the group mapping of {source}",
+        ("group.remove-member", _) if is_mapped(record) => "{user} left {the group} by the group mapping of {source}",
+        ("group.add-member", "invitation.accept") => "{user} joined {the group} by invitation",
+        // A registration that verifies the address ends with the same action, and the record does not say which it was.
+        ("role.assign", "invitation.accept") => "{user} got {the role} by invitation or registration",
+        ("role.assign", "user.register") => "{user} got {the role} by registration",
+        ("role.assign", _) if is_without_actor => "{user} got {the role}",
         _ => return None,
     })
 }

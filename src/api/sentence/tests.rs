@@ -76,7 +76,9 @@ fn said(record: &AuditRecord, name: fn(Kind, &str) -> Name) -> Sentence {
     let action = record.action.as_str();
     let invited = (action == "user.invite").then(|| "mail/1-0".to_owned());
     let words = invited.into_iter().chain(things(&record.target));
-    let targets = words.filter_map(|word| Kind::of_word(&word).map(|(kind, id)| name(kind, id))).collect();
+    let mut targets: Vec<Name> =
+        words.filter_map(|word| Kind::of_word(&word).map(|(kind, id)| name(kind, id))).collect();
+    let source = Kind::of_word(&record.detail).map(|(kind, id)| name(kind, id));
     let actor = if BY_SYSTEM.iter().any(|prefix| action.starts_with(prefix)) || action.ends_with(".reseal") {
         Name::new(Kind::System, "system")
     } else if BY_ANYONE.iter().any(|prefix| action.starts_with(prefix)) {
@@ -84,7 +86,13 @@ fn said(record: &AuditRecord, name: fn(Kind, &str) -> Name) -> Sentence {
     } else {
         known(Kind::User, "ben")
     };
-    Sentence::compose(record, Named { actor, targets, factor: Some("a passkey") }, changes::read(record))
+
+    let mut found = changes::read(record);
+    if let Some(object) = targets.first_mut() {
+        let may_read = object.is_deleted || object.text.is_some();
+        changes::recall_name(record, &mut found, may_read, object);
+    }
+    Sentence::compose(record, Named { actor, targets, source, factor: Some("a passkey") }, found)
 }
 
 fn gone(kind: Kind, id: &str) -> Name {
@@ -138,6 +146,20 @@ fn sentences_say_what_happened() {
         ("binding.delete", "group/1 role/ops on *", "", gone, "Ben Novak removed the role ops (deleted) from a deleted group"),
         ("group.create", "group/1", "", gone, "Ben Novak created a group (since deleted)"),
         ("client.delete", "client/1", "", gone, "Ben Novak deleted an application"),
+        ("group.create", "group/1", "name: none -> Doomed", known, "Ben Novak created the group On-call"),
+        ("group.create", "group/1", "name: none -> Doomed", gone, "Ben Novak created the group Doomed (deleted)"),
+        ("group.delete", "group/1", "scim; name: Doomed -> none", gone, "Ben Novak deleted the group Doomed"),
+        ("group.delete", "group/1", "name: Doomed -> none", hidden, "Ben Novak deleted a group"),
+        ("group.delete", "group/1", "name", gone, "Ben Novak deleted a group"),
+        ("client.create", "client/1", "import; name: none -> Wiki", gone, "Ben Novak created the application Wiki (deleted)"),
+        ("client.delete", "client/1", "name: Wiki -> none", known, "Ben Novak deleted the application Wiki"),
+        ("webhook.delete", "webhook/1", "host: a.example -> none", gone, "Ben Novak deleted the webhook a.example"),
+        ("group.add-member", "group/1 user/2", "invitation.accept", known, "Amara Okafor joined the group On-call by invitation"),
+        ("group.add-member", "group/1 user/2", "identity-provider/1", known, "Amara Okafor joined the group On-call by the group mapping of Google"),
+        ("group.remove-member", "group/1 user/2", "identity-provider/1", known, "Amara Okafor left the group On-call by the group mapping of Google"),
+        ("role.assign", "role/ops to user/2", "invitation.accept", known, "Amara Okafor got the role ops by invitation or registration"),
+        ("role.assign", "role/ops to user/2", "user.register", known, "Amara Okafor got the role ops by registration"),
+        ("role.assign", "role/ops to user/2", "user.create", known, "Ben Novak assigned the role ops to Amara Okafor"),
         ("role.assign", "role/ops to user/2", "", gone, "Ben Novak assigned the role ops (deleted) to a deleted user"),
         ("role.set", "role/a,b,c,d,... to user/2", "", known, "Ben Novak set the roles of Amara Okafor to a, b and more than 2 others"),
         ("role.set", "role/ to user/2", "", known, "Ben Novak removed all roles from Amara Okafor"),
@@ -166,6 +188,18 @@ fn sentences_say_what_happened() {
     for (action, target, detail, name, expected) in cases {
         assert_eq!(said(&record(action, target, detail), *name).text(), *expected);
     }
+}
+
+#[test]
+fn a_first_access_rule_is_shown_by_its_fields() {
+    let list_texts = |detail: &str| -> Vec<String> {
+        let found = changes::read(&record("client.update", "client/1", detail));
+        found.changes.iter().map(changes::to_text).collect()
+    };
+
+    assert_eq!(list_texts("access: false -> true, access.roles: +ops"), ["access.roles: added ops"]);
+    assert_eq!(list_texts("access: false -> true"), ["access: rule added"]);
+    assert_eq!(list_texts("access: true -> false"), ["access: rule removed"]);
 }
 
 #[test]

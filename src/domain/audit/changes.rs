@@ -25,10 +25,18 @@ pub const CONTINUATION: &str = "audit.continue";
 /// The cause of the attributes that a new user gets from an invitation.
 pub const BY_INVITATION: &str = "invitation";
 
+/// The cause of the applications and service accounts that an import creates.
+pub const BY_IMPORT: &str = "import";
+
+/// The field by which the records of a creation and a deletion name their object.
+pub const NAME: &str = "name";
+/// The same for a webhook, which has no name.
+pub const HOST: &str = "host";
+
 /// What the `detail` of a record says.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// `scim` or `ldap`, if a directory has made the changes; or [`BY_INVITATION`].
+    /// `scim` or `ldap`, if a directory has made the changes; or [`BY_INVITATION`] or [`BY_IMPORT`].
     pub cause: Option<&'static str>,
     pub changes: Vec<Change>,
     /// Whether the next record has more.

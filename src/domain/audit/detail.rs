@@ -9,7 +9,7 @@ use crate::directory;
 use crate::federation::{self, provider};
 use crate::openid::{self, OpenIdCommand, client, options};
 use crate::rows::tables;
-use crate::rule::{Audited, Effect};
+use crate::rule::{Audited, Effect, NamedObject};
 use crate::session::Proof;
 use crate::user::{self, attributes, deleted_logins};
 use crate::{
@@ -63,6 +63,7 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
     let only = |name: &str, is_on: bool| Some(Facts::default().with(name, is_on));
 
     Ok(match audited {
+        Audited::Name(object) => Some(read_name(rows, account, object)?),
         Audited::User(id) => user::find(rows, account, id)?.map(|row| Facts::of_user(&row.value)),
         Audited::Attributes(id) => Some(Facts::of_attributes(&attributes::of(rows, account, id)?)),
         Audited::NewInvitations => {
@@ -132,6 +133,27 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         }
         Audited::SignUp => Some(Facts::of_sign_up(sign_up::of(rows)?)),
     })
+}
+
+/// Empty if the object does not exist.
+fn read_name(rows: &dyn Read, account: AccountId, object: NamedObject<'_>) -> Result<Facts, Rejection> {
+    let name = match object {
+        NamedObject::Client(id) => client::find(rows, account, id)?.map(|row| row.value.name.to_string()),
+        NamedObject::Directory(id) => {
+            directory::find(rows, account, id)?.map(|row| row.value.name.to_string())
+        }
+        NamedObject::Group(id) => group::find(rows, account, id)?.map(|row| row.value.name.to_string()),
+        NamedObject::Provider(id) => provider::find(rows, account, id)?.map(|row| row.value.name.to_string()),
+        NamedObject::ServiceAccount(id) => {
+            service::find(rows, account, id)?.map(|row| row.value.name.to_string())
+        }
+        NamedObject::Webhook(id) => {
+            webhook::find(rows, account, id)?.map(|row| row.value.url.host().to_owned())
+        }
+    };
+
+    let field = if matches!(object, NamedObject::Webhook(_)) { changes::HOST } else { changes::NAME };
+    Ok(Facts::default().with_optional(field, name))
 }
 
 fn read_directory(rows: &dyn Read, account: AccountId, id: ServiceId) -> Result<Option<Facts>, Rejection> {

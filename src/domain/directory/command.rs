@@ -7,7 +7,7 @@ use super::{
     lifecycle, provision_group, provision_user,
 };
 use crate::authority::{Caller, Me, permission, system_only};
-use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec, UNAUDITED};
 use crate::{Context, GroupId, Principal, Rejection, Reply, Resource, ServiceId, UserId, level};
 
 /// New variants go at the end: the log stores variants by their number.
@@ -104,6 +104,10 @@ impl Rule for DirectoryCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::Create(new) => vec![Effect::creates_or_deletes(NamedObject::Directory(new.id))],
+            Self::Delete { directory } => {
+                vec![Effect::creates_or_deletes(NamedObject::Directory(*directory))]
+            }
             Self::Update { directory, .. } => vec![Effect::Changes(Audited::Directory(*directory))],
             Self::Provision(
                 Provision::CreateUser { user, state } | Provision::UpdateUser { user, state },
@@ -114,8 +118,6 @@ impl Rule for DirectoryCommand {
                 | Provision::UpdateGroup { .. }
                 | Provision::DeleteGroup { .. },
             )
-            | Self::Create(_)
-            | Self::Delete { .. }
             | Self::SetUserManager { .. }
             | Self::SetGroupManager { .. }
             | Self::Report { .. }

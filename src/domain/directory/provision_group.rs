@@ -11,8 +11,8 @@ use crate::import::attempt;
 use crate::offboarding::end_access_first;
 use crate::openid::email;
 use crate::{
-    AccountId, Audited, Context, GroupId, Label, Principal, Read, Rejection, Reply, Resource, UserId,
-    account, audit, level,
+    AccountId, Audited, Context, GroupId, Label, NamedObject, Principal, Read, Rejection, Reply, Resource,
+    UserId, account, audit, level,
 };
 
 /// The changes to a group. `None` keeps a field.
@@ -170,7 +170,8 @@ pub(super) fn create(
     group::create(context, &NewGroup { id, name, description: None })?;
     let row = ManagedGroup { directory: directory.id, external_id: changes.external_id.clone().flatten() };
     groups::set_managed(context, id, Some(&row))?;
-    audit::append_beside(context, "group.create", Resource::Group(id).to_string(), directory.cause())?;
+    let target = Resource::Group(id).to_string();
+    audit::append_created(context, "group.create", &target, directory.cause(), NamedObject::Group(id))?;
     change_members(context, directory, id, changes)?;
     Ok(Reply::Done)
 }
@@ -214,8 +215,14 @@ pub(super) fn delete(
 ) -> Result<Reply, Rejection> {
     group::existing(context, id)?;
     handover::may_have_group(context, directory, id)?;
+
+    let name = Audited::Name(NamedObject::Group(id));
+    let before = audit::facts_of(context, name)?;
     group::delete(context, id)?;
-    audit::append_beside(context, "group.delete", Resource::Group(id).to_string(), directory.cause())?;
+    let after = audit::facts_of(context, name)?;
+
+    let target = Resource::Group(id).to_string();
+    audit::append_caused(context, "group.delete", &target, directory.cause(), &before, &after)?;
     Ok(Reply::Done)
 }
 

@@ -9,7 +9,7 @@ use super::options::{self, ProviderOptions};
 use super::provider::{self, ProviderId, ProviderRef};
 use super::{connect, failure, identity, saml, sessions};
 use crate::authority::{Me, permission, system_only};
-use crate::rule::{Audited, Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
+use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use crate::saml::Certificate;
 use crate::{Context, IdentityId, Rejection, Reply, Resource, SessionId, UserId, level};
 
@@ -170,21 +170,24 @@ impl Rule for FederationCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::CreateProvider(new) | Self::CreateProviderWithOptions { new, .. } => {
+                vec![Effect::creates_or_deletes(NamedObject::Provider(&new.id))]
+            }
+            Self::DeleteProvider { provider } => {
+                vec![Effect::creates_or_deletes(NamedObject::Provider(&provider.id))]
+            }
             Self::UpdateProvider { provider, .. }
             | Self::UpdateProviderWithOptions { provider, .. }
             | Self::RefreshCertificates { provider, .. } => {
                 vec![Effect::Changes(Audited::Provider(&provider.id))]
             }
-            Self::CreateProvider(_)
-            | Self::DeleteProvider { .. }
-            | Self::AddIdentity { .. }
+            Self::AddIdentity { .. }
             | Self::RemoveIdentity { .. }
             | Self::Connect { .. }
             | Self::Confirm { .. }
             | Self::ContinueSweep
             | Self::RecordFailure { .. }
-            | Self::RecordRejection { .. }
-            | Self::CreateProviderWithOptions { .. } => vec![],
+            | Self::RecordRejection { .. } => vec![],
         }
     }
 

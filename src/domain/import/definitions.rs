@@ -3,12 +3,14 @@
 use super::report::{Part, Reason};
 use super::step::{Step, attempt, recoverable};
 use super::{ImportedGrantee, Source, grants, marks};
+use crate::audit::changes::BY_IMPORT;
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::delegation::{DelegationCommand, Manages};
 use crate::group::{self, GroupCommand, NewGroup};
 use crate::openid::imported::{self, ImportedClient};
 use crate::openid::source_role;
 use crate::role::{self, NewRole};
+use crate::rule::NamedObject;
 use crate::{
     AccountId, Action, GroupId, Label, Principal, Read, Rejection, Reply, RoleName, Sealed, Timestamp, audit,
     hash_key, level,
@@ -157,9 +159,23 @@ impl Step<'_> {
             self.outcome.tally.clients_created += 1;
             if let Some(service) = &client.service {
                 let target = Principal::Service(service.id).to_string();
-                audit::append_beside(&mut self.context, "service-account.create", target, "import")?;
+                let object = NamedObject::ServiceAccount(service.id);
+                audit::append_created(
+                    &mut self.context,
+                    "service-account.create",
+                    &target,
+                    BY_IMPORT,
+                    object,
+                )?;
             }
-            audit::append_beside(&mut self.context, "client.create", format!("client/{id}"), "import")?;
+            let target = format!("client/{id}");
+            audit::append_created(
+                &mut self.context,
+                "client.create",
+                &target,
+                BY_IMPORT,
+                NamedObject::Client(&client.client.id),
+            )?;
         }
         Ok(())
     }

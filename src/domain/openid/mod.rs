@@ -49,7 +49,7 @@ use super::audit::session_of;
 use super::authority::{Caller, Me, permission, system_only};
 use super::factor::FactorKind;
 use super::rows::{Ungated, tables};
-use super::rule::{Audited, Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
+use super::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use super::session::{NewSession, Succession};
 use super::{
     AccountId, Context, Label, Principal, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, UserId,
@@ -326,13 +326,13 @@ impl Rule for OpenIdCommand {
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
+            Self::CreateClient(new) => vec![Effect::creates_or_deletes(NamedObject::Client(&new.id))],
+            Self::DeleteClient { client } => vec![Effect::creates_or_deletes(NamedObject::Client(client))],
             Self::SetBase { .. } => vec![Effect::Changes(Audited::Base)],
             Self::UpdateClient { client, .. } => vec![Effect::Changes(Audited::Client(client))],
             Self::ChangeSettings(_) => vec![Effect::Changes(Audited::OpenIdSettings)],
             Self::AddKeys { .. }
             | Self::RotateKeys { .. }
-            | Self::CreateClient(_)
-            | Self::DeleteClient { .. }
             | Self::AddSecret { .. }
             | Self::RevokeSecret { .. }
             | Self::SignInBrowser { .. }

@@ -76,6 +76,8 @@ pub enum Audited<'a> {
     EmailTemplate(TextKind, &'a Label),
     Group(GroupId),
     MailServer,
+    /// Only the name of an object that the command creates or deletes.
+    Name(NamedObject<'a>),
     /// The attributes in the invitations that the command creates.
     NewInvitations,
     Operator(UserId),
@@ -85,6 +87,23 @@ pub enum Audited<'a> {
     SignUp,
     SmsGateway,
     Webhook(WebhookId),
+}
+
+/// An object that audit records know only by its ID. Never a user, whose name is personal data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NamedObject<'a> {
+    Client(&'a ClientId),
+    Directory(ServiceId),
+    Group(GroupId),
+    Provider(&'a ProviderId),
+    ServiceAccount(ServiceId),
+    Webhook(WebhookId),
+}
+
+impl<'a> Effect<'a> {
+    pub(crate) const fn creates_or_deletes(object: NamedObject<'a>) -> Self {
+        Self::Changes(Audited::Name(object))
+    }
 }
 
 impl NewUser {

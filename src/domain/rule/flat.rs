@@ -2,7 +2,7 @@
 //! `Me::may`, `is_sensitive`, `dispatch` and `described`.
 
 use super::Callers::{Anyone, KeyHolder, SignedIn, System};
-use super::{Audited, Effect, Logins, RESTORE, Rule, SESSION, Spec, WHOLE_COMMAND};
+use super::{Audited, Effect, Logins, NamedObject, RESTORE, Rule, SESSION, Spec, WHOLE_COMMAND};
 use crate::Action;
 use crate::level::{FACTORS, FAMILIES, FIRST, HISTORY, HOSTED_FLOWS, OPERATIONS, ORDINARY_LIFE};
 use crate::sign_in::SignInSetting;
@@ -123,6 +123,12 @@ pub(super) fn effects(action: &Action) -> Vec<Effect<'_>> {
             vec![Effect::Changes(Audited::Role(role))]
         }
         Action::SetRoles { principal, .. } => vec![Effect::Changes(Audited::RolesOf(principal))],
+        Action::CreateServiceAccount(new) => {
+            vec![Effect::creates_or_deletes(NamedObject::ServiceAccount(new.id))]
+        }
+        Action::DeleteServiceAccount { service } => {
+            vec![Effect::creates_or_deletes(NamedObject::ServiceAccount(*service))]
+        }
         Action::SetClient { service, .. } => vec![Effect::Changes(Audited::ServiceAccount(*service))],
         Action::ChangeSettings(_) => vec![Effect::Changes(Audited::Settings)],
         Action::ChangeSignIn(_) => vec![Effect::Changes(Audited::SignInSettings)],

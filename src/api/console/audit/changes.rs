@@ -1,7 +1,7 @@
 //! The changes of a record as a table.
 
 use crate::api::sentence::Sentence;
-use crate::domain::audit::changes::{BY_INVITATION, Change, Difference};
+use crate::domain::audit::changes::{BY_IMPORT, BY_INVITATION, Change, Difference};
 
 pub(in crate::api::console) struct ChangeTable {
     pub(in crate::api::console) rows: Vec<ChangeRow>,
@@ -25,8 +25,9 @@ impl ChangeTable {
         let changes = &sentence.changes;
         (!changes.changes.is_empty()).then(|| Self {
             rows: changes.changes.iter().cloned().map(ChangeRow::new).collect(),
-            through: changes.cause.map(|cause| {
-                if cause == BY_INVITATION { "an invitation".to_owned() } else { cause.to_uppercase() }
+            through: changes.cause.map(|cause| match cause {
+                BY_INVITATION | BY_IMPORT => format!("an {cause}"),
+                protocol => protocol.to_uppercase(),
             }),
             is_continued: changes.is_continued,
         })

@@ -1,6 +1,8 @@
 //! Reads the changes in a detail, also in those of earlier releases, which had no quotes.
 
-use super::{ARROW, BY_INVITATION, CONTINUED, Change, Changes, Difference, NONE, SEPARATOR, is_plain_field};
+use super::{
+    ARROW, BY_IMPORT, BY_INVITATION, CONTINUED, Change, Changes, Difference, NONE, SEPARATOR, is_plain_field,
+};
 use crate::directory::CAUSES;
 
 /// The part of a detail that is not read yet.
@@ -48,7 +50,7 @@ impl Reader<'_> {
 
     fn take_cause(&mut self) -> Option<&'static str> {
         let (first, rest) = self.0.split_once("; ").unwrap_or((self.0, ""));
-        let cause = CAUSES.into_iter().chain([BY_INVITATION]).find(|cause| *cause == first)?;
+        let cause = CAUSES.into_iter().chain([BY_INVITATION, BY_IMPORT]).find(|cause| *cause == first)?;
         self.0 = rest;
         Some(cause)
     }

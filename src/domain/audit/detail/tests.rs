@@ -6,6 +6,7 @@ use crate::account::DefaultAccount;
 use crate::audit::changes::CONTINUATION;
 use crate::audit::facts::MAX_RELEASED;
 use crate::audit::{AuditRecord, Trail, list};
+use crate::group::{GroupCommand, NewGroup};
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::lockout::Lockout;
 use crate::role::{NewRole, RoleChanges};
@@ -16,8 +17,8 @@ use crate::testing::MemoryRows;
 use crate::user::attributes::Attributes;
 use crate::user::{NewUser, PasswordlessUser, UserChanges, UserCommand};
 use crate::{
-    AccountId, Actor, Command, Email, Label, Lifetime, Origin, PasswordHash, Permission, Principal, Sealed,
-    Timestamp, UserId, UserName,
+    AccountId, Actor, Command, Email, GroupId, Label, Lifetime, Origin, PasswordHash, Permission, Principal,
+    Sealed, Timestamp, UserId, UserName,
 };
 use crate::{Action, RoleName, level};
 
@@ -147,4 +148,18 @@ fn attributes_are_named_by_their_keys() {
         ["", "attributes.a, attributes.b, attributes.c", r#"attributes.a, attributes.b, "attributes.d, e""#];
     assert_eq!(details(level::AUDIT_CHANGES, actions.clone()), expected);
     assert_eq!(details(level::ATTRIBUTES, actions), ["", "", ""]);
+}
+
+#[test]
+fn a_group_is_named_when_it_is_created_and_deleted() {
+    let create_and_delete = |name: &str| {
+        let id = GroupId::new(Uuid::from_u128(1));
+        let new = NewGroup { id, name: Label::parse(name).unwrap(), description: None };
+        vec![Action::Group(GroupCommand::Create(new)), Action::Group(GroupCommand::Delete { group: id })]
+    };
+
+    let named = ["name: none -> Doomed", "name: Doomed -> none"];
+    assert_eq!(details(level::AUDIT_CHANGES, create_and_delete("Doomed")), named);
+    assert_eq!(details(level::AUDIT_CHANGES, create_and_delete("ops@example.com")), ["name", "name"]);
+    assert_eq!(details(level::AUDIT_CHANGES - 1, create_and_delete("Doomed")), ["", ""]);
 }
