@@ -261,6 +261,18 @@ pub fn list(
     Ok(page.into_iter().map(|(_, row)| row).collect())
 }
 
+/// At most `limit` groups whose names follow `after`, ordered by name without regard to case.
+pub fn list_by_name(
+    rows: &dyn Read,
+    account: AccountId,
+    after: Option<&str>,
+    limit: usize,
+) -> Result<Vec<Stored<Group>>, Rejection> {
+    let after = after.map(str::to_lowercase);
+    let page = tables::GROUP_NAME.scan(rows, account, &[], after.as_deref().map(str::as_bytes), limit)?;
+    page.into_iter().filter_map(|(_, id)| find(rows, account, id.value).transpose()).collect()
+}
+
 /// At most `limit` members that follow `after`.
 pub fn members_of(
     rows: &dyn Read,

@@ -25,6 +25,7 @@ mod invitations;
 mod mail;
 mod me;
 mod overview;
+mod pickers;
 mod preview;
 mod providers;
 mod recipes;

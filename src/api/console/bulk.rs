@@ -14,7 +14,7 @@ use warp::http::StatusCode;
 use super::frame::{Frame, Section, Undo};
 use super::members::{FieldInput, called, find_role};
 use super::page::{Page, page};
-use super::picker::{self, MAX_PICKS, Pick, Texts, find_group};
+use super::picker::{self, Pick, Texts, find_group};
 use super::preview::AccessPreview;
 use super::signed_in::SIGN_IN_FIRST;
 use super::users::{Filters, with};
@@ -70,6 +70,8 @@ struct Choice {
     picks: Vec<Pick>,
     /// Whether `picks` has all that there are. Otherwise the name can be typed.
     is_complete: bool,
+    /// The notice that the picks lack some groups or roles.
+    cut: Option<&'static str>,
     input: FieldInput,
 }
 
@@ -347,6 +349,8 @@ fn ask_which(
     } else {
         ("Choose a role", &picker::ROLE, picker::roles(page)?)
     };
+    let cut =
+        if command.what.ends_with("-group") { picker::groups_cut(page)? } else { picker::roles_cut(page)? };
     let frame = Frame::new(page, Section::Users, title)?;
     let template = Question {
         same: api_request(&frame, &command.what, None),
@@ -354,7 +358,7 @@ fn ask_which(
         access: None,
         keepers: None,
         hidden,
-        choice: Some(Choice { texts, is_complete: (1..MAX_PICKS).contains(&picks.len()), picks, input }),
+        choice: Some(Choice { texts, is_complete: cut.is_none() && !picks.is_empty(), cut, picks, input }),
         button: "Continue",
         warning: String::new(),
         first: Vec::new(),

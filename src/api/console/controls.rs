@@ -8,7 +8,7 @@ use askama::Template;
 use askama::filters::HtmlSafe;
 
 use super::numbers::grouped;
-use super::picker::{MAX_PICKS, Pick};
+use super::picker::{GROUPS_CUT, MAX_PICKS, Pick};
 use crate::api::openid::named_languages;
 pub(super) use values::{Rejected, Values, entries, field_error, words};
 
@@ -100,6 +100,8 @@ struct Control {
     options: Vec<(String, String, bool)>,
     /// Whether the options are all groups that exist. Otherwise, a name can be typed.
     lists_all: bool,
+    /// The notice that the options lack some groups.
+    cut: Option<&'static str>,
 }
 
 impl Field {
@@ -204,6 +206,7 @@ impl Controls {
             control.options = known.chain(others.map(|one| (*one, *one))).map(option).collect();
             control.options.sort_by_key(|(_, _, is_selected)| !is_selected);
             control.lists_all = (1..MAX_PICKS).contains(&picks.len());
+            control.cut = (picks.len() >= MAX_PICKS).then_some(GROUPS_CUT);
         }
 
         for text in self.theirs.iter_mut().flat_map(|(_, saved, own)| [saved, own]) {
@@ -254,7 +257,7 @@ impl Control {
         let options = all.into_iter().map(option).collect();
         let is_role_list = matches!(field.input, Input::Roles);
         let value = if is_role_list { words(text).collect::<Vec<_>>().join(", ") } else { text.to_owned() };
-        Self { field, value, error, default: None, options, lists_all: false }
+        Self { field, value, error, default: None, options, lists_all: false, cut: None }
     }
 
     fn has_boxes(&self) -> bool {

@@ -202,7 +202,8 @@ async fn send(page: &Page<'_>) -> Answer {
         Ok(emails) => emails,
     };
     let profile = template.resolve_profile(page, &emails, &request)?;
-    let Some(profile) = profile.filter(|_| template.error.is_none() && template.roles.error.is_none()) else {
+    let is_valid = template.error.is_none() && template.roles.is_valid() && template.groups.error.is_none();
+    let Some(profile) = profile.filter(|_| is_valid) else {
         return page.invalid(&template);
     };
 

@@ -198,7 +198,7 @@ impl Members {
             Some(input) => {
                 let picks = candidates(page, find.as_deref().unwrap_or(&input.text), &found).await?;
                 let search = Some(format!("{of}?find="));
-                Some(Picker { to: format!("{of}/add"), texts: &MEMBER, input, picks, search })
+                Some(Picker { to: format!("{of}/add"), texts: &MEMBER, input, picks, search, cut: None })
             }
             None => None,
         };
@@ -337,13 +337,18 @@ pub(super) fn some_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Pr
     if !page.holds(permission::READ_ROLES)? {
         return Ok(Vec::new());
     }
-    let roles = role::list(view, page.account, None, 200)?;
+    let roles = role::list(view, page.account, None, picker::MAX_PICKS)?;
     Ok(roles.into_iter().map(|row| String::from(row.value.name)).collect())
 }
 
 /// The same, but only the roles that the user may give to others.
 pub(super) fn assignable_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Problem> {
-    Ok(picker::assignable_at(page, view)?.into_iter().map(|pick| pick.value).collect())
+    Ok(picker::assignable_matching(page, view, "")?.into_iter().map(|pick| pick.value).collect())
+}
+
+/// The same, but empty if that list is cut: a control then has a field for names instead of checkboxes.
+pub(super) fn all_assignable_roles(page: &Page<'_>, view: &View) -> Result<Vec<String>, Problem> {
+    if picker::roles_cut(page)?.is_some() { Ok(Vec::new()) } else { assignable_roles(page, view) }
 }
 
 /// Reads [`Somebody::key`].

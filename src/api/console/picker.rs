@@ -1,6 +1,7 @@
 //! Pickers: dialogs in which a role, a group or a member is chosen from a list, or typed by its name.
 
 use conclave_cluster::state::View;
+use serde::Deserialize;
 
 use super::members::{FieldInput, quoted};
 use super::page::Page;
@@ -22,6 +23,14 @@ pub(super) struct Picker {
     pub(super) picks: Vec<Pick>,
     /// For lists that are too long to send: the URL that has the picks for a typed text, which is appended.
     pub(super) search: Option<String>,
+    /// The notice that the list lacks some groups or roles.
+    pub(super) cut: Option<&'static str>,
+}
+
+/// The query with which a picker of groups or roles asks its page for other picks.
+#[derive(Deserialize)]
+struct Typed {
+    pick: Option<String>,
 }
 
 /// The name of a picker's field, and its labels.
@@ -55,6 +64,44 @@ pub(super) const GROUP: Texts = Texts {
 
 /// The maximum number of roles or groups in a list. Others can be typed.
 pub(super) const MAX_PICKS: usize = 200;
+/// The number of roles or groups that a page searches for a typed text.
+const SEARCHED: usize = 5_000;
+
+pub(super) const GROUPS_CUT: &str = "Only the first 200 groups by name are listed.";
+const ROLES_CUT: &str = "Only the first 200 roles by name are listed.";
+
+/// The notice for a list of groups, if the user may see more than it has. The length of the list does not tell, because most
+/// lists leave out groups that cannot be chosen.
+pub(super) fn groups_cut(page: &Page<'_>) -> Result<Option<&'static str>, Problem> {
+    let Ok(listing) = page.caller.authorize_listing::<ReadGroups>(page.view, page.view) else {
+        return Ok(None);
+    };
+    Ok((listing.groups(None, MAX_PICKS + 1)?.len() > MAX_PICKS).then_some(GROUPS_CUT))
+}
+
+/// The same for roles.
+pub(super) fn roles_cut(page: &Page<'_>) -> Result<Option<&'static str>, Problem> {
+    let Ok(listing) = page.caller.authorize_listing::<ReadRoles>(page.view, page.view) else {
+        return Ok(None);
+    };
+    Ok((listing.roles(None, MAX_PICKS + 1)?.len() > MAX_PICKS).then_some(ROLES_CUT))
+}
+
+/// The text for which a picker asks for picks; empty if it does not.
+pub(super) fn typed_text(page: &Page<'_>) -> Result<String, Problem> {
+    Ok(page.call.query::<Typed>()?.pick.unwrap_or_default())
+}
+
+/// The first rows whose names match a text. `read` gets the number of rows to read.
+fn read_matching<T>(
+    text: &str,
+    read: impl Fn(usize) -> Result<Vec<Stored<T>>, Rejection>,
+    name_of: impl Fn(&T) -> &str,
+) -> Result<Vec<Stored<T>>, Rejection> {
+    let search = Search::new(text);
+    let rows = read(if text.is_empty() { MAX_PICKS } else { SEARCHED })?;
+    Ok(rows.into_iter().filter(|row| search.matches(name_of(&row.value))).take(MAX_PICKS).collect())
+}
 
 /// The first roles; none if the user may not see them.
 pub(super) fn roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
@@ -66,15 +113,15 @@ pub(super) fn roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
 
 /// Those of the first roles that the user may see and give to others.
 pub(super) fn assignable_roles(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
-    assignable_at(page, page.view)
+    assignable_matching(page, page.view, "")
 }
 
-/// The same in the rows of another revision.
-pub(super) fn assignable_at(page: &Page<'_>, view: &View) -> Result<Vec<Pick>, Problem> {
+/// The same for the roles that match a text, in the rows of any revision.
+pub(super) fn assignable_matching(page: &Page<'_>, view: &View, text: &str) -> Result<Vec<Pick>, Problem> {
     let Ok(listing) = page.caller.authorize_listing::<ReadRoles>(page.view, view) else {
         return Ok(Vec::new());
     };
-    let found = listing.roles(None, MAX_PICKS)?;
+    let found = read_matching::<Role>(text, |limit| listing.roles(None, limit), |role| role.name.as_str())?;
     let assignable = page.caller.assignable(view, &found)?;
     Ok(found.into_iter().filter(|row| assignable.contains(&row.value.name)).map(role_pick).collect())
 }
@@ -87,7 +134,7 @@ fn role_pick(row: Stored<Role>) -> Pick {
     }
 }
 
-/// The first groups, sorted by name; none if the user may not see them.
+/// The first groups by name; none if the user may not see them.
 pub(super) fn groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
     if !page.holds(permission::READ_GROUPS)? {
         return Ok(Vec::new());
@@ -97,28 +144,40 @@ pub(super) fn groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
 
 /// The same, but a manager gets the groups that they manage.
 pub(super) fn listed_groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
+    listed_matching(page, "")
+}
+
+/// The same for the groups that match a text.
+pub(super) fn listed_matching(page: &Page<'_>, text: &str) -> Result<Vec<Pick>, Problem> {
     let Ok(listing) = page.caller.authorize_listing::<ReadGroups>(page.view, page.view) else {
         return Ok(Vec::new());
     };
-    let found = listing.groups(None, MAX_PICKS)?;
-    Ok(sorted_group_picks(found))
+    let found =
+        read_matching::<Group>(text, |limit| listing.groups_by_name(limit), |group| group.name.as_str())?;
+    Ok(found.into_iter().map(group_pick).collect())
 }
 
-fn sorted_group_picks(groups: Vec<Stored<Group>>) -> Vec<Pick> {
-    let picks = groups.into_iter().map(|row| Pick {
+pub(super) fn group_pick(row: Stored<Group>) -> Pick {
+    Pick {
         value: row.value.id.to_string(),
         name: row.value.name.to_string(),
         about: row.value.description.map(String::from).unwrap_or_default(),
-    });
-    let mut picks: Vec<Pick> = picks.collect();
-    picks.sort_by_cached_key(|pick| pick.name.to_lowercase());
-    picks
+    }
 }
 
-/// The same without the groups whose members a directory sets.
+/// The first groups, without those whose members a directory sets.
 pub(super) fn joinable_groups(page: &Page<'_>) -> Result<Vec<Pick>, Problem> {
+    joinable_matching(page, "")
+}
+
+/// The same for the groups that match a text.
+pub(super) fn joinable_matching(page: &Page<'_>, text: &str) -> Result<Vec<Pick>, Problem> {
+    if !page.holds(permission::READ_GROUPS)? {
+        return Ok(Vec::new());
+    }
+
     let mut joinable = Vec::new();
-    for pick in groups(page)? {
+    for pick in listed_matching(page, text)? {
         if let Ok(id) = pick.value.parse()
             && directory::groups::manager_of(page.view, page.account, id)?.is_none()
         {
@@ -141,7 +200,9 @@ pub(super) async fn search_groups_and_roles(
         let (mut groups, mut roles) = (Vec::new(), Vec::new());
         if reads_groups {
             groups = first_matches::<Stored<Group>>(
-                |last| group::list(&rows, account, last.map(|row| row.value.id), MAX_PICKS),
+                |last| {
+                    group::list_by_name(&rows, account, last.map(|row| row.value.name.as_str()), MAX_PICKS)
+                },
                 |row| search.matches(row.value.name.as_str()),
             )?;
         }
@@ -151,7 +212,8 @@ pub(super) async fn search_groups_and_roles(
                 |row| search.matches(row.value.name.as_str()),
             )?;
         }
-        Ok((sorted_group_picks(groups), roles.into_iter().map(role_pick).collect::<Vec<_>>()))
+        let groups: Vec<Pick> = groups.into_iter().map(group_pick).collect();
+        Ok((groups, roles.into_iter().map(role_pick).collect::<Vec<_>>()))
     });
     Ok(searching.await.map_err(|_| Failure::Internal("a search panicked"))??)
 }
@@ -194,6 +256,11 @@ pub(super) fn find_group(page: &Page<'_>, text: &str) -> Result<Result<Group, Fi
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_notices_state_the_limit() {
+        assert!([GROUPS_CUT, ROLES_CUT].iter().all(|text| text.contains(&format!(" {MAX_PICKS} "))));
+    }
 
     #[test]
     fn the_limit_applies_to_matches() {

@@ -13,7 +13,7 @@ use super::branding;
 use super::controls::{Controls, Rejected, field_error};
 use super::forms::{Change, undo_of};
 use super::frame::{Frame, Section, Undo};
-use super::members::{assignable_roles, quoted, some_roles};
+use super::members::{all_assignable_roles, quoted, some_roles};
 use super::numbers::grouped;
 use super::page::{Page, Saved, page};
 use super::time::Moment;
@@ -111,8 +111,11 @@ fn show(page: &Page<'_>, rows: &View, tab: &str, rejected: Option<(Part, &Reject
     let has_openid = may_write || page.holds(permission::READ_CLIENTS)?;
     let tabs = || TABS.into_iter().filter(|(name, _)| *name != OPENID || has_openid);
     let tab = tabs().find(|(name, _)| *name == tab).map_or(MFA, |(name, _)| name);
-    let roles =
-        if tab == Part::Registration.tab() { assignable_roles(page, rows)? } else { some_roles(page, rows)? };
+    let roles = if tab == Part::Registration.tab() {
+        all_assignable_roles(page, rows)?
+    } else {
+        some_roles(page, rows)?
+    };
     let panel = |part: Part| -> Result<Panel, Rejection> {
         let rejected = rejected.filter(|(of, _)| *of == part).map(|(_, rejected)| rejected);
         let controls = Controls::new(&part.fields(), &part.values(&known), rejected, &roles);

@@ -10,11 +10,11 @@ use askama::Template;
 use serde::Deserialize;
 
 use super::bulk::{self, Offer};
+use super::effective_access;
 use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::roles::{COUNTED, counted};
-use super::{effective_access, picker};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
@@ -149,7 +149,7 @@ async fn users(page: &Page<'_>) -> Answer {
         },
         invited: (invited > 0).then(|| counted(invited)),
         q: filters.q.clone().unwrap_or_default(),
-        chips: Chip::all("users", &query, &picker::groups(page)?, &picker::roles(page)?),
+        chips: Chip::of_users(page, &filters, &query)?,
         segments: Segment::all(&filters, &paging, &found),
         order: (!is_long).then(|| Chip::new("sort", "Sort", "users", &query, &orders)),
         sort: paging.sort.clone(),

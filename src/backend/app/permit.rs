@@ -105,6 +105,18 @@ impl Listing<ReadGroups> {
         ids.filter_map(|id| group::find(rows, account, *id).transpose()).take(limit).collect()
     }
 
+    /// The first `limit` groups by name, ignoring case.
+    pub fn groups_by_name(&self, limit: usize) -> Result<Vec<Stored<Group>>, Rejection> {
+        let Some(only) = &self.only else {
+            return group::list_by_name(self.permit.rows(), self.permit.account(), None, limit);
+        };
+
+        let mut managed = self.groups(None, only.groups.len())?;
+        managed.sort_by_cached_key(|row| row.value.name.folded());
+        managed.truncate(limit);
+        Ok(managed)
+    }
+
     /// The group with this name, ignoring case.
     pub fn group_named(&self, name: &str) -> Result<Option<Stored<Group>>, Rejection> {
         let found = group::find_named(self.permit.rows(), self.permit.account(), name)?;

@@ -63,6 +63,8 @@ async fn administrators_are_easy_to_find_and_can_be_filtered_by_mfa() {
     let all = ada.get("/administrators").await.says("Root user");
     assert_eq!(names(&all).len(), 3);
     assert_eq!(path_of(&all, "ann"), ["Ops", "Admins", "boss"]);
+    assert!(!all.text.contains("Filtered:"));
+    ada.get("/administrators?q=ben").await.says("3 users in total").says("Filtered: 1 of 3 users");
 
     let without = ada.get(&link(&all, "factor=none")).await;
     assert!(names(&without).contains(&"ben") && !names(&without).contains(&"ann"));

@@ -30,6 +30,8 @@ pub(in crate::api::console) struct UserList {
     chips: Vec<Chip>,
     /// The URL without filters, if there are any.
     unfiltered: Option<String>,
+    /// The number of users that match the filters; unknown in long lists.
+    matching: Option<usize>,
     rows: Vec<Row>,
     /// The position, such as `1–50 of 112`.
     range: String,
@@ -107,7 +109,8 @@ impl UserList {
         };
 
         let is_filtered = !filters.pairs().is_empty();
-        let range = if after.is_none() && found.next.is_none() {
+        let is_whole = after.is_none() && found.next.is_none();
+        let range = if is_whole {
             let [first, last, all] = [before + 1, end, found.users.len()].map(|count| grouped(count as u64));
             format!("{first}–{last} of {all}")
         } else if is_filtered {
@@ -123,6 +126,7 @@ impl UserList {
             q: filters.q.clone().unwrap_or_default(),
             chips: Chip::all(&path, &query, &[], &[]),
             unfiltered: is_filtered.then(|| with(&path, &fixed)),
+            matching: is_whole.then_some(found.users.len()),
             rows,
             range,
             previous: (number > 1).then(|| link(after, number - 1)),

@@ -78,14 +78,16 @@ impl Nesting {
             return Ok(Self { children, parents, picker: None });
         }
         let above = nested::above(rows, account, group)?;
-        let mut picks = picker::listed_groups(page)?;
+        let mut picks = picker::listed_matching(page, &picker::typed_text(page)?)?;
         picks.retain(|pick| {
             pick.value
                 .parse()
                 .is_ok_and(|id| !above.contains(id) && !nested::is_child(rows, account, group, id))
         });
         let (to, input) = (format!("{}/add-group", page_of(page, group)), input.unwrap_or_default());
-        Ok(Self { children, parents, picker: Some(Picker { to, texts: &CHILD, input, picks, search: None }) })
+        let cut = picker::groups_cut(page)?;
+        let search = cut.map(|_| format!("{}?pick=", page_of(page, group)));
+        Ok(Self { children, parents, picker: Some(Picker { to, texts: &CHILD, input, picks, search, cut }) })
     }
 }
 

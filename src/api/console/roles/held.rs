@@ -27,10 +27,13 @@ impl HeldRoles {
             return Ok(Self { assignments, picker: None });
         }
         let direct = membership::roles_of(page.view, page.account, &principal)?;
-        let mut picks = picker::assignable_roles(page)?;
+        let mut picks = picker::assignable_matching(page, page.view, &picker::typed_text(page)?)?;
         picks.retain(|pick| direct.iter().all(|name| name.as_str() != pick.value));
+
+        let cut = picker::roles_cut(page)?;
+        let search = cut.map(|_| format!("{path}?pick="));
         let picker =
-            Picker { to: format!("{path}/add-role"), texts: &picker::ROLE, input, picks, search: None };
+            Picker { to: format!("{path}/add-role"), texts: &picker::ROLE, input, picks, search, cut };
         Ok(Self { assignments, picker: Some(picker) })
     }
 }

@@ -43,12 +43,14 @@ impl Groups {
         if !about.page.holds(permission::WRITE_GROUPS)? {
             return Ok(Some(Self { managed, picker: None }));
         }
-        let mut picks = picker::joinable_groups(about.page)?;
+        let mut picks = picker::joinable_matching(about.page, &picker::typed_text(about.page)?)?;
         picks.retain(|pick| list.iter().all(|(_, name)| *name != pick.name));
         let (to, input) = (format!("{}/add-group", about.path), InvalidInput::at("group", invalid));
+        let cut = picker::groups_cut(about.page)?;
+        let search = cut.map(|_| format!("{}?pick=", about.path));
         Ok(Some(Self {
             managed,
-            picker: Some(Picker { to, texts: &picker::GROUP, input, picks, search: None }),
+            picker: Some(Picker { to, texts: &picker::GROUP, input, picks, search, cut }),
         }))
     }
 

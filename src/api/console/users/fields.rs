@@ -2,8 +2,9 @@
 
 use conclave_cluster::state::View;
 
-use crate::api::console::members::{assignable_roles, find};
+use crate::api::console::members::{assignable_roles, find, find_role};
 use crate::api::console::page::Page;
+use crate::api::console::picker;
 use crate::api::openid::named_languages;
 use crate::domain::authority::permission;
 use crate::domain::{Label, Rejection, RoleName, membership};
@@ -14,6 +15,11 @@ use crate::http::query;
 pub(in crate::api::console) struct RoleFields {
     /// Each role, and whether it is selected.
     pub(in crate::api::console) names: Vec<(String, bool)>,
+    /// The notice that more roles exist. The form then has a field for their names.
+    pub(in crate::api::console) cut: Option<&'static str>,
+    /// The names in that field, and its error.
+    pub(in crate::api::console) typed: Vec<String>,
+    pub(in crate::api::console) typed_error: Option<String>,
     /// The user whose roles the new user gets too.
     pub(in crate::api::console) like: String,
     pub(in crate::api::console) error: Option<String>,
@@ -27,15 +33,24 @@ pub(in crate::api::console) struct LanguageField {
 impl RoleFields {
     /// The selection in a submitted form, or an empty one.
     pub(in crate::api::console) fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
-        let (chosen, rest) = Self::split_off(text);
+        let (given, rest) = Self::split_off(text);
+        let words = given.iter().flat_map(|value| value.split(',')).flat_map(str::split_whitespace);
+        let chosen: Vec<String> = words.map(str::to_owned).collect();
         let (like, _) = query::split_off(&rest, "like");
         // The form offers only the first roles, but may contain others.
         let mut names = assignable_roles(page, view)?;
-        let others = chosen.iter().filter(|name| !names.contains(name)).cloned().collect::<Vec<_>>();
-        names.extend(others);
+        let mut typed = chosen.iter().filter(|name| !names.contains(name)).cloned().collect::<Vec<_>>();
+        let cut = picker::roles_cut(page)?;
+        if cut.is_none() {
+            names.append(&mut typed);
+        }
+
         let names = names.into_iter().map(|name| (chosen.contains(&name), name));
         Ok(Self {
             names: names.map(|(is_chosen, name)| (name, is_chosen)).collect(),
+            cut,
+            typed,
+            typed_error: None,
             like: like.into_iter().next().unwrap_or_default(),
             error: None,
         })
@@ -49,10 +64,24 @@ impl RoleFields {
         (chosen, rest)
     }
 
-    /// The roles to assign. If the user in `like` is unknown, keeps the error for that field.
+    /// Whether [`Self::resolve`] has found all names.
+    pub(in crate::api::console) const fn is_valid(&self) -> bool {
+        self.error.is_none() && self.typed_error.is_none()
+    }
+
+    /// The roles to assign. If a typed role or the user in `like` is unknown, keeps the error for that field.
     pub(in crate::api::console) fn resolve(&mut self, page: &Page<'_>) -> Result<Vec<RoleName>, Problem> {
         let chosen = self.names.iter().filter(|(_, is_chosen)| *is_chosen);
         let mut roles = chosen.map(|(name, _)| RoleName::parse(name)).collect::<Result<Vec<_>, _>>()?;
+        for name in &self.typed {
+            match find_role(page.view, page.account, name)? {
+                Ok(role) => roles.push(role.value.name),
+                Err(input) => {
+                    self.typed_error = Some(input.sentence());
+                    break;
+                }
+            }
+        }
         if !self.like.is_empty() {
             page.require(permission::READ_USERS)?;
             match find(page, &self.like)? {

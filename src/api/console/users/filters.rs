@@ -5,11 +5,12 @@ use serde::Deserialize;
 use super::with;
 use crate::api::console::members::quoted;
 use crate::api::console::page::Page;
-use crate::api::console::picker::Pick;
+use crate::api::console::picker::{self, Pick};
+use crate::api::native::references;
 use crate::app::user_list::{State, Wanted};
 use crate::domain::authority::permission;
 use crate::domain::search::Search;
-use crate::domain::{GroupId, Rejection, RoleName, Timestamp};
+use crate::domain::{GroupId, Rejection, RoleName, Timestamp, group};
 use crate::http::problem::Problem;
 
 /// All filters are optional.
@@ -18,7 +19,7 @@ pub(in crate::api::console) struct Filters {
     /// A part of a name or an email address.
     pub(in crate::api::console) q: Option<String>,
     state: Option<String>,
-    /// The ID of a group.
+    /// The ID of a group. The query of a list may have its name instead.
     group: Option<String>,
     pub(super) role: Option<String>,
     /// Whom `group` and `role` find. Forms and export links of earlier releases lack it, and mean direct members.
@@ -46,6 +47,8 @@ pub(in crate::api::console) struct Chip {
     pub(in crate::api::console) cleared: String,
     /// The URL and the label of each option.
     pub(in crate::api::console) options: Vec<(String, String)>,
+    /// The notice that more options exist. The filter then has a field for a name.
+    pub(in crate::api::console) cut: Option<&'static str>,
 }
 
 const STATES: [(&str, &str); 5] = [
@@ -60,6 +63,31 @@ const UNUSED: [(&str, &str); 3] =
     [("30", "Over 30 days ago"), ("90", "Over 90 days ago"), ("365", "Over a year ago")];
 
 impl Chip {
+    /// The filters of the list of all users, which include those by group and by role.
+    pub(super) fn of_users(
+        page: &Page<'_>,
+        filters: &Filters,
+        query: &[(&'static str, String)],
+    ) -> Result<Vec<Self>, Problem> {
+        let mut groups = picker::groups(page)?;
+        if let Some(chosen) = &filters.group
+            && groups.iter().all(|pick| pick.value != *chosen)
+            && let Ok(id) = chosen.parse()
+        {
+            groups.extend(group::find(page.view, page.account, id)?.map(picker::group_pick));
+        }
+
+        let mut chips = Self::all("users", query, &groups, &picker::roles(page)?);
+        for chip in &mut chips {
+            chip.cut = match chip.name {
+                "group" => picker::groups_cut(page)?,
+                "role" => picker::roles_cut(page)?,
+                _ => None,
+            };
+        }
+        Ok(chips)
+    }
+
     /// The filters of the list with this path and query. Those without options are left out.
     pub(in crate::api::console) fn all(
         path: &str,
@@ -101,6 +129,7 @@ impl Chip {
             label,
             chosen: known(options, value),
             cleared: link(None),
+            cut: None,
             options: options.iter().map(|(value, label)| (link(Some(value)), (*label).to_owned())).collect(),
         }
     }
@@ -132,8 +161,11 @@ impl Members {
 impl Filters {
     /// The filters of a list, which finds inherited members unless its query says otherwise.
     pub(in crate::api::console) fn of_list(page: &Page<'_>) -> Result<Self, Problem> {
-        let filters: Self = page.call.query()?;
+        let mut filters: Self = page.call.query()?;
         filters.authorize(page)?;
+        if let Some(name) = filters.group.as_mut().filter(|text| text.parse::<GroupId>().is_err()) {
+            *name = references::group(page.view, page.account, name, "group")?.to_string();
+        }
         Ok(filters.with_members(filters.members.unwrap_or(Members::All)))
     }
 

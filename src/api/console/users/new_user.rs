@@ -126,7 +126,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
         .names()
         .zip(form.password(policy))
         .zip(form.attributes.resolve())
-        .filter(|_| form.roles.error.is_none());
+        .filter(|_| form.roles.is_valid() && form.groups.error.is_none());
     let Some(((names, password), attributes)) = valid else { return page.invalid(&form) };
     let outcome = match password {
         FirstPassword::Clear(_) | FirstPassword::Hashed(_) => "and can sign in now",

@@ -214,5 +214,6 @@ pub(super) async fn picker(
         input,
         picks,
         search: Some(format!("{here}/assign?find=")),
+        cut: picker::groups_cut(page)?.or(picker::roles_cut(page)?),
     })
 }

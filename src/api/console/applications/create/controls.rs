@@ -6,7 +6,7 @@ use askama::filters::HtmlSafe;
 use crate::api::console::applications::fields::{ALLOW_HTTP, CLIENT_SECRET, ID};
 use crate::api::console::applications::{first_rule, proxy};
 use crate::api::console::controls::{Controls, Field, Rejected, Values};
-use crate::api::console::members::assignable_roles;
+use crate::api::console::members::all_assignable_roles;
 use crate::api::console::page::Page;
 use crate::api::console::picker;
 use crate::domain::level;
@@ -43,7 +43,7 @@ impl NewControls {
         let (more, main): (Vec<Field>, Vec<Field>) =
             offered.partition(|field| folded.iter().any(|one| one.name == field.name));
 
-        let roles = assignable_roles(page, page.view)?;
+        let roles = all_assignable_roles(page, page.view)?;
         let groups = picker::groups(page)?;
         let controls = |fields: &[Field]| Controls::new(fields, initial, rejected, &roles);
         Ok(Self {
