@@ -174,9 +174,9 @@ async fn every_route_that_changes_something_leaves_exactly_one_record() {
         if route.pattern.ends_with("{user}/recover") {
             new.pop_if(|record| record.action == "user.delete-password");
         }
-        // A changed membership has a record of its own, which names the action.
-        let action = new.first().map(|record| record.action.clone());
-        new.retain(|record| Some(&record.detail) != action.as_ref());
+        // An effect such as a changed membership has a record of its own, which names the action.
+        let actions: Vec<String> = new.iter().map(|record| record.action.clone()).collect();
+        new.retain(|record| !actions.contains(&record.detail));
         assert_eq!(new.len(), 1, "{}: {new:?}", route.name);
         assert!(new[0].success, "{}: {new:?}", route.name);
         assert_eq!(new[0].revision, reply.revision(), "{}", route.name);

@@ -92,7 +92,8 @@ fn all_parts_together_have_each_user_who_is_wanted_once() {
         (Wanted { search: part("anna"), state: Some(State::Locked), ..none.clone() }, &[]),
         (Wanted { search: part("meyer"), ..none.clone() }, &["ann"]),
         (Wanted { search: part("anna"), state: Some(State::Disabled), ..none.clone() }, &["carl"]),
-        (Wanted { state: Some(State::Waiting), ..none.clone() }, &["carl"]),
+        // Carl has never signed in, but somebody has disabled him on purpose.
+        (Wanted { state: Some(State::Waiting), ..none.clone() }, &[]),
         (Wanted { state: Some(State::Locked), ..none.clone() }, &[]),
         (Wanted { unused_since: Some(NOW), ..none }, &[]),
     ] {
