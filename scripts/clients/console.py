@@ -410,7 +410,8 @@ OF_ADMINISTRATORS: Tasks = {
     1: (1, open_user),
     2: (3, invite),
     3: (2, send_link),
-    6: (3, give_role),
+    # The last click confirms what the user gains.
+    6: (4, give_role),
     4: (2, disable),
     5: (3, delete),
     7: (3, create_role),
