@@ -18,12 +18,14 @@ authorize() {
 }
 
 an_editor_calls_a_tool() {
-  local request code
+  local pages request code
+  # The forms of hosted pages are not below a root issuer.
+  pages=$(curl -sS "$ISSUER/.well-known/openid-configuration" | jq -r '.authorization_endpoint | rtrimstr("/authorize")')
   editor=$(curl -sS "$ISSUER/register" \
     --json '{"client_name": "Editor", "redirect_uris": ["cursor://callback"], "token_endpoint_auth_method": "none"}' | jq -er .client_id)
   request=$(authorize | form_value r)
-  request=$(browse "$ISSUER/sign-in" -d "r=$request" -d login=maya -d "password=$PASSWORD" | form_value r)
-  code=$(curl -sS -b "$SCRATCH/cookies" -D - "$ISSUER/consent" -d "r=$request" -d answer=allow | code_of_redirect)
+  request=$(browse "$pages/sign-in" -d "r=$request" -d login=maya -d "password=$PASSWORD" | form_value r)
+  code=$(curl -sS -b "$SCRATCH/cookies" -D - "$pages/consent" -d "r=$request" -d answer=allow | code_of_redirect)
   ACCESS_TOKEN=$(curl -sS "$ISSUER/token" -d "client_id=$editor" -d "code=$code" "${CODE_EXCHANGE[@]}" | jq -er .access_token)
   ACCESS_TOKEN=$ACCESS_TOKEN PYTHONPATH=packages python3 - << 'EOF'
 import asyncio, os
