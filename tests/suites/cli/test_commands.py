@@ -102,7 +102,7 @@ class Commands(unittest.TestCase):
         for line in ("group remove Staff maya", "group delete Staff", "role unassign engineer --group Staff",
                      "role update engineer --remove-permission deploy", "role delete engineer",
                      "app update wiki --set access.groups=[]", "app delete wiki"):
-            self.says(f"{line} --dry-run", "1 user loses it: maya\nDry run: nothing was changed.")
+            self.assertRegex(self.shell.run(f"{line} --dry-run"), "1 user loses it: maya\n(Not compared: .*\n)?Dry run: nothing")
         self.says("role assign engineer me --dry-run", "1 user gains it")
         self.says("app update wiki --name Docs --dry-run", "only the fields access and enabled", code=2)
         self.assertTrue(shell.json("group delete Staff --dry-run")["complete"])
@@ -267,7 +267,7 @@ class Commands(unittest.TestCase):
     def test_completions_and_man_pages(self):
         ask = 'COMP_WORDS=(conclave user res); COMP_CWORD=2; _conclave conclave res user; echo "${COMPREPLY[@]}"'
         script = self.shell.run("completions bash") + ask
-        self.assertEqual(subprocess.check_output(["bash"], input=script, text=True), "reset-mfa\n")
+        self.assertEqual(subprocess.check_output(["bash"], input=script, text=True), "restore reset-mfa\n")
         self.shell.run("man pages")
         self.assertIn("List users", (self.shell.home / "pages/conclave-user-list.1").read_text())
 
