@@ -90,6 +90,11 @@ FIGURES = {
         "the same for OIDC": ("OIDC: until rejected, p99", "p99 " + VALUE),
         "checks meanwhile, `/v1`": ("/v1: checks during polling", "{ratio} × those without polling"),
         "checks meanwhile, OIDC": ("OIDC: checks during polling", "{ratio} × those without polling")},
+    "access": {
+        "first page of a group of 300,000 users": ("first page: group of all", VALUE),
+        "first page through 10,000 nested groups": ("first page: application for 10,000 nested teams", VALUE),
+        "CSV of 300,000 users": ("CSV, all 300,000 rows", VALUE),
+        "memory that exports add": ("memory that the exports add at their peak", VALUE)},
     "console": {
         "search among 1,000,000 users": ("slowest search: p99", "p99 " + VALUE),
         "memory per event feed": ("memory of each feed, with its connection", VALUE)},
