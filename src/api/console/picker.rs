@@ -266,6 +266,6 @@ mod tests {
     fn the_limit_applies_to_matches() {
         let read_after = |last: Option<&usize>| Ok((last.map_or(0, |n| n + 1)..1_000).take(150).collect());
         assert_eq!(first_matches(read_after, |n| *n == 999).unwrap(), [999]);
-        assert_eq!(first_matches(read_after, |_| true).unwrap(), Vec::from_iter(0..MAX_PICKS));
+        assert_eq!(first_matches(read_after, |_| true).unwrap(), (0..MAX_PICKS).collect::<Vec<_>>());
     }
 }

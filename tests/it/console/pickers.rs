@@ -40,7 +40,7 @@ async fn a_list_is_cut_by_name_and_says_so() {
         let page = ada.get(path).await.says(GROUPS_CUT).says(ROLES_CUT);
         // Admins, Night and Ops come first.
         let listed: Vec<_> = (0..210).filter(|n| page.text.contains(&format!("<bdi>Team {n:03}<"))).collect();
-        assert_eq!(listed, Vec::from_iter(0..197), "{path}");
+        assert_eq!(listed, (0..197).collect::<Vec<_>>(), "{path}");
     }
     ada.post("/bulk", &[("all", "true"), ("do", "add-group")]).await.says(GROUPS_CUT).says("list=\"known\"");
 }
