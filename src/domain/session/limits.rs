@@ -1,6 +1,6 @@
 //! An account's limits for the SSO session, which is the session of a browser.
 //!
-//! A new session gets its lifetime from the limits. An older one has a later expiry in its row, so [`super::judge`] applies the
+//! A new session gets its lifetime from the limits. An older one has a later expiry in its row, so `session::judge` applies the
 //! limits again. A change stores what the former limits have ended, so that longer ones revive nothing.
 
 use serde::{Deserialize, Serialize};
