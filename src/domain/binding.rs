@@ -14,11 +14,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::Me;
 use crate::membership::MAX_ROLES;
+use crate::rows::void::{self, Range};
 use crate::rows::{joined, tables};
 use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::{
     AccountId, Action, Context, GroupId, Noun, Principal, Read, Rejection, Reply, Resource, RoleName,
-    Timestamp, directory, group, level, role,
+    Timestamp, directory, group, level, purge, role,
 };
 pub use list::{Filter, bound, list};
 pub use target::Target;
@@ -68,7 +69,7 @@ const GROUP_TAG: u8 = b'g';
 
 impl Grantee {
     /// As long as the key of a principal.
-    fn key(&self) -> Vec<u8> {
+    pub(crate) fn key(&self) -> Vec<u8> {
         match self {
             Self::Principal(principal) => principal.key(),
             Self::Group(group) => [&[GROUP_TAG], group.uuid().as_bytes().as_slice()].concat(),
@@ -93,6 +94,11 @@ impl fmt::Display for Grantee {
 }
 
 impl BindingKey {
+    /// A membership.
+    pub(crate) fn of_member(member: Principal, role: RoleName) -> Self {
+        Self { grantee: Grantee::Principal(member), on: Target::all(), role }
+    }
+
     /// The action that creates the binding.
     pub fn create(self, expires_at: Option<Timestamp>) -> Result<Action, Rejection> {
         self.check_end(expires_at)?;
@@ -250,11 +256,22 @@ pub fn groups_with(rows: &dyn Read, account: AccountId, role: &RoleName) -> Resu
 
 /// Whether the grantee has any binding, apart from memberships.
 pub(crate) fn has_any(rows: &dyn Read, account: AccountId, grantee: &Grantee) -> bool {
-    tables::BINDING.count(rows, account, &grantee.key(), 1) > 0
+    void::may_have_visible(rows, account, &tables::BINDING.key(account, &grantee.key()), MAX_ROLES)
 }
 
-/// Deletes the bindings of a deleted principal, group or role. Memberships stay.
-pub(crate) fn forget(context: &mut Context<'_>, filter: &Filter) -> Result<(), Rejection> {
+/// Deletes the bindings of a deleted principal or group. Memberships stay.
+pub(crate) fn forget_grantee(context: &mut Context<'_>, grantee: Grantee) -> Result<(), Rejection> {
+    purge::hide_if_large(context, &Range::Bindings(grantee))?;
+    remove_all(context, &Filter::of_grantee(grantee))
+}
+
+/// The same for a deleted role.
+pub(crate) fn forget_role(context: &mut Context<'_>, role: &RoleName) -> Result<(), Rejection> {
+    purge::hide_if_large(context, &Range::RoleBindings(role.clone()))?;
+    remove_all(context, &Filter::of_role(role.clone()))
+}
+
+fn remove_all(context: &mut Context<'_>, filter: &Filter) -> Result<(), Rejection> {
     for binding in list::bound(context.rows, context.account, filter, None, usize::MAX)? {
         remove(context, &binding.key);
     }
@@ -298,7 +315,7 @@ fn create(
     Ok(Reply::Changed(true))
 }
 
-fn remove(context: &mut Context<'_>, key: &BindingKey) {
+pub(crate) fn remove(context: &mut Context<'_>, key: &BindingKey) {
     tables::BINDING.delete(context.rows, context.account, &key.to_bytes());
     tables::ROLE_BINDING.delete(context.rows, context.account, &key.indexed(key.role.as_str()));
     tables::TARGET_BINDING.delete(context.rows, context.account, &key.indexed(key.on.as_str()));

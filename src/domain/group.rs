@@ -10,15 +10,16 @@ use std::slice;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
-use crate::binding::{self, Filter, Grantee};
+use crate::binding::{self, Grantee};
 use crate::configuration::{self, Object};
 use crate::membership::Membership;
 use crate::openid::options;
 use crate::rows::tables;
+use crate::rows::void::{self, Range};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Stored, Timestamp,
-    address, delegation, directory, level,
+    account, address, delegation, directory, level, purge,
 };
 
 /// A group. Its name is unique in the account, without regard to case.
@@ -288,6 +289,17 @@ pub fn members_of(
     members.map(|member| member.ok_or(Rejection::Damaged)).collect()
 }
 
+/// The service accounts among the members.
+pub(crate) fn services_in(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+) -> Result<Vec<Principal>, Rejection> {
+    let prefix = [group.uuid().as_bytes().as_slice(), &[Principal::SERVICE_TAG]].concat();
+    let found = tables::GROUP_MEMBER.scan(rows, account, &prefix, None, usize::MAX)?;
+    found.iter().map(|(key, _)| Ok(parse_member_key(key)?.1)).collect()
+}
+
 /// Whether the principal belongs to the group.
 pub fn is_member(rows: &dyn Read, account: AccountId, group: GroupId, principal: &Principal) -> bool {
     tables::GROUP_MEMBER.has(rows, account, &member_key(group, principal))
@@ -369,10 +381,12 @@ fn may_remove(me: &Me<'_>, group: GroupId, members: &[Principal]) -> Result<(), 
 
 /// Only real changes count: a member who stays gains nothing.
 fn may_set_members(me: &Me<'_>, group: GroupId, members: &[Principal]) -> Result<(), Rejection> {
-    let kept: BTreeSet<_> = members.iter().collect();
-    let mut removed = members_of(me.rows(), me.account(), group, None, usize::MAX)?;
-    removed.retain(|member| !kept.contains(member));
-    may_remove(me, group, &removed)?;
+    // Nobody else is protected from a removal.
+    let root = account::find(me.rows(), me.account())?.and_then(|row| row.value.root()).map(Principal::User);
+    let removed =
+        root.filter(|root| !members.contains(root) && is_member(me.rows(), me.account(), group, root));
+    may_remove(me, group, removed.as_slice())?;
+
     if adds_any(me.rows(), me.account(), group, members) { me.add_to_group(group) } else { Ok(()) }
 }
 
@@ -434,11 +448,12 @@ pub(crate) fn touch(context: &mut Context<'_>, id: GroupId) -> Result<(), Reject
 pub(crate) fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Rejection> {
     let group = existing(context, id)?;
     nested::forget(context, id)?;
-    binding::forget(context, &Filter::of_grantee(Grantee::Group(id)))?;
+    binding::forget_grantee(context, Grantee::Group(id))?;
     delegation::forget_group(context, id)?;
     configuration::forget(context, &Object::Group(id))?;
     options::forget_group(context, id)?;
     directory::groups::set_managed(context, id, None)?;
+    purge::hide_if_large(context, &Range::GroupMembers(id))?;
     for member in members_of(context.rows, context.account, id, None, usize::MAX)? {
         remove(context, id, &member);
     }
@@ -463,6 +478,9 @@ pub(crate) fn add_member(
     if groups >= MAX_GROUPS {
         return Err(Rejection::LimitReached { what: "groups".to_owned(), limit: MAX_GROUPS as u64 });
     }
+
+    // A hidden membership may still have its origin.
+    forget_origin(context, group, member);
     let since = Membership { since: context.at };
     tables::GROUP_MEMBER.put(context.rows, context.account, &member_key(group, member), &since)?;
     tables::MEMBER_GROUP.put(context.rows, context.account, &group_key(member, group), &())?;
@@ -484,7 +502,10 @@ fn set_members(context: &mut Context<'_>, group: GroupId, members: &[Principal])
         return Err(Rejection::LimitReached { what, limit: MAX_MEMBERS_AT_ONCE as u64 });
     }
     let members: BTreeSet<_> = members.iter().collect();
-    let mut is_changed = false;
+    let mut is_changed = would_lose_many(context.rows, context.account, group, members.len())?;
+    if is_changed {
+        remove_all_but(context, group, members.iter().map(|member| **member))?;
+    }
     for had in members_of(context.rows, context.account, group, None, usize::MAX)? {
         if !members.contains(&had) {
             remove(context, group, &had);
@@ -500,6 +521,39 @@ fn set_members(context: &mut Context<'_>, group: GroupId, members: &[Principal])
 pub(crate) fn remove(context: &mut Context<'_>, group: GroupId, member: &Principal) {
     tables::GROUP_MEMBER.delete(context.rows, context.account, &member_key(group, member));
     tables::MEMBER_GROUP.delete(context.rows, context.account, &group_key(member, group));
+    forget_origin(context, group, member);
+}
+
+/// Whether more members than any request can name would leave the group, if only `staying` of them stayed.
+pub(crate) fn would_lose_many(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+    staying: usize,
+) -> Result<bool, Rejection> {
+    let most = staying + purge::scale(directory::MAX_MEMBER_CHANGES);
+    Ok(level::of(rows)? >= level::PURGES
+        && tables::GROUP_MEMBER.count(rows, account, group.uuid().as_bytes(), most + 1) > most)
+}
+
+/// Removes all members except `staying`, however many they are. None of them gets an audit record of its own.
+pub(crate) fn remove_all_but(
+    context: &mut Context<'_>,
+    group: GroupId,
+    staying: impl IntoIterator<Item = Principal>,
+) -> Result<(), Rejection> {
+    let account = context.account;
+    let members: Vec<_> =
+        staying.into_iter().filter(|member| is_member(context.rows, account, group, member)).collect();
+
+    purge::hide(context, &Range::GroupMembers(group))?;
+    for member in members {
+        void::keep(context.rows, account, &tables::GROUP_MEMBER.key(account, &member_key(group, &member)))?;
+    }
+    Ok(())
+}
+
+fn forget_origin(context: &mut Context<'_>, group: GroupId, member: &Principal) {
     if let Principal::User(user) = member {
         crate::federation::groups::forget_origin(context, *user, group);
     }

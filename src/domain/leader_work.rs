@@ -26,6 +26,8 @@ pub enum Work {
     Providers,
     /// Deletes expired imports, and sends the invitations of imports.
     Imports,
+    /// Deletes obsolete rows that were too many for one command.
+    Purges,
 }
 
 impl Work {
@@ -42,6 +44,7 @@ impl Work {
             Self::Directories => b's',
             Self::LdapSources => b'y',
             Self::Imports => b'i',
+            Self::Purges => b'x',
         }
     }
 }

@@ -121,6 +121,8 @@ pub const GRANTORS: u32 = 7;
 pub const SIGN_IN_DETAILS: u32 = 7;
 /// Audit records that say what changed in every object, and the logins of deleted users.
 pub const AUDIT_CHANGES: u32 = 7;
+/// Rows that are too many for one command are deleted in the background.
+pub const PURGES: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

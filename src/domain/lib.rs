@@ -47,6 +47,7 @@ pub mod operator;
 pub mod password_source;
 pub mod policy;
 pub mod principal;
+pub mod purge;
 mod rejection;
 pub mod reseal;
 pub mod restore;
@@ -399,6 +400,8 @@ pub enum Action {
     Ldap(ldap::LdapCommand),
     /// What LDAP providers have read, and their syncs.
     LdapSource(directory::ldap::LdapSourceCommand),
+    /// Deletes obsolete rows in the background.
+    Purge(purge::PurgeCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

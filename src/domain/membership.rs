@@ -2,14 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::binding::{self, Filter, Grantee};
+use crate::binding::{self, Grantee};
 use crate::openid::options;
 use crate::operator;
+use crate::rows::void::Range;
 use crate::rows::{joined, tables};
 use crate::user::attributes;
 use crate::{
     AccountId, Context, Noun, Permission, Principal, Read, Rejection, Reply, RoleName, Timestamp, directory,
-    group, role, subject,
+    group, purge, role, subject,
 };
 
 /// Membership of a principal in a role or a group. The role need not exist: then the membership grants nothing
@@ -222,7 +223,7 @@ pub(super) fn add(
 /// Removes a deleted principal from all roles, groups and access rules, and from the operators.
 pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
     group::remove_from_all(context, principal)?;
-    binding::forget(context, &Filter::of_grantee(Grantee::Principal(*principal)))?;
+    binding::forget_grantee(context, Grantee::Principal(*principal))?;
     crate::configuration::forget_guesses(context, principal)?;
     if let Principal::User(user) = principal {
         operator::forget(context, *user);
@@ -237,6 +238,7 @@ pub(super) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Re
 
 /// Removes a deleted role from all its members.
 pub(super) fn remove_members(context: &mut Context<'_>, role: &RoleName) -> Result<(), Rejection> {
+    purge::hide_if_large(context, &Range::RoleMembers(role.clone()))?;
     for principal in members_of(context.rows, context.account, role, None, usize::MAX)? {
         remove(context, &principal, role)?;
     }

@@ -30,12 +30,13 @@ impl Principal {
     pub(super) const KEY_BYTES: usize = 17;
     /// The first of these bytes for a user.
     pub(super) const USER_TAG: u8 = b'u';
+    pub(super) const SERVICE_TAG: u8 = b's';
 
     /// The encoding of the principal in a key, with a fixed length.
     pub(super) fn key(&self) -> Vec<u8> {
         let (tag, id) = match self {
             Self::User(id) => (Self::USER_TAG, id.uuid()),
-            Self::Service(id) => (b's', id.uuid()),
+            Self::Service(id) => (Self::SERVICE_TAG, id.uuid()),
             Self::Subject(id) => (b'n', id.uuid()),
         };
         [&[tag], id.as_bytes().as_slice()].concat()
@@ -47,7 +48,7 @@ impl Principal {
         let id = uuid::Uuid::from_slice(id).ok()?;
         match tag {
             &Self::USER_TAG => Some(Self::User(UserId::new(id))),
-            b's' => Some(Self::Service(ServiceId::new(id))),
+            &Self::SERVICE_TAG => Some(Self::Service(ServiceId::new(id))),
             b'n' => Some(Self::Subject(SubjectId::new(id))),
             _ => None,
         }

@@ -456,6 +456,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     if context.level >= level::DIRECTORIES {
         crate::directory::restore::conclude(context)?;
     }
+    crate::purge::note_work(context)?;
     posix::restored(context.rows, context.account, is_known)?;
     expire_saml_requests(context.rows, context.account)?;
     // No session of a browser or an application is kept.

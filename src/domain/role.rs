@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::permission;
-use crate::binding::{self, Filter};
+use crate::binding;
 use crate::configuration::{self, Object};
 use crate::openid::{options, source_role};
 use crate::rows::{joined, tables};
@@ -184,7 +184,7 @@ pub(super) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply
     let role = existing(context, name)?;
     let permissions = role.permissions.clone();
     membership::remove_members(context, name)?;
-    binding::forget(context, &Filter::of_role(name.clone()))?;
+    binding::forget_role(context, name)?;
     delegation::forget_role(context, name)?;
     options::forget_role(context, name)?;
     configuration::forget(context, &Object::Role(name.clone()))?;

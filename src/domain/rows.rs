@@ -68,7 +68,12 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         rest: &[u8],
     ) -> Result<Option<Stored<V>>, Rejection> {
         check_available(rows, account)?;
-        rows.get(&self.key(account, rest)).map(decode).transpose()
+        self.get_raw(rows, account, rest).map(decode).transpose()
+    }
+
+    fn get_raw<'r>(&self, rows: &'r dyn Read, account: AccountId, rest: &[u8]) -> Option<RawRow<'r>> {
+        let key = self.key(account, rest);
+        rows.get(&key).filter(|_| !void::is_hidden(rows, account, &key))
     }
 
     /// Whether there is a row under `rest`.
@@ -78,7 +83,7 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
 
     /// The revision of the row under `rest`. Does not decode the row.
     pub fn revision(&self, rows: &dyn Read, account: AccountId, rest: &[u8]) -> Option<u64> {
-        rows.get(&self.key(account, rest)).map(|row| row.revision)
+        self.get_raw(rows, account, rest).map(|row| row.revision)
     }
 
     /// Writes the row under `rest`.
@@ -92,13 +97,17 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         rest: &[u8],
         value: &V,
     ) -> Result<(), Rejection> {
-        rows.put(&self.key(account, rest), &encode(value)?);
-        Ok(())
+        let key = self.key(account, rest);
+        rows.put(&key, &encode(value)?);
+        void::keep(rows, account, &key)
     }
 
-    /// Deletes the row under `rest`.
+    /// Deletes the row under `rest`. A hidden row is left to its purge, which also deletes what belongs to it.
     pub fn delete(&self, rows: &mut dyn Rows, account: AccountId, rest: &[u8]) {
-        rows.delete(&self.key(account, rest));
+        let key = self.key(account, rest);
+        if !void::is_hidden(rows, account, &key) {
+            rows.delete(&key);
+        }
     }
 
     /// Writes the row under `rest`, or deletes it if there is no value.
@@ -140,6 +149,8 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         if limit == 0 {
             return Ok(found);
         }
+        let visible = void::Visible::of(rows, account, self.tag);
+        let rows = visible.as_ref().map_or(rows, |visible| visible);
         rows.scan(&self.key(account, prefix), after.as_deref(), &mut |key, row| match decode(row) {
             Ok(row) => {
                 found.push((key.get(head..).unwrap_or_default().to_vec(), row));
@@ -191,7 +202,7 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
 
     /// The number of rows whose rest starts with `prefix`, counted up to `limit`. Does not decode them.
     pub(super) fn count(&self, rows: &dyn Read, account: AccountId, prefix: &[u8], limit: usize) -> usize {
-        rows.count(&self.key(account, prefix), limit)
+        void::read_visible(rows, account, self.tag, |rows| rows.count(&self.key(account, prefix), limit))
     }
 
     /// The rest and revision of each row, without decoding. They are equal as long as no row has changed.
@@ -421,6 +432,7 @@ where
 
 pub(super) mod overlay;
 pub(super) mod tables;
+pub(super) mod void;
 
 #[cfg(test)]
 mod tests {

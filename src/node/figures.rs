@@ -67,6 +67,11 @@ impl Collector for Figures {
         page.mails(&sources.app)?;
         page.webhooks(&sources.app)?;
         page.gauge(
+            "conclave_purges_pending",
+            "Accounts with obsolete rows that the leader still has to delete",
+            count(sources.app.count_pending_purges()),
+        )?;
+        page.gauge(
             "conclave_verifier_cached_tokens",
             "Access tokens in the signature cache",
             count(sources.app.remembered_tokens()),

@@ -18,7 +18,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>) -> JoinSet<()> {
     jobs.spawn(app().keep_level());
     jobs.spawn(app().compare_token_secrets());
     jobs.spawn(app().send_notices());
-    jobs.spawn(app().revoke_lost_access());
+    jobs.spawn(app().continue_sweeps());
     jobs.spawn(app().sweep_directories());
     jobs.spawn(app().sync_ldap_sources());
     jobs.spawn(app().keep_trails());

@@ -68,6 +68,7 @@ mod slots;
 pub mod sms;
 pub mod statistics;
 pub mod status_lists;
+mod sweeps;
 mod system;
 pub mod terms;
 pub mod tokens;

@@ -58,8 +58,7 @@ fn memberships(
     {
         return Ok(Vec::new());
     }
-    let key =
-        |principal, role| BindingKey { grantee: Grantee::Principal(principal), on: Target::all(), role };
+    let key = BindingKey::of_member;
     let search = Search { rows, account, filter, limit };
     if let (None, Some(role)) = (filter.grantee, &filter.role) {
         let head = joined(role.as_str().as_bytes(), &[]);

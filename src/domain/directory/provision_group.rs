@@ -63,6 +63,29 @@ impl GroupChanges {
         Ok(leaving)
     }
 
+    /// The members who may stay, if `clear` removes too many to list them.
+    fn staying_in_large(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        id: GroupId,
+    ) -> Result<Option<Vec<Principal>>, Rejection> {
+        if !self.clear {
+            return Ok(None);
+        }
+
+        let root = account::find(rows, account)?.and_then(|row| row.value.root());
+        let mut staying = group::services_in(rows, account, id)?;
+        staying.extend(self.add.iter().copied().chain(root).map(Principal::User));
+        Ok(group::would_lose_many(rows, account, id, staying.len())?.then_some(staying))
+    }
+
+    /// Whether any member leaves.
+    fn removes_any(&self, rows: &dyn Read, account: AccountId, id: GroupId) -> Result<bool, Rejection> {
+        Ok(self.staying_in_large(rows, account, id)?.is_some()
+            || !self.leaving(rows, account, id)?.is_empty())
+    }
+
     /// The users who are not members yet.
     pub(crate) fn joining(&self, rows: &dyn Read, account: AccountId, id: GroupId) -> BTreeSet<UserId> {
         let is_new = |user: &UserId| !group::is_member(rows, account, id, &Principal::User(*user));
@@ -98,7 +121,7 @@ pub(super) fn update_or_remove(
     }
 
     let (changes, skipped) = skip_unknown(context, changes)?;
-    if changes.leaving(context.rows, context.account, id)?.is_empty() {
+    if !changes.removes_any(context.rows, context.account, id)? {
         report(context, directory, id, skipped.as_slice())?;
         return update(context, directory, id, &changes);
     }
@@ -238,9 +261,15 @@ fn change_members(
         return Err(Rejection::LimitReached { what, limit: MAX_MEMBER_CHANGES as u64 });
     }
     let (group, joining) = (Resource::Group(id), changes.joining(context.rows, context.account, id));
+    let staying = changes.staying_in_large(context.rows, context.account, id)?;
+    let is_emptied = staying.is_some();
+    if let Some(staying) = staying {
+        group::remove_all_but(context, id, staying)?;
+    }
+
     let leaving = changes.leaving(context.rows, context.account, id)?;
     // Only a large group that is emptied loses so many. One record stands for them.
-    let names_each = leaving.len() <= MAX_MEMBER_CHANGES;
+    let names_each = !is_emptied && leaving.len() <= MAX_MEMBER_CHANGES;
     if !names_each {
         audit::append_beside(context, "group.set-members", group.to_string(), directory.cause())?;
     }
@@ -261,7 +290,7 @@ fn change_members(
         group::add_member(context, id, &member)?;
         audit::append_beside(context, "group.add-member", format!("{group} {member}"), directory.cause())?;
     }
-    Ok(!leaving.is_empty() || !joining.is_empty())
+    Ok(is_emptied || !leaving.is_empty() || !joining.is_empty())
 }
 
 /// The directory means the owner of the address. If a stranger may have entered it, the user is taken over before it joins.

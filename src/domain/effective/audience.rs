@@ -12,6 +12,7 @@ use uuid::Uuid;
 use crate::group::nested;
 use crate::openid::access::{self, Access, Match};
 use crate::openid::client::ClientId;
+use crate::rows::void::Visible;
 use crate::rows::{check_available, joined, tables};
 use crate::{
     AccountId, GroupId, Principal, Read, Rejection, RoleName, UserId, account, binding, operator, role,
@@ -126,9 +127,11 @@ impl<'r> Roster<'r> {
         let mut merged: BTreeSet<UserId> =
             self.named.iter().copied().filter(|user| after < Some(*user)).take(limit).collect();
 
+        let visible = Visible::of(self.rows, self.account, tables::GROUP_MEMBER.tag());
+        let rows = visible.as_ref().map_or(self.rows, |visible| visible);
         for prefix in &self.lists {
             let start = after.map(|user| [prefix.as_slice(), user.uuid().as_bytes()].concat());
-            self.rows.scan(prefix, start.as_deref(), &mut |key, _| {
+            rows.scan(prefix, start.as_deref(), &mut |key, _| {
                 let Some(id) = key.last_chunk() else { return ControlFlow::Continue(()) };
                 let user = UserId::new(Uuid::from_bytes(*id));
 

@@ -58,7 +58,7 @@ pub struct Granted {
 }
 
 /// One thing that can be granted.
-pub(super) enum Edge<'e> {
+pub(crate) enum Edge<'e> {
     Member(GroupId, Principal),
     /// The second group is a member of the first.
     Nesting(GroupId, GroupId),
@@ -230,10 +230,15 @@ pub(crate) fn record(context: &mut Context<'_>, edges: &Edges, by: &Grantor) -> 
     Ok(())
 }
 
-/// Whether the row under `key` is about the member of a group who is none.
+/// Deletes the grantor of a grant that goes outside the guards.
+pub(crate) fn forget(context: &mut Context<'_>, edge: &Edge<'_>) -> Result<(), Rejection> {
+    tables::GRANTED.set(context.rows, context.account, &edge.key(), None)
+}
+
+/// Whether the row under `key` is about the member of a group who has no row, not even a hidden one.
 pub(crate) fn has_lost_member(rows: &dyn Read, account: AccountId, key: &[u8]) -> bool {
     let member = key.strip_prefix(&[tables::GROUP_MEMBER.tag()]);
-    member.is_some_and(|member| !tables::GROUP_MEMBER.has(rows, account, member))
+    member.is_some_and(|member| rows.get(&tables::GROUP_MEMBER.key(account, member)).is_none())
 }
 
 fn tagged(tag: u8, key: &[u8]) -> Vec<u8> {

@@ -6,12 +6,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::rows::overlay::{Changes, Overlay};
+use crate::rows::void::{self, Range};
 use crate::rows::{Table, from_bytes, tables};
 use crate::{AccountId, RawRow, Read, Rejection, Rows};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 24] = [
+const WATCHED: [u8; 26] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::PASSWORD.tag(),
@@ -26,6 +27,8 @@ const WATCHED: [u8; 24] = [
     tables::GROUP_CHILD.tag(),
     tables::GROUP_PARENT.tag(),
     tables::BINDING.tag(),
+    tables::VOID.tag(),
+    tables::VOID_KEPT.tag(),
     tables::PROVIDER.tag(),
     tables::OPENID_SETTINGS.tag(),
     tables::OPENID_CLIENT.tag(),
@@ -87,6 +90,12 @@ impl Diff<'_> {
         Overlay { base: self.after, changes: self.overwritten, revision: 0 }
     }
 
+    /// The ranges that the command has hidden. Their rows are not among the changed ones.
+    pub(crate) fn hidden_ranges(&self) -> Result<Vec<Range>, Rejection> {
+        let voids = self.of(&tables::VOID)?.into_iter().filter_map(|change| change.after);
+        Ok(voids.map(|void| void.range).collect())
+    }
+
     /// The changed rows of a table, in key order.
     pub(crate) fn of<V: Serialize + DeserializeOwned>(
         &self,
@@ -97,7 +106,9 @@ impl Diff<'_> {
         let prefix = table.key(self.account, &[]);
         let mut changes = Vec::new();
         for (key, before) in self.overwritten.below(&prefix) {
-            let after = self.after.get(key).map(|row| row.value);
+            let before = before.filter(|_| !void::is_hidden(&self.before(), self.account, key));
+            let after = self.after.get(key).filter(|_| !void::is_hidden(self.after, self.account, key));
+            let after = after.map(|row| row.value);
             if before != after {
                 changes.push(Change {
                     key: key.get(prefix.len()..).unwrap_or_default().to_vec(),

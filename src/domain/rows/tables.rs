@@ -1,5 +1,6 @@
 //! All tables with their tags. A tag must never be reused for another table.
 
+use super::void::Void;
 use super::{GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, from_bytes};
 use crate::account::Account;
 use crate::audit::{AuditHead, AuditRecord, Released};
@@ -30,13 +31,13 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
-use crate::level::GUARDS;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
     DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS,
     IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML,
     SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
+use crate::level::{GUARDS, PURGES};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -70,6 +71,7 @@ use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
 use crate::operator::Rights;
 use crate::password_source::{AwaitedPassword, PasswordSource, SourceError};
+use crate::purge;
 use crate::restore::present::{Times, move_trails};
 use crate::restore::{Progress, Restore, RestorePart, Terms};
 use crate::role::Role;
@@ -370,6 +372,12 @@ tables! {
     WAS_DISABLED: () = 0xa6, since SIGN_IN_DETAILS, restore KeepCurrent, times none;
     /// By user id.
     FAILED_SIGN_INS: FailedSignIns = 0xa7, since SIGN_IN_DETAILS, restore OnlyCurrent, times dropped;
+    /// By the path of the range. A restore merges it after the tables that it hides.
+    VOID: Void = 0xfa, since PURGES, restore FromBackup, times none;
+    /// By the path of a row in a hidden range: the generation in which the row is visible.
+    VOID_KEPT: u64 = 0xfb, since PURGES, restore FromBackup, times none;
+    /// By the encoded purge.
+    PURGE: purge::Task = 0xae, since PURGES, restore KeepCurrent, times none;
     SUPPORT_ADDRESS: Email = 0xb4, since EMAIL_OPTIONS, restore FromBackup, times none;
     /// By user id.
     USER_LANGUAGE: Label = 0xa8, since HOSTED_FLOWS, restore FromBackup, times none;

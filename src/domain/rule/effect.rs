@@ -40,7 +40,7 @@ pub enum Effect<'a> {
     SendsEmailTo(&'a Email),
     /// Its audit record says how these values have changed.
     Changes(Audited<'a>),
-    /// It runs in the name of somebody else than its caller, and calls the row guards itself.
+    /// It calls the row guards itself, as far as it needs them: it acts for somebody else, or completes an earlier command.
     RunsOwnGuards,
     /// It replaces the rows of an account. The rules of a restore take the place of the row guards.
     Restores,

@@ -21,6 +21,7 @@ mod ldap_sources;
 mod mails;
 mod migration;
 mod openid;
+mod purges;
 mod refusals;
 mod revocations;
 mod saml;
@@ -168,6 +169,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         sms::commands().into_iter().map(Action::Sms).collect(),
         imports::commands().into_iter().map(Action::Import).collect(),
         ldap::commands().into_iter().map(Action::Ldap).collect(),
+        purges::commands().into_iter().map(Action::Purge).collect(),
     ];
     actions.concat()
 }
@@ -347,6 +349,9 @@ fn access_lines(text: &mut String) {
     variants_of("LdapCommand", &ldap::commands(), text);
     variants_of("PosixSweep", &ldap::sweeps(), text);
     guards::lines(text);
+    variants_of("PurgeCommand", &purges::commands(), text);
+    variants_of("Purge", &purges::purges(), text);
+    variants_of("VoidRange", &purges::ranges(), text);
     variants_of("RevocationSweep", &openid::revocation_sweeps(), text);
     variants_of("Source", &access::sources(), text);
     variants_of("Destination", &access::destinations(), text);
@@ -450,6 +455,9 @@ fn rows(text: &mut String) {
         GROUP_NAME(b"name") = sample::group();
         GROUP_NAMESAKE(b"key") = ();
         GRANTED(b"key") = access::granted();
+        VOID(b"path") = purges::void();
+        VOID_KEPT(b"path") = 300;
+        PURGE(b"key") = purges::task();
         GROUP_MEMBER(b"key") = Membership { since: sample::at() };
         MEMBER_GROUP(b"key") = ();
         WEBHOOK(b"id") = webhooks::stored_webhook();

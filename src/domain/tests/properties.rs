@@ -3,7 +3,7 @@
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
-//! [`guards`], [`offboarding`], [`effective`], [`preview`].
+//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
@@ -29,6 +29,7 @@ mod pools;
 mod preview;
 mod protocols;
 mod providers;
+mod purges;
 mod repair;
 pub(super) mod restores;
 mod sessions;

@@ -29,7 +29,6 @@ pub mod pushed;
 mod refresh_token;
 pub mod registration;
 pub mod request;
-mod revocations;
 mod seen;
 pub mod token;
 mod weak_secret;

@@ -11,6 +11,7 @@ use crate::binding::{BindingKey, Grantee};
 use crate::openid::access::{self, Access};
 use crate::openid::client::{self, ClientId};
 use crate::rows::overlay::Changes;
+use crate::rows::void::{self, Range};
 use crate::rows::{Table, tables};
 use crate::{
     AccountId, GroupId, Label, Permission, Principal, Read, Rejection, RoleName, effective, group,
@@ -60,6 +61,11 @@ impl Written {
             };
         }
 
+        for key in changed_keys(sides, changes, &tables::VOID) {
+            let void = tables::VOID.get(sides.after, sides.account, &key)?.ok_or(Rejection::Damaged)?;
+            written.add_hidden(void.value.range);
+        }
+
         for key in changed_keys(sides, changes, &tables::GROUP_CHILD) {
             let (outer, inner) = parse_nesting(&key).ok_or(Rejection::Damaged)?;
             written.groups.insert(inner);
@@ -81,6 +87,18 @@ impl Written {
         }
         Ok(written)
     }
+
+    fn add_hidden(&mut self, range: Range) {
+        match range {
+            Range::GroupMembers(group) | Range::Bindings(Grantee::Group(group)) => {
+                self.groups.extend([group])
+            }
+            Range::Bindings(Grantee::Principal(principal)) => self.principals.extend([principal]),
+            Range::RoleMembers(role) | Range::RoleBindings(role) => {
+                self.roles.entry(role).or_default();
+            }
+        }
+    }
 }
 
 /// The permissions that a role lists; none if it does not exist.
@@ -101,7 +119,10 @@ fn changed_keys<V: Serialize + DeserializeOwned>(
     let prefix = table.key(sides.account, &[]);
     changes
         .below(&prefix)
-        .filter(|(key, value)| sides.before.get(key).map(|row| row.value) != *value)
+        .filter(|(key, value)| {
+            sides.before.get(key).map(|row| row.value) != *value
+                || void::is_hidden(sides.before, sides.account, key)
+        })
         .filter_map(|(key, _)| key.get(prefix.len()..).map(<[u8]>::to_vec))
         .collect()
 }

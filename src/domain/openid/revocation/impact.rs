@@ -3,8 +3,8 @@
 //! Every row that [`session::judge`](crate::session::judge) reads is compared here, unless its change is final by itself: epochs
 //! never fall, and a [cutoff](crate::openid::cutoff) keeps what has expired, as the [limits](crate::session::limits) do.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
@@ -21,7 +21,8 @@ use crate::openid::options;
 use crate::openid::resource::ResourceOwner;
 use crate::openid::settings::OpenIdSettings;
 use crate::rows::tables;
-use crate::{GroupId, Label, Principal, Read, Rejection, UserId, group, membership};
+use crate::rows::void::Range;
+use crate::{GroupId, Label, Principal, Read, Rejection, RoleName, UserId, group, membership};
 
 #[derive(Default)]
 pub(super) struct Impact {
@@ -36,6 +37,7 @@ impl Impact {
         if has_rules(diff.after, diff.account) || has_rules(&diff.before(), diff.account) {
             impact.add_members(diff, is_sweeping)?;
             impact.add_group_rights(diff)?;
+            impact.add_hidden_ranges(diff)?;
             impact.add_access_rules(diff)?;
             impact.add_audiences(diff)?;
         }
@@ -90,13 +92,24 @@ impl Impact {
         if bindings.is_empty() {
             return Ok(());
         }
-        let mut named = options::named_roles(diff.after, diff.account)?;
-        named.extend(options::named_roles(&diff.before(), diff.account)?);
+        let named = named_roles(diff)?;
         for change in bindings {
             let key = BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
             let may_admit =
                 matches!(key.grantee, Grantee::Group(_)) && key.on.is_all() && named.contains(&key.role);
             self.side_of(&change).is_wide |= may_admit;
+        }
+        Ok(())
+    }
+
+    fn add_hidden_ranges(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for range in diff.hidden_ranges()? {
+            self.losses.is_wide |= match range {
+                Range::GroupMembers(id) | Range::Bindings(Grantee::Group(id)) => gives_rights(diff, id)?,
+                Range::RoleMembers(role) | Range::RoleBindings(role) => named_roles(diff)?.contains(&role),
+                // No rule counts the roles of a principal on resources.
+                Range::Bindings(Grantee::Principal(_)) => false,
+            };
         }
         Ok(())
     }
@@ -197,6 +210,12 @@ impl Impact {
         }
         Ok(())
     }
+}
+
+fn named_roles(diff: &Diff<'_>) -> Result<BTreeSet<RoleName>, Rejection> {
+    let mut named = options::named_roles(diff.after, diff.account)?;
+    named.extend(options::named_roles(&diff.before(), diff.account)?);
+    Ok(named)
 }
 
 fn gives_rights(diff: &Diff<'_>, id: GroupId) -> Result<bool, Rejection> {

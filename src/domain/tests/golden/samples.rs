@@ -252,6 +252,7 @@ fn later_actions() -> Vec<Action> {
         Action::Configuration(super::configuration::command()),
         Action::Ldap(super::ldap::commands().remove(0)),
         Action::LdapSource(super::ldap_sources::commands().remove(0)),
+        Action::Purge(super::purges::commands().remove(0)),
     ]
 }
 

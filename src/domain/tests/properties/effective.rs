@@ -22,12 +22,12 @@ fn wiki() -> ClientId {
     ClientId::parse("wiki").unwrap()
 }
 
-fn set_rule(changes: AccessChanges) -> Action {
+pub(super) fn set_rule(changes: AccessChanges) -> Action {
     let settings = vec![ClientSetting::Option(ClientOption::Access(Some(changes)))];
     Action::OpenId(OpenIdCommand::UpdateClient { client: wiki(), settings })
 }
 
-fn new_world() -> World {
+pub(super) fn new_world() -> World {
     let mut world = World::new();
     let settings = vec![ClientSetting::Name(Label::parse("Wiki").unwrap())];
     let new = NewClient { id: wiki(), client_type: ClientType::Confidential, settings, secret: None };
@@ -185,7 +185,9 @@ pub(super) fn check(rows: &dyn Read, account: AccountId, now: Timestamp) -> Vec<
         );
     }
 
-    check_rows(rows, account);
+    if !crate::purge::is_pending(rows, account) {
+        check_rows(rows, account);
+    }
     sources
 }
 
