@@ -18,11 +18,13 @@ use serde_json::Value;
 pub(crate) struct Client {
     pool: Pool<HttpConnector, Full<Bytes>>,
     nodes: Vec<SocketAddr>,
+    /// Whether the nodes are those of the shared cluster.
+    pub(crate) is_shared: bool,
 }
 
 impl Client {
     pub(crate) fn new(nodes: Vec<SocketAddr>) -> Self {
-        Self { pool: Pool::builder(TokioExecutor::new()).build_http(), nodes }
+        Self { pool: Pool::builder(TokioExecutor::new()).build_http(), nodes, is_shared: false }
     }
 
     /// Numbers beyond the last node wrap around.

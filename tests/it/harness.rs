@@ -258,12 +258,14 @@ pub(crate) fn unique() -> u64 {
 
 impl World {
     pub(crate) fn new() -> Self {
-        Self { client: Client::new(SHARED.nodes.iter().map(Node::http_address).collect()) }
+        let mut client = Client::new(SHARED.nodes.iter().map(Node::http_address).collect());
+        client.is_shared = true;
+        Self { client }
     }
 
-    /// A node itself, to look at what no client sees.
+    /// A node itself, to look at what no client sees. Numbers wrap around.
     pub(crate) fn node(node: usize) -> &'static Node {
-        &SHARED.nodes[node]
+        &SHARED.nodes[node % SHARED.nodes.len()]
     }
 
     /// The key file that the nodes share.

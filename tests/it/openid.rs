@@ -68,6 +68,11 @@ impl Browser {
 
     pub(crate) async fn send(&mut self, method: &str, path: &str, form: &[(&str, &str)]) -> Reply {
         self.asked += 1;
+        // Without a session, the sign-in page is a bounded read. Tests expect the settings that they have just changed.
+        if self.client.is_shared && method == "GET" {
+            World::view(self.asked).await;
+        }
+
         let mut ask = self.client.ask(self.asked, method, path).header("cookie", &self.cookies());
         if method == "POST" {
             ask = posted(ask, form).header("origin", OPENID_BASE);

@@ -111,6 +111,20 @@ fn every_loss_ends_the_session_for_good_and_is_notified_once_even_weeks_later() 
 }
 
 #[test]
+fn a_loss_that_only_hides_its_rows_ends_the_session_too() {
+    crate::purge::lower_limits(0);
+
+    for (grants, loss) in losses() {
+        let mut world = admitted(OFFLINE, &grants);
+        world.act(loss.clone());
+        world.act(rule(None));
+
+        assert!(!world.is_live(10), "{loss:?}");
+        assert_eq!(world.deliver(), [target(1)], "{loss:?}");
+    }
+}
+
+#[test]
 fn a_higher_assurance_ends_weaker_sessions() {
     let mut world = admitted(&["openid"], &[join(1)]);
     world.act(rule(Some(AccessChanges {
