@@ -56,6 +56,7 @@ mod pages;
 mod passkeys;
 mod passwords;
 mod processes;
+mod purges;
 mod races;
 mod raw;
 mod recipe_pages;

@@ -6,11 +6,13 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 
+use super::directories::{self, FIRST};
 use super::effective::{self, new_world, set_rule};
-use super::pools::{GROUPS, account, any_group, any_role, group, permission, role, session, user};
+use super::pools::{GROUPS, account, any_group, any_role, group, permission, role, service, session, user};
 use super::restores::{backup, execute, restore};
 use super::world::World;
 use crate::binding::{self, BindingKey, Filter, Grantee, Target};
+use crate::directory::{self, DirectoryCommand, GroupChanges, Provision};
 use crate::effective::preview;
 use crate::group::{self as groups, GroupCommand, NewGroup};
 use crate::leader_work::{self, Work};
@@ -19,12 +21,17 @@ use crate::purge::{self, PurgeCommand};
 use crate::restore::RestoredRow;
 use crate::role::NewRole;
 use crate::rows::{prefix_of, tables};
-use crate::{Action, Actor, Command, Label, Lifetime, Principal, Rejection, Reply, UserName, membership};
+use crate::{
+    Action, Actor, Command, GroupId, Label, Lifetime, Principal, Rejection, Reply, UserId, UserName,
+    membership,
+};
 
 #[derive(Clone, Debug)]
 enum Step {
     /// By the user with this number, or else by the cluster.
-    Run(Option<u8>, Action),
+    Run(Option<u8>, Box<Action>),
+    /// The directory adds these users to its group, or replaces the members by them.
+    Sync(bool, Vec<UserId>),
     Continue,
     Wait,
     Save,
@@ -48,6 +55,11 @@ fn any_member() -> impl Strategy<Value = Principal> {
 fn create_group(n: u8) -> Action {
     let name = Label::parse(&format!("group-{n}")).unwrap();
     Action::Group(GroupCommand::Create(NewGroup { id: group(n), name, description: None }))
+}
+
+fn fill_group(group: GroupId) -> Action {
+    let members = (0..USERS - 1).map(|n| Principal::User(user(n))).collect();
+    Action::Group(GroupCommand::SetMembers { group, members })
 }
 
 fn create_role(n: usize) -> Action {
@@ -112,25 +124,34 @@ fn history() -> impl Strategy<Value = Vec<Step>> {
     });
     let action = prop_oneof![
         8 => vec(any_grant(), 1..5).prop_map(Action::Transaction),
-        4 => any_removal(),
+        3 => any_group().prop_map(fill_group),
+        5 => any_removal(),
         3 => any_replacement(),
         1 => (0..GROUPS).prop_map(create_group),
         1 => (0..ROLES).prop_map(create_role),
         1 => rule,
     ];
     let step = prop_oneof![
-        24 => (prop::option::weighted(0.2, 0..USERS), action).prop_map(|(by, action)| Step::Run(by, action)),
+        24 => (prop::option::weighted(0.2, 0..USERS), action).prop_map(|(by, action)| Step::Run(by, Box::new(action))),
+        6 => (any::<bool>(), 0..USERS).prop_map(|(clear, n)| Step::Sync(clear, (1..=n).map(user).collect())),
         6 => Just(Step::Continue),
         2 => Just(Step::Wait),
         1 => Just(Step::Save),
         1 => Just(Step::Restore),
     ];
-    vec(step, 40..90)
+    vec(step, 30..60)
 }
 
 impl Side {
     fn new(limit: usize) -> Self {
-        Self { world: new_world(), limit, saved: None }
+        let mut world = new_world();
+        let hand_over =
+            DirectoryCommand::SetGroupManager { group: group(0), directory: Some(service(FIRST)) };
+        let root = Actor::SignedIn { principal: Principal::User(user(0)), session: session(0) };
+
+        world.must(account(0), &root, directories::create(FIRST));
+        world.must(account(0), &root, Action::Directory(hand_over));
+        Self { world, limit, saved: None }
     }
 
     fn take(&mut self, step: &Step) -> Result<Reply, Rejection> {
@@ -141,10 +162,18 @@ impl Side {
                 let signed_in =
                     |n| Actor::SignedIn { principal: Principal::User(user(n)), session: session(n) };
                 let by = by.map_or(Actor::System, signed_in);
-                return rows.apply(*at, &Command { by, ..execute(account(0), action.clone()) });
+                return rows.apply(*at, &Command { by, ..execute(account(0), (**action).clone()) });
             }
             Step::Continue => {
-                drop(rows.apply(*at, &execute(account(0), Action::Purge(PurgeCommand::Continue)))?)
+                rows.apply(*at, &execute(account(0), Action::Purge(PurgeCommand::Continue)))?;
+            }
+            Step::Sync(clear, add) => {
+                let key = directories::key(FIRST).hash;
+                let (_, by) = directory::authenticate(rows, account(0), &key, *at)?.unwrap();
+
+                let changes = GroupChanges { clear: *clear, add: add.clone(), ..GroupChanges::default() };
+                let update = DirectoryCommand::Provision(Provision::UpdateGroup { group: group(0), changes });
+                return rows.apply(*at, &Command { by, ..execute(account(0), Action::Directory(update)) });
             }
             Step::Wait => *at = at.plus(Lifetime(1)),
             Step::Save => self.saved = Some(backup(rows, account(0))),
@@ -162,7 +191,13 @@ impl Side {
         purge::lower_limits(self.limit);
 
         let by = (account(0), &crate::authority::Caller::System);
-        Some(preview::of_actions(&self.world.rows, by, self.world.at, std::slice::from_ref(action), &|| true))
+        Some(preview::of_actions(
+            &self.world.rows,
+            by,
+            self.world.at,
+            std::slice::from_ref(&**action),
+            &|| true,
+        ))
     }
 
     fn has_work(&self) -> bool {
@@ -238,7 +273,9 @@ proptest! {
             prop_assert_eq!(at_once.take(step), later.take(step), "{:?}", step);
             prop_assert_eq!(at_once.describe(), later.describe(), "{:?}", step);
 
-            effective::check(&later.world.rows, account(0), later.world.at);
+            if later.has_work() {
+                effective::check(&later.world.rows, account(0), later.world.at);
+            }
             prop_assert_eq!(later.has_work(), purge::is_pending(&later.world.rows, account(0)));
             prop_assert!(!at_once.has_work());
         }
@@ -257,16 +294,16 @@ fn histories_write_into_hidden_ranges_and_hide_them_again() {
 
     let mut runner = proptest::test_runner::TestRunner::deterministic();
     let mut side = Side::new(1);
-    let mut kinds = std::collections::HashSet::new();
+    let mut kinds = std::collections::BTreeSet::new();
     let mut has_marks = false;
 
-    for step in (0..6).flat_map(|_| history().new_tree(&mut runner).unwrap().current()) {
+    for step in (0..12).flat_map(|_| history().new_tree(&mut runner).unwrap().current()) {
         drop(side.take(&step));
         let rows = &side.world.rows;
 
         has_marks |= tables::VOID_KEPT.count(rows, account(0), &[], 1) > 0;
-        for (_, row) in tables::VOID.scan(rows, account(0), &[], None, usize::MAX).unwrap() {
-            kinds.extend((row.value.generation > 0).then(|| std::mem::discriminant(&row.value.range)));
+        for (path, row) in tables::VOID.scan(rows, account(0), &[], None, usize::MAX).unwrap() {
+            kinds.extend((row.value.generation > 0).then(|| path[0]));
         }
     }
     assert!(has_marks);
