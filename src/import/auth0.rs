@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use crate::json::{self, Head, Json};
-use crate::limits::MAX_USERS;
 use crate::output::Output;
 use crate::record::{self, Record, member};
 use crate::source::Source;
@@ -26,7 +25,7 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
         json::records(source, |json| {
             let list = if json.get("_id").is_some() { &mut hashes } else { &mut profiles };
             list.push(Some(json));
-            if list.len() > MAX_USERS { Err(Error::too_many_users()) } else { Ok(()) }
+            out.check_users(list.len())
         })?;
     }
     let by_id = if hashes.is_empty() { BTreeMap::new() } else { index(&profiles)? };

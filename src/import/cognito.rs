@@ -6,7 +6,7 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::record::{Record, member};
 use crate::source::Source;
-use crate::{EmailState, Error, Unstated, User, text};
+use crate::{EmailState, Error, Unstated, User, count, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     // In lower case, these are the members of many other products.
@@ -15,6 +15,8 @@ pub(crate) fn recognizes(head: &Head<'_>) -> bool {
 }
 
 pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), Error> {
+    count::check_users(sources, out, |source| count::count_listed(source, "Users"))?;
+
     let mut is_last_page = true;
     let mut has_last_page = false;
     for source in sources {

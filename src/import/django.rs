@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::json::{self, Head, Json};
-use crate::limits::{MAX_GROUPS, MAX_USERS};
+use crate::limits::MAX_GROUPS;
 use crate::output::Output;
 use crate::record::{self, Record};
 use crate::source::Source;
@@ -26,10 +26,7 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
             } else {
                 related.read(&object, out)?;
             }
-            if users.len().max(related.with_factor.len()).max(related.verified.len()) > MAX_USERS {
-                return Err(Error::too_many_users());
-            }
-            Ok(())
+            out.check_users(users.len().max(related.with_factor.len()).max(related.verified.len()))
         })?;
     }
     users.into_iter().try_for_each(|json| read_user(&Object::of(json)?, &related, out))

@@ -9,7 +9,7 @@ use crate::record::{self, Record, member};
 use crate::source::Source;
 use crate::table::Row;
 use crate::table::delimited::Rows;
-use crate::{EmailState, Error, Unstated, User, text};
+use crate::{EmailState, Error, Unstated, User, count, text};
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
     let users = head.get("users").filter(|users| users.is_array());
@@ -30,7 +30,16 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
     let given = out.options.hash_config.as_ref().map(crate::Secret::text);
     let config = given.or_else(|| sources.iter().find(|source| is_hash_config(source)).map(Source::text));
     let config = config.map(FirebaseConfig::parse).transpose()?;
-    for source in sources.iter().filter(|source| !is_hash_config(source)) {
+    let of_users = sources.iter().filter(|source| !is_hash_config(source));
+    count::check_users(of_users.clone(), out, |source| {
+        if json::is_json(source) {
+            count::count_listed(source, "users")
+        } else {
+            rows(source).flatten().count()
+        }
+    })?;
+
+    for source in of_users {
         let reader = Reader { source, config: config.as_ref() };
         if json::is_json(source) {
             json::records(source, |json| match json.get("users") {

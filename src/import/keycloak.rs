@@ -21,7 +21,7 @@ use serde_json::Value;
 use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::source::Source;
-use crate::{Error, Only, record, text};
+use crate::{Error, Only, count, record, text};
 use roles::Roles;
 
 pub(crate) fn recognizes(head: &Head<'_>) -> bool {
@@ -31,10 +31,19 @@ pub(crate) fn recognizes(head: &Head<'_>) -> bool {
 pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), Error> {
     let (realm, user_files) = documents(sources, out)?;
     let has_users = out.options.only != Some(Only::Clients);
+    let listed = || user_files.iter().chain([&realm]).flat_map(|document| document.list("users"));
+    if has_users && count::may_exceed(sources, out) {
+        out.check_users(
+            listed()
+                .filter(|user| user.get("serviceAccountClientId").and_then(Json::string).is_none())
+                .count(),
+        )?;
+    }
+
     let mut roles = Roles::read(&realm)?;
     let groups = groups::read(&realm, &mut roles, has_users, out)?;
     let mut reader = users::Reader::new(&mut roles, &groups, has_users);
-    for user in user_files.iter().chain([&realm]).flat_map(|document| document.list("users")) {
+    for user in listed() {
         reader.read(user, out)?;
     }
     let (people, mut services) = reader.finish();

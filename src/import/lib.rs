@@ -6,6 +6,7 @@
 mod auth0;
 mod cognito;
 mod conclave;
+mod count;
 mod date;
 mod detect;
 mod django;

@@ -7,6 +7,8 @@ use crate::{Error, HashKey, Item, Options, Position, Problem, Sink, User, text};
 
 pub(crate) struct Output<'a> {
     pub(crate) options: &'a Options,
+    /// Lower in tests.
+    pub(crate) max_users: usize,
     sink: &'a mut Sink<'a>,
     notes: Vec<String>,
     key_ids: BTreeSet<String>,
@@ -20,6 +22,7 @@ impl<'a> Output<'a> {
     pub(crate) fn new(options: &'a Options, sink: &'a mut Sink<'a>) -> Self {
         Self {
             options,
+            max_users: MAX_USERS,
             sink,
             notes: Vec::new(),
             key_ids: BTreeSet::new(),
@@ -36,9 +39,7 @@ impl<'a> Output<'a> {
         } else {
             self.others += 1;
         }
-        if self.users > MAX_USERS {
-            return Err(Error::too_many_users());
-        }
+        self.check_users(self.users)?;
         if self.others > MAX_OTHER_ITEMS {
             let message = "The files hold more than 10,000,000 groups, roles and problems; split them into several imports.";
             return Err(Error(message.to_owned()));
@@ -54,6 +55,10 @@ impl<'a> Output<'a> {
             return Err(Error(message.to_owned()));
         }
         (self.sink)(item)
+    }
+
+    pub(crate) fn check_users(&self, count: usize) -> Result<(), Error> {
+        if count > self.max_users { Err(Error::too_many_users()) } else { Ok(()) }
     }
 
     pub(crate) fn user(&mut self, user: User) -> Result<(), Error> {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::limits::{MAX_GROUPS, MAX_MEMBERSHIPS, MAX_USERS};
 use crate::output::Output;
 use crate::source::Source;
-use crate::{Error, Format, Group, Item, Position, Unstated, User, person, text};
+use crate::{Error, Format, Group, Item, Position, Unstated, User, count, person, text};
 
 /// The format of a file most of whose first lines have the fields of one of these files.
 pub(crate) fn recognize(source: &Source<'_>) -> Option<Format> {
@@ -17,6 +17,8 @@ pub(crate) fn recognize(source: &Source<'_>) -> Option<Format> {
 }
 
 pub(crate) fn read_htpasswd(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), Error> {
+    count::check_users(sources, out, |source| lines(source).map_while(Result::ok).count())?;
+
     for source in sources {
         for line in lines(source) {
             let line = line?;
@@ -55,9 +57,7 @@ pub(crate) fn read_passwd(sources: &[Source<'_>], out: &mut Output<'_>) -> Resul
                 Kind::Group => groups.push(line),
                 Kind::Htpasswd => {}
             }
-            if accounts.len().max(shadows.len()) > MAX_USERS {
-                return Err(Error::too_many_users());
-            }
+            out.check_users(accounts.len().max(shadows.len()))?;
             // Most systems have a group for each user.
             if groups.len() > MAX_USERS + MAX_GROUPS {
                 return Err(Error::too_many_groups());

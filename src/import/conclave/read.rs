@@ -8,7 +8,7 @@ use crate::output::Output;
 use crate::source::Source;
 use crate::{
     AwaitedPassword, Binding, Client, EmailState, Error, Grantee, Group, HashKey, Identity, Item, Manages,
-    Only, Role, Secret, User, date, hash, text,
+    Only, Role, Secret, User, count, date, hash, text,
 };
 
 const FIRST: &str = "conclave_export";
@@ -18,11 +18,19 @@ pub(crate) fn recognizes(head: &Head<'_>) -> bool {
 }
 
 pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), Error> {
+    if out.options.only != Some(Only::Clients) {
+        let is_user = |json: &Json<'_>| kind_of(*json).as_deref() == Some("user");
+        count::check_users(sources, out, |source| json::values(source).flatten().filter(is_user).count())?;
+    }
+
     sources.iter().try_for_each(|source| read_file(source, out))
 }
 
+fn kind_of(json: Json<'_>) -> Option<String> {
+    json.get("type").and_then(Json::string).map(String::from)
+}
+
 fn read_file(source: &Source<'_>, out: &mut Output<'_>) -> Result<(), Error> {
-    let kind_of = |json: Json<'_>| json.get("type").and_then(Json::string).map(String::from);
     let mut lines = json::values(source);
     let first = lines.next().transpose()?.filter(|first| kind_of(*first).as_deref() == Some(FIRST));
     let first =

@@ -59,10 +59,13 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
 fn read_groups(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(Groups, LockedRoles), Error> {
     let mut groups = Groups::default();
     let mut has_roles = false;
+    let mut people = 0;
     for source in sources {
         entry::for_each(source, |entry| {
             let kind = Kind::of(entry);
             has_roles |= kind == Kind::Role;
+            people += usize::from(kind == Kind::Person);
+            out.check_users(people)?;
             if kind == Kind::Group { groups.add(entry, out) } else { Ok(()) }
         })?;
     }

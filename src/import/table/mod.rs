@@ -35,7 +35,7 @@ use crate::output::Output;
 use crate::person::is_damaged_hash;
 use crate::source::Source;
 use crate::xlsx::Workbook;
-use crate::{Error, File, Format, Position, json, text};
+use crate::{Error, File, Format, Options, Position, count, json, text};
 
 pub(crate) struct Row<'a> {
     pub(crate) position: Position,
@@ -79,6 +79,12 @@ pub(crate) fn read(
             of_users.push(source);
         }
     }
+
+    let options = out.options;
+    count::check_users(of_users.iter().copied(), out, |source| {
+        tables.count_users(source, options).unwrap_or_default()
+    })?;
+
     for source in of_users {
         let layout = tables.layout(source.name, rows_of(source, &tables.assigned)?, Format::Csv, out)?;
         let rows = rows_of(source, &tables.assigned)?;
@@ -142,6 +148,17 @@ impl Tables<'_> {
             return Err(Error::mixed(name, header.format, earlier));
         }
         Ok(Some(Layout::new(header, plain, count - first.len(), &first, rows.map_while(Result::ok))))
+    }
+
+    /// The rows that [`Self::read`] would read.
+    fn count_users(&mut self, source: &Source<'_>, options: &Options) -> Option<usize> {
+        let mut discard = |_| Ok(());
+        let rows = rows_of(source, &self.assigned).ok()?;
+        let layout =
+            self.layout(source.name, rows, Format::Csv, &mut Output::new(options, &mut discard)).ok()??;
+
+        let rows = rows_of(source, &self.assigned).ok()?.skip(layout.head_rows).flatten();
+        Some(rows.filter(|row| !layout.header.is_repeated_by(row)).count())
     }
 
     fn read<'r>(

@@ -1,6 +1,7 @@
 //! Tests of the parsers, through [`read`].
 
 mod broken;
+mod counts;
 mod directories;
 mod masks;
 mod mutations;
