@@ -282,7 +282,8 @@ async fn a_user_has_two_exports_or_checks_at_a_time() {
     let account = Account::open(&cluster).await;
     let mut ada = at_the_console(&cluster, &account).await;
     let (reads, user) = (&cluster.nodes[0].app().long_reads, Principal::User(account.root.parse().unwrap()));
-    let running = [reads.begin(user).unwrap(), reads.begin(user).unwrap()];
+    let id = conclave::domain::AccountId::parse(&account.id).unwrap();
+    let running = [reads.begin(id, user).unwrap(), reads.begin(id, user).unwrap()];
     for path in ["/audit/export", "/audit/verify", "/users.csv"] {
         ada.get(path).await.answers(429, "Wait until one has ended");
     }

@@ -91,7 +91,7 @@ pub(in crate::api) async fn download(
 /// # Errors
 /// 429 if the caller has too many of them on this node, 503 if all callers together have too many.
 pub(in crate::api) fn begin_long_read(app: &App, caller: &Caller) -> Result<LongRead, Problem> {
-    app.long_reads.begin(caller.principal()).map_err(|error| {
+    app.long_reads.begin(caller.account(), caller.principal()).map_err(|error| {
         let status = match error {
             TooManyReads::OfUser => StatusCode::TOO_MANY_REQUESTS,
             TooManyReads::OfNode => StatusCode::SERVICE_UNAVAILABLE,

@@ -36,7 +36,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  (one for each file), `hash_config` (Firebase), `pepper` (Devise) and `columns` (lines of the form \
                  `Heading=field`). The files are read before the response: if one is broken, the status is 400 with the code \
                  `invalid_file`, and nothing changes. Importing the same files again creates nobody twice. A node runs one \
-                 import at a time.",
+                 import of an account at a time.",
             )
             .query::<ImportQuery>()
             .takes_bytes()
@@ -81,7 +81,7 @@ pub(in crate::api) enum ImportError {
 
 async fn start(api: &Api, call: &Call, by: &Writer<WriteImports>) -> Answer {
     let query: ImportQuery = call.query()?;
-    let upload = Upload::read(api, call, query.file_name.as_deref()).await?;
+    let upload = Upload::read(api, call, by.caller.account(), query.file_name.as_deref()).await?;
     let (id, done) =
         start_from(api, call, &by.caller, &query, upload).await.map_err(|error| match error {
             ImportError::Failed(failure) => failure.into(),
@@ -111,6 +111,7 @@ pub(in crate::api) async fn start_from(
     Arc::clone(&api.app).start_import(upload.slot, caller, call.origin(), new).await.map_err(|error| {
         match error {
             NotStarted::File(error) => ImportError::Invalid(Problem::bad_request("invalid_file", error.0)),
+            NotStarted::NoRoom => ImportError::Invalid(upload::no_room()),
             NotStarted::Failed(failure) => ImportError::Failed(failure),
         }
     })

@@ -7,10 +7,9 @@
 //! # Why an id contains a part of the hash
 //! A cluster that was restored from a backup uses some numbers a second time, for other records. Only the hashes differ.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use conclave_cluster::state::View;
@@ -18,6 +17,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::app::permit::ReadAudit;
+use crate::app::slots::{Budget, Slot, Slots};
 use crate::app::{App, Caller, Failure};
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditHead, AuditRecord, Trail};
@@ -28,8 +28,8 @@ use crate::replica::{Consistency, MAX_STALENESS};
 /// The feeds of this node.
 #[derive(Debug, Default)]
 pub struct Feeds {
-    /// The number of feeds of each listener. Those of operators count together.
-    open: Mutex<BTreeMap<Option<Principal>, usize>>,
+    of_callers: Slots<MAX_OF_ONE, (AccountId, Principal)>,
+    of_node: Budget,
     /// Changes when this node has applied an entry, and closes when the node stops.
     applied: OnceLock<watch::Receiver<()>>,
 }
@@ -150,7 +150,8 @@ impl App {
         deadline: Instant,
     ) -> Result<mpsc::Receiver<T>, NotOpened> {
         let applied = self.feeds.applied.get().cloned().ok_or(Failure::NotReady)?;
-        let place = FeedSlot::take(self, subscription.listener.principal())?;
+        let by = subscription.listener.principal();
+        let slot = self.feeds.add(subscription.account, by, self.settings.max_feeds)?;
         let head = audit::head(rows, subscription.account, Trail::Acts).map_err(Failure::from)?;
         let end = Position::end(&head);
         let (at, first) = match subscription.after {
@@ -161,7 +162,7 @@ impl App {
             }
         };
         let (to, texts) = mpsc::channel(WAITING);
-        let feed = Feed { subscription, write, to, at, place };
+        let feed = Feed { subscription, write, to, at, app: Arc::clone(self), _slot: slot };
         tokio::spawn(feed.run(first, applied));
         Ok(texts)
     }
@@ -199,46 +200,20 @@ impl App {
 
 /// Counts as one open feed of this node until it is dropped.
 struct FeedSlot {
-    app: Arc<App>,
-    by: Option<Principal>,
-}
-
-impl FeedSlot {
-    fn take(app: &Arc<App>, by: Option<Principal>) -> Result<Self, NotOpened> {
-        app.feeds.add(by, app.settings.max_feeds)?;
-        Ok(Self { app: Arc::clone(app), by })
-    }
-}
-
-impl Drop for FeedSlot {
-    fn drop(&mut self) {
-        let mut open = self.app.feeds.open();
-        if let Some(own) = open.get_mut(&self.by) {
-            *own -= 1;
-            if *own == 0 {
-                open.remove(&self.by);
-            }
-        }
-    }
+    _of_caller: Option<Slot<(AccountId, Principal)>>,
+    _of_node: Slot,
 }
 
 impl Feeds {
-    fn open(&self) -> MutexGuard<'_, BTreeMap<Option<Principal>, usize>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
-    }
+    /// Counts one more feed. Those of operators, who have no principal, count like one more account.
+    fn add(&self, account: AccountId, by: Option<Principal>, max: usize) -> Result<FeedSlot, NotOpened> {
+        let take_own = |by| self.of_callers.take((account, by)).ok_or(NotOpened::TooMany);
+        let account = if by.is_some() { account } else { AccountId::CLUSTER };
 
-    /// Counts one more feed, unless the node has `max` feeds or the listener has too many.
-    fn add(&self, by: Option<Principal>, max: usize) -> Result<(), NotOpened> {
-        let mut open = self.open();
-        if open.values().sum::<usize>() >= max {
-            return Err(NotOpened::Full);
-        }
-        let own = open.entry(by).or_default();
-        if by.is_some() && *own >= MAX_OF_ONE {
-            return Err(NotOpened::TooMany);
-        }
-        *own += 1;
-        Ok(())
+        Ok(FeedSlot {
+            _of_node: self.of_node.take(account, max).ok_or(NotOpened::Full)?,
+            _of_caller: by.map(take_own).transpose()?,
+        })
     }
 }
 
@@ -248,7 +223,8 @@ struct Feed<T> {
     to: mpsc::Sender<T>,
     /// The feed has read all records up to this one.
     at: Position,
-    place: FeedSlot,
+    app: Arc<App>,
+    _slot: FeedSlot,
 }
 
 impl<T: Send> Feed<T> {
@@ -308,13 +284,13 @@ impl<T: Send> Feed<T> {
             return Ok((vec![Event::End(End::Complete)], self.at));
         }
         // A new view each time: an old one would keep old rows in the memory.
-        let rows = self.place.app.cluster.view();
+        let rows = self.app.cluster.view();
         let head = audit::head(&rows, account, Trail::Acts)?;
         let end = Position::end(&head);
         if end.sequence <= after {
             return Ok((Vec::new(), if end.sequence == after { end } else { self.at }));
         }
-        if let Some(why) = self.subscription.listener.is_over(&self.place.app, &rows) {
+        if let Some(why) = self.subscription.listener.is_over(&self.app, &rows) {
             return Ok((vec![Event::End(why)], self.at));
         }
         if after + 1 < head.first {
@@ -322,7 +298,7 @@ impl<T: Send> Feed<T> {
             return Ok((vec![gap], Position::new(head.first - 1, &head.anchor)));
         }
         let (wanted, deadline) = (self.subscription.wanted.clone(), Instant::now() + READ_TIMEOUT);
-        let reading = self.place.app.read_trail(&rows, account, Trail::Acts, deadline, move |records| {
+        let reading = self.app.read_trail(&rows, account, Trail::Acts, deadline, move |records| {
             page(records, &head, &wanted, (Order::OldestFirst, Some(after)), AT_ONCE)
         });
         match reading.await {
@@ -342,7 +318,7 @@ impl<T: Send> Feed<T> {
 
     /// The heartbeat. A node without contact to the leader sends none, so that its clients connect to another one.
     async fn beat(&self) -> Option<Event> {
-        let app = &self.place.app;
+        let app = &self.app;
         let rows = app.view(Consistency::Bounded(MAX_STALENESS), Instant::now() + READ_TIMEOUT).await.ok()?;
         // The session has not ended, so the feed ends without an event.
         check_available(&rows, self.subscription.account).ok()?;
@@ -428,15 +404,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_and_each_user_have_a_limit_of_feeds() {
-        let (feeds, max) = (Feeds::default(), MAX_OF_ONE + 1);
-        let user = "00000000-0000-0000-0000-000000000007".parse().map(Principal::User).ok();
-        for _ in 0..MAX_OF_ONE {
-            feeds.add(user, max).unwrap();
-        }
-        assert!(matches!(feeds.add(user, max), Err(NotOpened::TooMany)));
-        feeds.add(None, max).unwrap();
-        assert!(matches!(feeds.add(None, max), Err(NotOpened::Full)));
+    fn each_user_and_each_account_has_a_limit_of_feeds() {
+        let feeds = Feeds::default();
+        let add = |account, id| {
+            let user = Principal::User(crate::domain::UserId::new(uuid::Uuid::from_u128(id)));
+            feeds.add(account, Some(user), MAX_OF_ONE + 1)
+        };
+        let _own: Vec<_> = (0..MAX_OF_ONE).map(|_| add(AccountId::DEFAULT, 1).unwrap()).collect();
+        assert!(matches!(add(AccountId::DEFAULT, 1), Err(NotOpened::TooMany)));
+
+        let _last = add(AccountId::DEFAULT, 2).unwrap();
+        assert!(matches!(add(AccountId::DEFAULT, 3), Err(NotOpened::Full)));
+
+        add(AccountId::parse("100000000001").unwrap(), 1).unwrap();
+        feeds.add(AccountId::DEFAULT, None, MAX_OF_ONE + 1).unwrap();
     }
 
     #[tokio::test(start_paused = true)]

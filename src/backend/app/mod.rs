@@ -170,8 +170,7 @@ pub struct App {
     pub is_stopping: AtomicBool,
     /// Held by the leader while the membership changes.
     changing: tokio::sync::Mutex<()>,
-    /// Held while this node has the files of an import.
-    importing: Arc<tokio::sync::Mutex<()>>,
+    imports: imports::Imports,
     started: Instant,
     backups: backups::Backups,
     programs: upgrade::Programs,
@@ -249,7 +248,7 @@ impl App {
             observer: observer::Observer::default(),
             is_stopping: AtomicBool::new(false),
             changing: tokio::sync::Mutex::default(),
-            importing: Arc::default(),
+            imports: imports::Imports::default(),
             started: Instant::now(),
             backups: backups::Backups::default(),
             programs: upgrade::Programs::default(),

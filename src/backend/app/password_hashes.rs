@@ -5,7 +5,7 @@ use conclave_import::hash::Hash;
 use conclave_import::{HashKey, Password as Imported};
 
 use super::{App, Failure};
-use crate::auth::hasher::Checked;
+use crate::auth::hasher::{Checked, Hasher};
 use crate::auth::password::Password;
 use crate::auth::seal::AssociatedData;
 use crate::domain::{AccountId, PasswordHash, Read, Sealed, hash_key};
@@ -55,8 +55,20 @@ impl App {
         password: &Password,
         hash: &PasswordHash,
     ) -> Result<Checked, Failure> {
+        self.verify_password_with(&self.hasher.for_account(account), view, account, password, hash).await
+    }
+
+    /// The same for a request that may not have named the account.
+    pub(super) async fn verify_password_with(
+        &self,
+        hasher: &Hasher,
+        view: &View,
+        account: AccountId,
+        password: &Password,
+        hash: &PasswordHash,
+    ) -> Result<Checked, Failure> {
         let key = self.key_of_hash(view, account, hash)?;
-        Ok(self.hasher.verify_stored(account, password.clone(), hash.phc(), key).await?)
+        Ok(hasher.verify_stored(account, password.clone(), hash.phc(), key).await?)
     }
 
     fn key_of_hash(

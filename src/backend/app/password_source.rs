@@ -111,7 +111,7 @@ impl App {
             self.record_source_error(account, source.revision, reason, &own).await?;
             return Ok(Migration::Denied(user));
         }
-        let password = PasswordHash::new(self.hasher.hash(password.clone()).await?);
+        let password = PasswordHash::new(self.hasher.for_account(account).hash(password.clone()).await?);
         let migrated = MigratedPassword { user, password, source_revision: source.revision, needs_factor };
         self.execute_as_system_for(account, Action::Credential(CredentialCommand::Migrate(migrated)), &own)
             .await?;

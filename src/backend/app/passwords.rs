@@ -252,7 +252,9 @@ impl App {
         if !broken.is_empty() {
             return Err(Failure::WeakPassword(broken));
         }
-        Ok(PasswordHash::new(self.hasher.hash(to_hash(password, self.level()?)).await?))
+
+        let hasher = self.hasher.for_account(account.map_or(AccountId::CLUSTER, |(_, account)| account));
+        Ok(PasswordHash::new(hasher.hash(to_hash(password, self.level()?)).await?))
     }
 
     /// Whether a new password is one of the `last` ones. The first of these is the current one, which is given in clear.

@@ -167,6 +167,7 @@ impl App {
         purpose: Purpose,
         request: &Request,
     ) -> Result<G::Reached, Failure> {
+        let hasher = self.hasher.for_account(who.account().unwrap_or(AccountId::CLUSTER));
         let mut who = Cow::Borrowed(who);
         for attempt in 0..ATTEMPTS {
             let view = match purpose {
@@ -197,7 +198,7 @@ impl App {
                                 continue;
                             }
                         };
-                        self.hasher.verify_unknown(password).await?;
+                        hasher.verify_unknown(password).await?;
                         RefusedSignIn::new(user, who.login(), why)
                     }
                 };
@@ -209,7 +210,8 @@ impl App {
                 return Err(if is_expired { Failure::DirectoryPasswordExpired } else { failure });
             };
             let LoginMatch { account, user, stored, is_active } = found;
-            let checked = self.verify_password(&view, account, &password, &stored.value.hash).await?;
+            let checked =
+                self.verify_password_with(&hasher, &view, account, &password, &stored.value.hash).await?;
             let Checked::Right { needs_rehash } = checked else {
                 let refused = RefusedSignIn::new(Some(user), who.login(), Why::WrongPassword);
                 return Err(self.refuse(&view, Some(account), refused, request).await);
@@ -496,7 +498,7 @@ impl App {
         let app = Arc::clone(self);
         let request = Request::once(from.deadline, from.origin.clone());
         tokio::spawn(async move {
-            let Ok(phc) = app.hasher.hash(password).await else { return };
+            let Ok(phc) = app.hasher.for_account(account).hash(password).await else { return };
             let action = Action::RehashPassword { user: id, password: PasswordHash::new(phc) };
             let expect = vec![Expectation { resource: Resource::Password(id), revision }];
             let command = Command { expect, ..by_system(account, action, &request) };

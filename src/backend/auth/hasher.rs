@@ -103,6 +103,8 @@ pub struct Hasher {
     usual: Arc<Pool>,
     slow: Arc<Pool>,
     params: HashParams,
+    /// Whose turn the ordinary hashes of this clone take.
+    account: AccountId,
 }
 
 impl Hasher {
@@ -117,7 +119,15 @@ impl Hasher {
             // One account can use all processors, and still leaves a thread for the others.
             slow: Arc::new(Pool::start("slow-hasher", Limits { threads: limits.threads + 1, ..limits })?),
             params: config.params,
+            account: AccountId::CLUSTER,
         })
+    }
+
+    /// A clone whose hashes take turns with those of other accounts. Pass the account that the request names, and not the one
+    /// in which a login was found: the wait would show whether it exists.
+    #[must_use]
+    pub fn for_account(&self, account: AccountId) -> Self {
+        Self { account, ..self.clone() }
     }
 
     /// Hashes a password with a new salt at the current cost. Returns a PHC string.
@@ -127,7 +137,7 @@ impl Hasher {
     /// # Errors
     /// See [`HashError`]; never `Malformed`.
     pub async fn hash(&self, password: Password) -> Result<String, HashError> {
-        self.hash_as(Class::Usual, Secret::new(password.expose().as_bytes().to_vec())).await
+        self.hash_as(Class::Usual(self.account), Secret::new(password.expose().as_bytes().to_vec())).await
     }
 
     /// Like [`Hasher::hash`], for an import: the job starts when no sign-in waits, and is never rejected as busy.
@@ -236,7 +246,10 @@ impl Hasher {
         }
         let stored = Arc::clone(stored);
         if cost.time <= usual.time * 2 && cost.memory_kib <= usual.memory_kib {
-            return self.usual.run(Class::Usual, move |memory| stored.matches(&password, memory)).await;
+            return self
+                .usual
+                .run(Class::Usual(self.account), move |memory| stored.matches(&password, memory))
+                .await;
         }
         // Memory of its own, which is freed when the job ends: the queue counts only that of running jobs.
         self.slow

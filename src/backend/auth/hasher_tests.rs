@@ -89,7 +89,8 @@ fn begin<F: Future>(future: std::pin::Pin<&mut F>) -> Poll<F::Output> {
 /// A pool whose threads never take a job, so that the test can examine the queue.
 fn stuck(threads: usize, queue: usize, last_hash: Duration) -> Hasher {
     let pool = || Arc::new(Pool::without_threads(Limits { threads, queue }, Duration::ZERO));
-    let hasher = Hasher { usual: pool(), slow: pool(), params: HashParams::default() };
+    let account = crate::domain::AccountId::CLUSTER;
+    let hasher = Hasher { usual: pool(), slow: pool(), params: HashParams::default(), account };
     hasher.usual.0.lock().as_mut().unwrap().occupy(last_hash);
     hasher
 }

@@ -51,7 +51,7 @@ pub(super) async fn show_form(page: &Page<'_>) -> Answer {
 }
 
 pub(super) async fn start(page: &Page<'_>) -> Answer {
-    let upload = match Upload::read(page.api, page.call, None).await {
+    let upload = match Upload::read(page.api, page.call, page.caller.account(), None).await {
         Ok(upload) => upload,
         Err(problem) => return rejected(page, Choices::of_query(""), &problem),
     };

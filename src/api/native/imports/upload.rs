@@ -16,6 +16,7 @@ use warp::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use crate::api::Api;
 use crate::api::call::Call;
 use crate::app::imports::Slot;
+use crate::domain::AccountId;
 use crate::http::problem::Problem;
 
 /// The body of a request that starts an import. It has no `Debug`, because it holds hashes and peppers.
@@ -27,7 +28,15 @@ pub(in crate::api) struct Upload {
     fields: BTreeMap<String, String>,
 }
 
-/// An upload occupies the node's only slot, so a slow one must end.
+/// The parts of a body so far.
+#[derive(Default)]
+struct Form {
+    files: Vec<(String, Bytes)>,
+    fields: BTreeMap<String, String>,
+}
+
+const BUSY: &str = "import_running";
+/// An upload occupies its account's only slot, so a slow one must end.
 const LONGEST: Duration = Duration::from_mins(15);
 const DISCARDING: Duration = Duration::from_secs(5);
 const MAX_FIELDS: usize = 32;
@@ -38,6 +47,7 @@ impl Upload {
     pub(in crate::api) async fn read(
         api: &Api,
         call: &Call,
+        account: AccountId,
         file_name: Option<&str>,
     ) -> Result<Self, Problem> {
         let limit = api.app.settings().max_import_bytes;
@@ -51,29 +61,38 @@ impl Upload {
         let boundary =
             call.one(&CONTENT_TYPE)?.and_then(|media_type| multer::parse_boundary(media_type).ok());
         let mut parts = call.context.upload.as_ref().ok_or_else(Problem::internal)?.into_parts();
-        let body = stream::poll_fn(move |context| parts.poll_recv(context));
-        let Some(slot) = api.app.reserve_import().await else {
+        let mut body = stream::poll_fn(move |context| parts.poll_recv(context));
+
+        let reading = async {
+            let mut slot = api.app.reserve_import(account).await.ok_or_else(busy)?;
+            let mut received = 0;
+            let charged = body.by_ref().map(|part| {
+                let part: Bytes = part?;
+                received += part.len();
+                // A body beyond the limit has an error of its own.
+                if received > limit || slot.hold_upload(received) {
+                    Ok(part)
+                } else {
+                    Err(io::Error::from(io::ErrorKind::QuotaExceeded))
+                }
+            });
+
+            let mut form = Form::default();
+            if let Some(boundary) = boundary {
+                form.read(charged, boundary, limit).await?;
+            } else {
+                let bytes = read_file(charged, limit).await?;
+                form.files.push((base_name(file_name.unwrap_or_default()), bytes));
+            }
+            Ok::<_, Problem>(Self { slot, files: form.files, fields: form.fields })
+        };
+        let upload = timeout(LONGEST, reading).await.unwrap_or_else(|_| Err(too_slow()));
+
+        if upload.as_ref().is_err_and(|problem| problem.code() == BUSY) {
             // A client that is still sending would see a broken connection instead of the response.
             let _ = timeout(DISCARDING, body.count()).await;
-            return Err(busy());
-        };
-        let mut upload = Self { slot, files: Vec::new(), fields: BTreeMap::new() };
-        let reading = async {
-            if let Some(boundary) = boundary {
-                return upload.read_form(body, boundary, limit).await;
-            }
-            let bytes = read_file(body, announced.unwrap_or_default(), limit).await?;
-            upload.files.push((base_name(file_name.unwrap_or_default()), bytes));
-            Ok(())
-        };
-        timeout(LONGEST, reading).await.map_err(|_| {
-            Problem::new(
-                StatusCode::REQUEST_TIMEOUT,
-                "body_too_slow",
-                "The upload took more than 15 minutes.",
-            )
-        })??;
-        Ok(upload)
+        }
+        upload
     }
 
     /// A part of a form that is not named `file`; `None` if it is empty.
@@ -85,10 +104,14 @@ impl Upload {
     pub(super) fn secret(&self, name: &str) -> Option<Secret> {
         self.field(name).map(|text| text.trim_end_matches(['\r', '\n']).to_owned().into())
     }
+}
 
+impl Form {
     /// The parts named `columns` add up, because the console has a menu for each column.
     fn add_field(&mut self, name: String, text: &str) -> Result<(), Problem> {
-        let lines = self.field(&name).filter(|_| name == "columns").into_iter().chain([text]);
+        let earlier =
+            self.fields.get(&name).filter(|earlier| name == "columns" && !earlier.trim().is_empty());
+        let lines = earlier.map(String::as_str).into_iter().chain([text]);
         let value = lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
         if value.len() as u64 > MAX_FIELD_BYTES {
             return Err(invalid_form("The parts named `columns` have more than 16 KiB together."));
@@ -98,9 +121,9 @@ impl Upload {
         Ok(())
     }
 
-    async fn read_form(
+    async fn read(
         &mut self,
-        body: impl Stream<Item = io::Result<Bytes>> + Send + 'static,
+        body: impl Stream<Item = io::Result<Bytes>> + Send,
         boundary: String,
         limit: usize,
     ) -> Result<(), Problem> {
@@ -112,6 +135,11 @@ impl Upload {
         let problem = |error: multer::Error| {
             if matches!(error, multer::Error::StreamSizeExceeded { .. }) {
                 return too_large(limit);
+            }
+            if let multer::Error::StreamReadFailed(cause) = &error
+                && cause.downcast_ref::<io::Error>().is_some_and(is_over_budget)
+            {
+                return no_room();
             }
             invalid_form(&format!("The form cannot be read: {error}."))
         };
@@ -137,19 +165,22 @@ impl Upload {
 
 async fn read_file(
     mut body: impl Stream<Item = io::Result<Bytes>> + Unpin,
-    expected: usize,
     limit: usize,
 ) -> Result<Bytes, Problem> {
-    let mut bytes = Vec::with_capacity(expected);
+    let mut bytes = Vec::new();
     while let Some(part) = body.next().await {
-        let part = part
-            .map_err(|_| Problem::bad_request("body_incomplete", "The upload was interrupted. Try again."))?;
+        let part = part.map_err(|error| if is_over_budget(&error) { no_room() } else { interrupted() })?;
         if bytes.len() + part.len() > limit {
             return Err(too_large(limit));
         }
         bytes.extend_from_slice(&part);
     }
+    bytes.shrink_to_fit();
     Ok(bytes.into())
+}
+
+fn is_over_budget(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::QuotaExceeded
 }
 
 /// The name without directories, and short enough for a report.
@@ -164,9 +195,23 @@ fn too_large(limit: usize) -> Problem {
     Problem::new(StatusCode::PAYLOAD_TOO_LARGE, Problem::too_large(limit).code(), detail)
 }
 
+fn too_slow() -> Problem {
+    Problem::new(StatusCode::REQUEST_TIMEOUT, "body_too_slow", "The upload took more than 15 minutes.")
+}
+
+fn interrupted() -> Problem {
+    Problem::bad_request("body_incomplete", "The upload was interrupted. Try again.")
+}
+
 fn busy() -> Problem {
-    let detail = "This node is running another import. Wait until it has ended, or use another node.";
-    Problem::new(StatusCode::TOO_MANY_REQUESTS, "import_running", detail).retry_after(10)
+    let detail =
+        "This node is running another import of this account. Wait until it has ended, or use another node.";
+    Problem::new(StatusCode::TOO_MANY_REQUESTS, BUSY, detail).retry_after(10)
+}
+
+pub(super) fn no_room() -> Problem {
+    let detail = "This node has no memory left for another import. Try again later, or use another node.";
+    Problem::new(StatusCode::TOO_MANY_REQUESTS, BUSY, detail).retry_after(10)
 }
 
 fn invalid_form(detail: &str) -> Problem {

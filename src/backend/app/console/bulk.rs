@@ -401,7 +401,7 @@ impl App {
             return Err(Rejection::NoMail.into());
         }
         let drawn = self.mint(request)?.api_key(ApiKeyForm::Prefixed)?;
-        let hash = self.hasher.hash(Password::parse(drawn)?).await?;
+        let hash = self.hasher.for_account(account).hash(Password::parse(drawn)?).await?;
         let policy = password_policy(view, account, PasswordPolicy::MODERN)?;
         Ok((PasswordHash::new(hash), policy.remembered()))
     }

@@ -63,6 +63,11 @@ impl Batches {
         self.0.pop_front()
     }
 
+    pub(super) fn bytes(&self) -> usize {
+        let of_batch = |batch: &Batch| batch.bytes.len() + size_of_val(batch.unhashed.as_slice());
+        self.0.iter().map(of_batch).sum()
+    }
+
     pub(super) fn record_count(&self) -> usize {
         self.0.iter().map(|batch| batch.count).sum()
     }

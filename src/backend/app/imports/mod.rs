@@ -4,6 +4,7 @@
 //! A file that is cut off near its end must change nothing. So all of it is parsed first, into compact batches, and a broken
 //! file is an error of the request.
 
+mod admission;
 mod batches;
 mod definitions;
 mod notes;
@@ -20,7 +21,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use conclave_import::{Client, File, Options, Problem};
-use tokio::sync::OwnedMutexGuard;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
@@ -31,6 +31,8 @@ use crate::domain::level::IMPORTS;
 use crate::domain::openid::imported::ImportedClient;
 use crate::domain::{AccountId, Action, ImportId, Label, Origin, Read, RoleName};
 use crate::replica::Consistency;
+pub(super) use admission::Imports;
+pub use admission::Slot;
 use screen::Screen;
 
 /// The files of an import, and what to do with them.
@@ -48,30 +50,22 @@ pub struct NewImport {
 pub type PrepareClient =
     fn(&dyn Read, AccountId, &Client, Option<Vec<RoleName>>) -> Result<ImportedClient, Problem>;
 
-/// The right to import on this node. There is one, because the files are in memory and anybody may have an account.
-#[derive(Debug)]
-pub struct Slot(#[expect(dead_code, reason = "held until it is dropped")] OwnedMutexGuard<()>);
-
 /// Why an import did not start. Nothing was written.
 #[derive(Debug, thiserror::Error)]
 pub enum NotStarted {
     #[error(transparent)]
     File(#[from] conclave_import::Error),
+    #[error("the imports of other accounts leave no room on this node")]
+    NoRoom,
     #[error(transparent)]
     Failed(#[from] Failure),
 }
 
 impl App {
-    /// Take this before reading the files. `None` if another import is running here.
-    pub async fn reserve_import(&self) -> Option<Slot> {
-        // A client that has seen the end of a dry run may be quicker than this node.
-        tokio::time::timeout(SLOT_WAIT, Arc::clone(&self.importing).lock_owned()).await.ok().map(Slot)
-    }
-
     /// Reads the files, and starts the import in the background.
     pub async fn start_import(
         self: Arc<Self>,
-        slot: Slot,
+        mut slot: Slot,
         caller: &Caller,
         origin: Origin,
         new: NewImport,
@@ -79,14 +73,24 @@ impl App {
         let (app, account) = (Arc::clone(&self), caller.account());
         self.needs_level(IMPORTS, Instant::now() + TIMEOUT).await?;
         self.view(Consistency::Linearizable, Instant::now() + TIMEOUT).await?;
+
+        let turn = self.imports.parsers.wait(account).await;
         let read = move || -> Result<_, NotStarted> {
+            // The thread goes on if the client disconnects.
+            let _turn = turn;
             let files: Vec<File<'_>> = new.files.iter().map(|(name, bytes)| File { name, bytes }).collect();
             let mut screen = Screen::new(&app, account, &new)?;
             let summary = conclave_import::read(&files, &new.options, &mut |item| screen.take(item))?;
-            Ok((screen.finish(summary)?, new.prepare_client, slot))
+
+            let screened = screen.finish(summary)?;
+            if !slot.hold_records(screened.bytes()) {
+                return Err(NotStarted::NoRoom);
+            }
+            Ok((screened, new.prepare_client, slot))
         };
         let parsed = spawn_blocking(read).await.map_err(|_| Failure::Internal("a parser has failed"))?;
         let (screened, prepare_client, slot) = parsed?;
+
         let request = Request::once(Instant::now() + TIMEOUT, origin);
         let id = ImportId::new(self.draw_id(&request)?);
         let action =
@@ -126,7 +130,6 @@ impl App {
     }
 }
 
-const SLOT_WAIT: Duration = Duration::from_secs(1);
 /// Of one command.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const BETWEEN_ROUNDS: Duration = Duration::from_mins(5);

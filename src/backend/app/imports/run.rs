@@ -168,12 +168,16 @@ impl Run {
         if !plan.is_dry_run {
             return self.send(records).await;
         }
+
+        let turn = self.app.imports.steps.wait(self.account).await;
         let (mut rehearsal, view, ids) =
             (std::mem::take(&mut self.rehearsal), self.app.cluster.view(), (self.account, self.import));
         let at = self.app.now(&view);
         let rehearse = move || (rehearsal.step(&view, ids, at, &records, is_named_later), rehearsal);
         let (outcome, rehearsal) =
             spawn_blocking(rehearse).await.map_err(|_| Failure::Internal("a dry run has failed"))?;
+        drop(turn);
+
         let outcome = outcome?;
         self.rehearsal = rehearsal;
         self.unreported.append(outcome);
@@ -238,7 +242,11 @@ impl Run {
     async fn execute(&self, command: ImportCommand) -> Result<(), Halt> {
         let (action, until) = (Action::Import(command), Instant::now() + 2 * PATIENCE);
         loop {
-            match self.app.execute_as_system_for(self.account, action.clone(), &self.request()).await {
+            let turn = self.app.imports.steps.wait(self.account).await;
+            let result = self.app.execute_as_system_for(self.account, action.clone(), &self.request()).await;
+            drop(turn);
+
+            match result {
                 Ok(_) => return Ok(()),
                 Err(Failure::Restoring) => return Err(Halt::Stopped),
                 Err(

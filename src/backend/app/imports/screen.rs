@@ -56,6 +56,13 @@ pub(super) struct Screened {
     pub(super) repeated: Repeated,
 }
 
+impl Screened {
+    /// About the memory that the records take.
+    pub(super) fn bytes(&self) -> usize {
+        self.definitions.bytes() + self.users.bytes()
+    }
+}
+
 impl<'s> Screen<'s> {
     pub(super) fn new(app: &'s App, account: AccountId, new: &'s NewImport) -> Result<Self, Failure> {
         Ok(Self {

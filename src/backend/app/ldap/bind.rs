@@ -148,7 +148,8 @@ impl App {
                 return verdict.or_else(|failure| reason_of(failure).map(Err));
             }
         };
-        self.hasher.verify_unknown(Password::parse(READER.to_owned())?).await?;
+        let hasher = self.hasher.for_account(tree.map_or(AccountId::CLUSTER, |tree| tree.account));
+        hasher.verify_unknown(Password::parse(READER.to_owned())?).await?;
         let (view, refused) = (self.cluster.view(), RefusedSignIn::new(None, dn, Why::Unknown));
         reason_of(self.refuse(&view, tree.map(|tree| tree.account), refused, request).await)
             .map(|_| Err(reason))

@@ -277,8 +277,8 @@ impl<'s> SignIn<'s> {
         // The password from before a reset must not become the user's own.
         let ldap = self.server.ldap;
         if ldap.migrates_passwords && !person.may_have_two_passwords(ldap, self.server.now()) {
-            let password =
-                PasswordHash::new(self.app.hasher.hash(password.clone()).await.map_err(Failure::from)?);
+            let hasher = self.app.hasher.for_account(account);
+            let password = PasswordHash::new(hasher.hash(password.clone()).await.map_err(Failure::from)?);
             let command =
                 LdapSourceCommand::MigratePassword { provider: self.provider.reference(), proof, password };
             let own = Request::once(self.request.deadline, self.request.origin.clone());

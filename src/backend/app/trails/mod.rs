@@ -27,7 +27,7 @@ use std::time::Duration;
 
 use conclave_cluster::NodeId;
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::changed_accounts::ChangedAccounts;
@@ -70,7 +70,7 @@ pub(super) struct Trails {
     /// The last file that the regular check has read.
     read_last: Mutex<Option<(Key, u64)>>,
     /// Limits the concurrent reads of files.
-    readers: Arc<Semaphore>,
+    readers: super::slots::Turns,
     /// On the leader: number of trails whose older records no majority has stored.
     waiting: AtomicU64,
     /// Whether the node has logged that records cannot be written here: once is enough.
@@ -88,7 +88,7 @@ impl Default for Trails {
             writing: Arc::default(),
             restoring: tokio::sync::Mutex::default(),
             read_last: Mutex::default(),
-            readers: Arc::new(Semaphore::new(READERS)),
+            readers: super::slots::Turns::new(READERS),
             waiting: AtomicU64::new(0),
             has_warned: AtomicBool::new(false),
         }

@@ -96,7 +96,7 @@ impl App {
         read: impl Fn(&mut dyn Records, &mut dyn Records) -> Result<T, (Trail, NotHere)> + Send + Sync + 'static,
     ) -> Result<T, Failure> {
         let late = |_| Failure::from(Unavailable::Timeout { outcome_unknown: false });
-        let place = Some(self.place_to_read(deadline).await?);
+        let place = Some(self.place_to_read(account, deadline).await?);
         let open = |trail| {
             let chain = Chain { account, trail };
             let lost = self.trails.lost(chain);
@@ -125,14 +125,18 @@ impl App {
             };
             drop(both.place.take());
             self.fetch(records, number, deadline).await?;
-            both.place = Some(self.place_to_read(deadline).await?);
+            both.place = Some(self.place_to_read(account, deadline).await?);
         }
     }
 
-    async fn place_to_read(&self, deadline: Instant) -> Result<OwnedSemaphorePermit, Failure> {
-        let place = timeout_at(deadline, Arc::clone(&self.trails.readers).acquire_owned()).await;
+    async fn place_to_read(
+        &self,
+        account: AccountId,
+        deadline: Instant,
+    ) -> Result<OwnedSemaphorePermit, Failure> {
+        let place = timeout_at(deadline, self.trails.readers.wait(account)).await;
         let place = place.map_err(|_| Unavailable::Timeout { outcome_unknown: false })?;
-        place.map_err(|_| Failure::NotReady)
+        place.ok_or(Failure::NotReady)
     }
 
     /// Fetches a block from another member, if this node lacks it or the wanted record in it.

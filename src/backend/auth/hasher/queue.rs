@@ -1,11 +1,10 @@
 //! Decides which hash runs next, and which is rejected.
 //!
-//! Ordinary hashes all cost the same, so they run in the order of their arrival. Slow ones are ordered by start-time fair
-//! queuing: on a virtual clock, each job starts when the previous job of its account is expected to end. So accounts get
-//! equal time, however many jobs they queue and however slow those are. A running hash cannot be interrupted, so one account
-//! never gets the last thread.
+//! Hashes are ordered by start-time fair queuing: on a virtual clock, each job starts when the previous job of its account is
+//! expected to end. So accounts get equal time, however many jobs they queue and however slow those are. A running hash cannot
+//! be interrupted, so the slow hashes of one account never get the last thread.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use conclave_import::hash::Cost;
@@ -15,7 +14,7 @@ use crate::domain::AccountId;
 
 #[derive(Clone, Copy)]
 pub(super) enum Class {
-    Usual,
+    Usual(AccountId),
     Slow {
         account: AccountId,
         cost: Cost,
@@ -45,16 +44,19 @@ pub(super) struct Queue<W> {
     refused: u64,
 }
 
-/// All but the ID is zero or `None` for jobs that are not slow.
 #[derive(Clone, Copy, Default)]
 struct Ticket {
     id: u64,
+    /// `None` in the background.
     account: Option<AccountId>,
+    is_slow: bool,
     start: Duration,
     time: Duration,
     memory_kib: u64,
 }
 
+/// Ordinary hashes all cost about the same, and have a queue of their own, so any time will do.
+const USUAL_TIME: Duration = Duration::from_millis(1);
 /// The memory of all running slow hashes: two of the largest that can be imported.
 const SLOW_MEMORY_KIB: u64 = 512 * 1024;
 /// The expected time of one account's waiting slow hashes, for each thread.
@@ -84,9 +86,15 @@ impl<W> Queue<W> {
                 self.background.push_back((plain, work));
                 return Ok(plain.id);
             }
-            Class::Usual => self.admit_usual().map(|()| plain),
+            Class::Usual(account) => self.admit_usual(account).map(|start| Ticket {
+                account: Some(account),
+                start,
+                time: USUAL_TIME,
+                ..plain
+            }),
             Class::Slow { account, cost } => self.admit_slow(account, cost.time).map(|start| Ticket {
                 account: Some(account),
+                is_slow: true,
                 start,
                 time: cost.time,
                 memory_kib: cost.memory_kib,
@@ -140,10 +148,10 @@ impl<W> Queue<W> {
         }
     }
 
-    /// The error is the expected wait.
-    fn admit_usual(&self) -> Result<(), Duration> {
-        if !self.is_full() {
-            return Ok(());
+    /// The virtual start of the job, or the expected wait.
+    fn admit_usual(&self, account: AccountId) -> Result<Duration, Duration> {
+        if !self.is_full() || self.is_filled_by_another(account) {
+            return Ok(self.find_start(account));
         }
         let rounds = u32::try_from(self.waiting.len() / self.limits.threads + 1).unwrap_or(u32::MAX);
         Err(self.last_hash.saturating_mul(rounds))
@@ -160,14 +168,30 @@ impl<W> Queue<W> {
         {
             return Err(backlog / threads);
         }
-        let ends =
-            waiting().chain(self.running.iter().filter(is_own)).map(|ticket| ticket.start + ticket.time);
-        Ok(ends.fold(self.clock, Duration::max))
+        Ok(self.find_start(account))
+    }
+
+    /// Whether the queue would have room without the account that has the most jobs in it, and that is another one.
+    fn is_filled_by_another(&self, account: AccountId) -> bool {
+        let mut counts = BTreeMap::<_, usize>::new();
+        for (ticket, _) in &self.waiting {
+            *counts.entry(ticket.account).or_default() += 1;
+        }
+
+        let own = counts.get(&Some(account)).copied().unwrap_or_default();
+        let most = counts.into_values().max().unwrap_or_default();
+        own < most && self.waiting.len() - most < self.limits.queue
+    }
+
+    fn find_start(&self, account: AccountId) -> Duration {
+        let all = self.waiting.iter().map(|(ticket, _)| ticket).chain(&self.running);
+        let own = all.filter(|ticket| ticket.account == Some(account));
+        own.map(|ticket| ticket.start + ticket.time).fold(self.clock, Duration::max)
     }
 
     fn has_thread_for(&self, ticket: &Ticket) -> bool {
         let running = self.running.iter().filter(|other| other.account == ticket.account);
-        ticket.account.is_none() || running.count() < self.account_threads()
+        !ticket.is_slow || running.count() < self.account_threads()
     }
 
     fn account_threads(&self) -> usize {
@@ -197,6 +221,10 @@ mod tests {
         Class::Slow { account: AccountId::parse(&account.repeat(12)).unwrap(), cost }
     }
 
+    fn usual(account: &str) -> Class {
+        Class::Usual(AccountId::parse(&account.repeat(12)).unwrap())
+    }
+
     fn order(queue: &mut Queue<char>) -> String {
         let mut names = String::new();
         while let Some((id, name)) = queue.start() {
@@ -215,6 +243,18 @@ mod tests {
         assert_eq!(admitted, 6, "the queue is full");
         queue.push(slow("3", 100, 0), 'c').unwrap();
         assert_eq!(order(&mut queue), "AbcbbbbAbAA");
+    }
+
+    #[test]
+    fn a_storm_of_sign_ins_neither_rejects_nor_delays_those_of_other_accounts() {
+        let mut queue = Queue::new(Limits { threads: 1, queue: 4 });
+        let mut push =
+            |account, name, count| (0..count).filter(|_| queue.push(usual(account), name).is_ok()).count();
+        assert_eq!(
+            [push("1", 'A', 100), push("2", 'b', 2), push("3", 'c', 100), push("4", 'd', 1)],
+            [5, 2, 2, 0]
+        );
+        assert_eq!(order(&mut queue), "AbcAbcAAA");
     }
 
     #[test]
@@ -249,7 +289,7 @@ mod tests {
     fn an_import_waits_for_all_sign_ins_and_takes_none_of_their_places() {
         let mut queue = Queue::new(Limits { threads: 1, queue: 1 });
         let ids: Vec<_> = (0..3).map(|_| queue.push(Class::Background, 'i').unwrap()).collect();
-        assert_eq!((0..3).filter(|_| queue.push(Class::Usual, 's').is_ok()).count(), 2);
+        assert_eq!((0..3).filter(|_| queue.push(usual("1"), 's').is_ok()).count(), 2);
         assert!(queue.cancel(ids[1]) && !queue.cancel(ids[1]));
         assert_eq!(order(&mut queue), "ssii");
     }
