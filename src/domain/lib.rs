@@ -69,6 +69,7 @@ pub mod sms;
 pub mod status_list;
 pub mod subject;
 pub mod subject_key;
+pub mod summaries;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 #[cfg(test)]

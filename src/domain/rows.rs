@@ -12,7 +12,7 @@
 use std::marker::PhantomData;
 use std::ops::ControlFlow;
 
-pub use conclave_rows::{RawRow, Read, Rows};
+pub use conclave_rows::{Block, RawRow, Read, Rows};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -164,40 +164,18 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         damage.map_or(Ok(found), Err)
     }
 
-    /// Calls `visit` for the rows whose bytes pass `may_fit`, in key order, until it breaks. Other rows are not decoded.
-    pub(super) fn search(
+    /// Calls `visit` for each row, in key order, until it breaks.
+    pub(super) fn visit(
         &self,
         rows: &dyn Read,
         account: AccountId,
-        may_fit: &dyn Fn(&[u8]) -> bool,
         visit: &mut dyn FnMut(Result<Stored<V>, Rejection>) -> ControlFlow<()>,
     ) {
         if let Err(rejection) = check_available(rows, account) {
             let _ = visit(Err(rejection));
             return;
         }
-        // The store would ask about the bytes of many rows at once, but `may_fit` parses a single row.
-        rows.search(&self.key(account, &[]), &|_| true, &mut |_, row| {
-            if may_fit(row.value) { visit(decode(row)) } else { ControlFlow::Continue(()) }
-        });
-    }
-
-    /// As [`Self::search`], from the first row whose rest follows `after`.
-    pub(super) fn search_after(
-        &self,
-        rows: &dyn Read,
-        account: AccountId,
-        after: &[u8],
-        may_fit: &dyn Fn(&[u8]) -> bool,
-        visit: &mut dyn FnMut(Result<Stored<V>, Rejection>) -> ControlFlow<()>,
-    ) {
-        if let Err(rejection) = check_available(rows, account) {
-            let _ = visit(Err(rejection));
-            return;
-        }
-        rows.scan(&self.key(account, &[]), Some(self.key(account, after).as_slice()), &mut |_, row| {
-            if may_fit(row.value) { visit(decode(row)) } else { ControlFlow::Continue(()) }
-        });
+        rows.scan(&self.key(account, &[]), None, &mut |_, row| visit(decode(row)));
     }
 
     /// The number of rows whose rest starts with `prefix`, counted up to `limit`. Does not decode them.

@@ -8,8 +8,9 @@ use std::sync::LazyLock;
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use icu_normalizer::properties::CanonicalCombiningClassMapBorrowed;
 
+use crate::is_invisible;
 use crate::user::User;
-use crate::{Email, Label, UserName, is_invisible};
+use crate::user::list::UserRef;
 
 /// The words of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,54 +35,47 @@ impl Search {
         Self { words }
     }
 
-    /// The folded words. In an ASCII text, they occur as they do in its lower case.
+    /// The folded words, the longest first.
     pub fn words(&self) -> &[String] {
         &self.words
     }
 
     /// Whether the text contains all words.
     pub fn matches(&self, text: &str) -> bool {
-        self.matches_any_of([text])
+        let mut folded = String::with_capacity(text.len());
+        fold(text, &mut folded);
+        self.matches_folded(&folded)
     }
 
-    /// Whether each word is in one of the user's names or in the email address, whose host is stored in its ASCII form.
+    /// Whether each word is in one of the user's names or in the email address.
     pub fn matches_user(&self, user: &User) -> bool {
-        let email = user.email.as_ref().map(Email::as_str);
-        let unicode = email.and_then(|email| email.split_once('@')).filter(|(_, host)| host.contains("--"));
-        let unicode = unicode.map(|(name, host)| format!("{name}@{}", idna::domain_to_unicode(host).0));
-        let [first, last] = [&user.first_name, &user.last_name].map(|name| name.as_ref().map(Label::as_str));
-        let name = user.name.as_ref().map(UserName::as_str);
-        self.matches_person([name, email, unicode.as_deref()], first, last)
-    }
-
-    /// The same for the result of [`names_in`](crate::user::list::names_in), but only for the host as it is stored.
-    pub fn matches_stored_names(&self, mut names: &str) -> bool {
-        // Each is a zero byte, or a one, its length and its text.
-        let mut next = || {
-            let length = if let [1, length, ..] = names.as_bytes() { usize::from(*length) } else { 0 };
-            let (field, rest) =
-                names.split_at_checked(if names.starts_with('\0') { 1 } else { 2 + length })?;
-            names = rest;
-            field.get(2..)
-        };
-        let [name, email, first, last] = [next(), next(), next(), next()];
-        self.matches_person([name, email, None], first, last)
-    }
-
-    /// Some scripts write a full name without a space, and its two parts in either order.
-    fn matches_person(&self, logins: [Option<&str>; 3], first: Option<&str>, last: Option<&str>) -> bool {
-        let unspaced = first.zip(last).filter(|(first, last)| is_unspaced(first) && is_unspaced(last));
-        let joined = unspaced.map(|(first, last)| format!("{last}{first} {first}{last}"));
-        self.matches_any_of(logins.into_iter().chain([first, last, joined.as_deref()]).flatten())
-    }
-
-    fn matches_any_of<'t>(&self, texts: impl IntoIterator<Item = &'t str>) -> bool {
         let mut folded = String::with_capacity(128);
-        for text in texts {
-            fold(text, &mut folded);
-            folded.push(' ');
-        }
+        fold_user(&user.into(), &mut folded);
+        self.matches_folded(&folded)
+    }
+
+    fn matches_folded(&self, folded: &str) -> bool {
         self.words.iter().all(|word| folded.contains(word.as_str()))
+    }
+}
+
+/// Appends the text in which a search looks for its words. It begins with the user's login; one in ASCII is only lowercased.
+pub fn fold_user(user: &UserRef<'_>, into: &mut String) {
+    // The host is stored in its ASCII form.
+    let encoded = user.email.filter(|email| email.contains("--")).and_then(|email| email.split_once('@'));
+    let encoded = encoded.filter(|(_, host)| host.contains("--"));
+    let unicode = encoded.map(|(name, host)| format!("{name}@{}", idna::domain_to_unicode(host).0));
+
+    // Some scripts write a full name without a space, and its two parts in either order.
+    let names = user.first_name.zip(user.last_name);
+    let unspaced = names.filter(|(first, last)| is_unspaced(first) && is_unspaced(last));
+    let joined = unspaced.map(|(first, last)| format!("{last}{first} {first}{last}"));
+
+    let texts =
+        [user.name, user.email, unicode.as_deref(), user.first_name, user.last_name, joined.as_deref()];
+    for text in texts.into_iter().flatten() {
+        fold(text, into);
+        into.push(' ');
     }
 }
 
@@ -105,6 +99,15 @@ static FOLDED: LazyLock<Vec<Box<str>>> = LazyLock::new(|| {
 
 /// Appends the text in lower case, without accents and invisible characters.
 fn fold(text: &str, into: &mut String) {
+    if text.is_ascii() {
+        let start = into.len();
+        into.push_str(text);
+        if let Some(added) = into.get_mut(start..) {
+            added.make_ascii_lowercase();
+        }
+        return;
+    }
+
     for c in text.chars() {
         if c.is_ascii() {
             into.push(c.to_ascii_lowercase());
@@ -145,10 +148,8 @@ fn fold_letter(letter: char, into: &mut String) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rows::tables;
-    use crate::testing::MemoryRows;
-    use crate::user::{UserStatus, list};
-    use crate::{AccountId, Timestamp, UserId};
+    use crate::user::UserStatus;
+    use crate::{Email, Label, Timestamp, UserId};
 
     fn user(first: &str, last: &str, email: &str) -> User {
         User {
@@ -215,30 +216,14 @@ mod tests {
             ("タロウ", "ヤマダ", "ﾔﾏﾀﾞﾀﾛｳ", true),
             ("José", "García", "josegarcia", false),
         ] {
-            let length = |name: &str| char::from(u8::try_from(name.len()).unwrap());
-            let stored = format!("\0\x01\x03a@x\x01{}{first}\x01{}{last}", length(first), length(last));
-
-            let search = Search::new(text);
-            assert_eq!(search.matches_user(&user(first, last, "a@x")), is_found, "{text}");
-            assert_eq!(search.matches_stored_names(&stored), is_found, "{text}");
+            assert_eq!(Search::new(text).matches_user(&user(first, last, "a@x")), is_found, "{text}");
         }
     }
 
     #[test]
-    fn the_names_of_a_stored_user_are_read_without_decoding_it() {
-        for (first, expected) in
-            [("Zoë".to_owned(), Some("\0\x01\x03a@x\x01\x04Zoë\x01\x03Lee")), ("x".repeat(128), None)]
-        {
-            let (mut rows, stored) = (MemoryRows::default(), user(&first, "Lee", "a@x"));
-            tables::USER.put(&mut rows, AccountId::DEFAULT, b"id", &stored).unwrap();
-            let mut found = 0;
-            let has_names = |row: &[u8]| list::names_in(row) == expected.map(str::as_bytes);
-            list::search(&rows, AccountId::DEFAULT, &has_names, &mut |_| {
-                found += 1;
-                Ok(())
-            })
-            .unwrap();
-            assert_eq!(found, 1, "{first}");
-        }
+    fn a_stored_user_is_read_without_copying_its_names() {
+        let stored = user(&"ë".repeat(128), "Lee", "a@x");
+        let row = crate::rows::encode(&stored).unwrap();
+        assert_eq!(UserRef::decode(&row), Ok(UserRef::from(&stored)));
     }
 }

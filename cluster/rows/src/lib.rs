@@ -34,15 +34,20 @@ pub trait Read {
         count.min(most)
     }
 
-    /// Like [`Read::scan`], but may skip rows whose bytes do not pass `_may_have`.
-    fn search(
-        &self,
-        prefix: &[u8],
-        _may_have: &dyn Fn(&[u8]) -> bool,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        self.scan(prefix, None, visit);
+    /// Calls `visit` for the blocks that may have rows whose key starts with `prefix`, in order. Returns false, without a
+    /// call, if these rows are not stored in blocks.
+    fn visit_blocks(&self, _prefix: &[u8], _visit: &mut dyn FnMut(&dyn Block)) -> bool {
+        false
     }
+}
+
+/// Neighbouring rows that are stored together. Blocks differ between nodes, so no command may depend on them.
+pub trait Block {
+    /// Within one process, blocks with the same ID have the same rows. Reads no row.
+    fn id(&self) -> u64;
+
+    /// The rows with their keys, in order. The first and the last block of a prefix can have rows with other prefixes.
+    fn rows(&self) -> Vec<(&[u8], RawRow<'_>)>;
 }
 
 /// Write access to the rows, within one command.

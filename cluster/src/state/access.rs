@@ -2,8 +2,9 @@
 
 use std::ops::ControlFlow;
 
-use conclave_rows::{RawRow, Read, Rows};
+use conclave_rows::{Block, RawRow, Read, Rows};
 
+use super::leaf::Leaf;
 use super::row::RowRef;
 use super::transaction::Transaction;
 use super::view::View;
@@ -41,13 +42,24 @@ impl Read for View {
         Self::count(self, prefix, most)
     }
 
-    fn search(
-        &self,
-        prefix: &[u8],
-        may_have: &dyn Fn(&[u8]) -> bool,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        Self::search(self, prefix, may_have, &mut |row| visit(row.key(), raw(row)));
+    fn visit_blocks(&self, prefix: &[u8], visit: &mut dyn FnMut(&dyn Block)) -> bool {
+        let Some(rows) = self.current_rows() else { return false };
+        for leaf in rows.leaves_with(prefix) {
+            visit(leaf);
+        }
+        true
+    }
+}
+
+impl Block for Leaf {
+    fn id(&self) -> u64 {
+        self.id()
+    }
+
+    fn rows(&self) -> Vec<(&[u8], RawRow<'_>)> {
+        let mut rows = Vec::with_capacity(self.len());
+        rows.extend(self.all().map(|row| (row.key(), raw(row))));
+        rows
     }
 }
 

@@ -1,19 +1,25 @@
 //! Stores neighbouring rows in one allocation.
 
 use std::fmt;
-use std::hint::black_box;
 use std::iter::Peekable;
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::pair::{joined, split};
 use super::row::RowRef;
 
 /// Some rows, by key: the bytes of each [`Pair`](super::pair::Pair), then the offset of each, u16, then their number, u16.
 #[derive(Clone, Default)]
-pub(super) struct Leaf(Arc<[u8]>);
+pub(super) struct Leaf(Arc<[u8]>, u64);
 
 impl Leaf {
+    fn new(bytes: Arc<[u8]>) -> Self {
+        // The empty default has the ID 0.
+        static NEXT_ID: AtomicU64 = AtomicU64::new(1);
+        Self(bytes, NEXT_ID.fetch_add(1, Ordering::Relaxed))
+    }
+
     /// The next rows, as long as they take no more than `most_bytes`, which is below 64 KiB. A longer row gets a leaf
     /// of its own. `None` when there is no row.
     pub(super) fn of_next<R: AsRef<[u8]>>(
@@ -29,7 +35,7 @@ impl Leaf {
         }
         bytes.extend_from_slice(starts.as_flattened());
         bytes.extend_from_slice(&to_u16(starts.len()));
-        (!starts.is_empty()).then(|| Self(bytes.into()))
+        (!starts.is_empty()).then(|| Self::new(bytes.into()))
     }
 
     /// A copy in which `row`, or nothing, replaces the rows with these numbers. It must not exceed 64 KiB.
@@ -43,30 +49,22 @@ impl Leaf {
             starts.iter().skip(numbers.end).map(|start| to_u16(to_usize(*start) + row_bytes + begin - end));
         let starts: Vec<[u8; 2]> = before.chain(behind).collect();
         let (head, tail) = (rows.get(..begin).unwrap_or_default(), rows.get(end..).unwrap_or_default());
-        Self(joined(&[&[head, row.unwrap_or_default(), tail, starts.as_flattened(), &to_u16(starts.len())]]))
+        Self::new(joined(&[&[
+            head,
+            row.unwrap_or_default(),
+            tail,
+            starts.as_flattened(),
+            &to_u16(starts.len()),
+        ]]))
     }
 
-    /// Loads these leaves into the processor's cache. Leaves are scattered in memory, so each causes cache misses.
-    /// Interleaved reads let these misses overlap.
-    pub(super) fn prefetch(leaves: &[&Self]) {
-        const CACHE_LINE: usize = 64;
-        let longest = leaves.iter().map(|leaf| leaf.0.len()).max().unwrap_or_default();
-        let mut sum = 0;
-        for offset in (0..longest).step_by(CACHE_LINE) {
-            for leaf in leaves {
-                sum ^= leaf.0.get(offset).copied().unwrap_or_default();
-            }
-        }
-        black_box(sum);
+    /// No other leaf of this process has it. It is stored beside the pointer, so reading it causes no cache miss.
+    pub(super) const fn id(&self) -> u64 {
+        self.1
     }
 
     pub(super) fn len(&self) -> usize {
         self.parts().1.len()
-    }
-
-    /// The rows one after the other, as they are stored.
-    pub(super) fn as_bytes(&self) -> &[u8] {
-        self.parts().0
     }
 
     /// The length of all rows, in bytes.

@@ -143,22 +143,6 @@ impl Rows {
         first.chain(others.flatten().flat_map(|(_, leaf)| leaf.all()))
     }
 
-    /// The rows whose keys start with `prefix`, by key, from all leaves whose bytes `may_have` accepts.
-    pub(super) fn search<'r>(
-        &'r self,
-        prefix: &[u8],
-        may_have: &dyn Fn(&[u8]) -> bool,
-    ) -> impl Iterator<Item = RowRef<'r>> {
-        let mut leaves = self.leaves_with(prefix);
-        let groups = from_fn(move || {
-            let group: Vec<&Leaf> = leaves.by_ref().take(PREFETCHED).collect();
-            Leaf::prefetch(&group);
-            (!group.is_empty()).then_some(group)
-        });
-        let leaves = groups.flatten().filter(move |leaf| may_have(leaf.as_bytes()));
-        leaves.flat_map(Leaf::all).filter(move |row| row.key().starts_with(prefix))
-    }
-
     /// The number of rows whose keys start with `prefix`, counted up to `most`.
     pub(super) fn count(&self, prefix: &[u8], most: usize) -> usize {
         let has_prefix = |row: &RowRef<'_>| row.key().starts_with(prefix);
@@ -175,7 +159,7 @@ impl Rows {
     }
 
     /// The leaves that may contain keys with this prefix.
-    fn leaves_with<'r>(&'r self, prefix: &[u8]) -> impl Iterator<Item = &'r Leaf> {
+    pub(super) fn leaves_with<'r>(&'r self, prefix: &[u8]) -> impl Iterator<Item = &'r Leaf> {
         let first = self.leaves.get_prev(prefix).map_or(prefix, |(from, _)| from);
         // With an end, the keys of the leaves in between are not read. Each would be a cache miss.
         let end = first_after(prefix);
@@ -236,9 +220,6 @@ fn first_after(prefix: &[u8]) -> Option<Vec<u8>> {
     *key.last_mut()? += 1;
     Some(key)
 }
-
-/// The number of leaves that a search loads together.
-const PREFETCHED: usize = 16;
 
 /// Maximum length of a leaf's rows, so that the whole leaf takes 4 kB; a longer row has a leaf of its own. By
 /// calculation, twice as much would save 2 % of the memory, and each change would copy twice as much. Small in tests,

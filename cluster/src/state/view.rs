@@ -1,7 +1,7 @@
 //! The rows as reads see them.
 
 use std::borrow::Cow;
-use std::ops::{Bound, ControlFlow};
+use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
@@ -13,6 +13,7 @@ use crate::machine::RequestId;
 use super::image::{Group, State};
 use super::meta::{LogPosition, Meta};
 use super::row::{RowRef, scan, scan_start};
+use super::rows::Rows;
 use super::transaction::Transaction;
 
 /// The rows at one revision. It does not change, whatever is applied meanwhile, and is cheap to clone.
@@ -98,19 +99,9 @@ impl View {
         }
     }
 
-    /// Calls `visit` for the rows whose keys start with `prefix`, in key order, until it breaks. Skips most rows that
-    /// do not match: `may_have` gets the bytes of many rows at once, and tells whether one of them may match.
-    pub fn search(
-        &self,
-        prefix: &[u8],
-        may_have: &dyn Fn(&[u8]) -> bool,
-        visit: &mut dyn FnMut(RowRef<'_>) -> ControlFlow<()>,
-    ) {
-        // In a view of the past, the rows are not stored together.
-        let _ = match self.as_of {
-            None => self.state.rows.search(prefix, may_have).try_for_each(visit),
-            Some(_) => self.scan(prefix, None).try_for_each(visit),
-        };
+    /// `None` in a view of the past, whose rows are not stored together.
+    pub(super) fn current_rows(&self) -> Option<&Rows> {
+        self.as_of.is_none().then_some(&self.state.rows)
     }
 
     /// The rows right after the command at `revision`, without those that were forgotten since

@@ -280,12 +280,8 @@ async fn preview(page: &Page<'_>) -> Answer {
     let _reading = page.begin_long_read()?;
     let (caller, previewed, now) = (page.caller.clone(), change.clone(), page.now());
     let until = Instant::now() + PREVIEW_TIMEOUT;
-    let looking =
-        tokio::task::spawn_blocking(move || Preview::new(&permit, &caller, &previewed, whom, now, until));
-    let found = looking.await.map_err(|error| {
-        tracing::error!(%error, "the preview of a change failed");
-        Problem::internal()
-    })??;
+    let preview = move || Preview::new(&permit, &caller, &previewed, whom, now, until);
+    let found = page.app.scans.run(page.account, preview).await??;
     hidden.extend(command.with.map(|role| ("with", role)));
     hidden.push(("since", audit::head(page.view, page.account, Trail::Acts)?.sequence.to_string()));
     if !found.is_partial {

@@ -233,7 +233,7 @@ impl Members {
 async fn candidates(page: &Page<'_>, text: &str, members: &[Principal]) -> Result<Vec<Pick>, Problem> {
     let (names, mut found) = (Names::new(page)?, Vec::new());
     if names.users {
-        let (users, _) = users_named(&page.current_permit()?, text, page.now()).await?;
+        let (users, _) = users_named(page, &page.current_permit()?, text).await?;
         found.extend(users.iter().map(|row| Principal::User(row.value.id)));
     }
     if names.services {

@@ -5,7 +5,6 @@ use serde::Deserialize;
 
 use super::members::{FieldInput, quoted};
 use super::page::Page;
-use crate::app::Failure;
 use crate::app::permit::{ReadGroups, ReadRoles};
 use crate::domain::authority::permission;
 use crate::domain::group::{self, Group};
@@ -196,7 +195,7 @@ pub(super) async fn search_groups_and_roles(
     let reads_roles = page.holds(permission::READ_ROLES)?;
     let (rows, account, search) = (page.view.clone(), page.account, Search::new(text));
 
-    let searching = tokio::task::spawn_blocking(move || -> Result<_, Rejection> {
+    let searching = page.app.scans.run(account, move || -> Result<_, Rejection> {
         let (mut groups, mut roles) = (Vec::new(), Vec::new());
         if reads_groups {
             groups = first_matches::<Stored<Group>>(
@@ -215,7 +214,7 @@ pub(super) async fn search_groups_and_roles(
         let groups: Vec<Pick> = groups.into_iter().map(group_pick).collect();
         Ok((groups, roles.into_iter().map(role_pick).collect::<Vec<_>>()))
     });
-    Ok(searching.await.map_err(|_| Failure::Internal("a search panicked"))??)
+    Ok(searching.await??)
 }
 
 /// Reads a list page by page until it has [`MAX_PICKS`] matches.

@@ -141,7 +141,7 @@ async fn search(page: &Page<'_>) -> Answer {
     if !q.is_empty() && page.holds(permission::READ_USERS)? {
         let permit = page.permit()?;
         let (verb, name) = Verb::split(&q);
-        let (found, has_more) = users_named(&permit, name, now).await?;
+        let (found, has_more) = users_named(page, &permit, name).await?;
         for Stored { value: user, .. } in found {
             let is_offered = verb.map(|verb| verb.is_offered(page, &user, now)).transpose()?;
             let verb = verb.filter(|_| is_offered == Some(true));
@@ -155,17 +155,12 @@ async fn search(page: &Page<'_>) -> Answer {
 
 /// The first users whose names contain the text, and whether there are more.
 pub(super) async fn users_named(
+    page: &Page<'_>,
     permit: &Permit<ReadUsers>,
     text: &str,
-    now: Timestamp,
 ) -> Result<(Vec<Stored<User>>, bool), Problem> {
-    let (permit, text) = (permit.clone(), Search::new(text));
-    let filter = Wanted { search: Some(text), ..Wanted::default() };
-    let looking = tokio::task::spawn_blocking(move || filter.part(&permit, None, SHOWN, now));
-    let found = looking.await.map_err(|error| {
-        tracing::error!(%error, "a search failed");
-        Problem::internal()
-    })??;
+    let filter = Wanted { search: Some(Search::new(text)), ..Wanted::default() };
+    let found = page.app.list_users(permit, filter, None, SHOWN).await?;
     Ok((found.users, found.next.is_some()))
 }
 

@@ -133,7 +133,7 @@ async fn users(page: &Page<'_>) -> Answer {
     let filters = Filters::of_list(page)?;
     let paging: Paging = page.call.query()?;
     let (now, is_long) = (page.now(), is_long(permit.rows(), permit.account()));
-    let found = find(&permit, &filters, &paging, is_long, now).await?;
+    let found = find(page, &permit, &filters, &paging, is_long, now).await?;
     let path = format!("/console/{}/users", page.account);
     let mut query = filters.pairs();
     query.extend(paging.sort.clone().map(|sort| ("sort", sort)));
@@ -162,8 +162,8 @@ async fn users(page: &Page<'_>) -> Answer {
     page.show(&template)
 }
 
-/// Searches on a blocking thread, so that other requests do not wait.
 async fn find(
+    page: &Page<'_>,
     permit: &Permit<ReadUsers>,
     filters: &Filters,
     paging: &Paging,
@@ -173,14 +173,15 @@ async fn find(
     let (permit, filters, wanted) = (permit.clone(), filters.clone(), filters.filter(now)?);
     let (order, is_descending) = order_of(paging.sort.as_deref());
     let skipped = paging.number().saturating_sub(1).saturating_mul(PAGE);
-    let after = paging.after.as_deref().and_then(|after| after.parse().ok());
-    let looking = tokio::task::spawn_blocking(move || -> Result<UserPage, Problem> {
-        if is_long {
-            let Part { users, next } = wanted.part(&permit, after, PAGE, now)?;
-            // In long lists, the matches of the remaining filters are not counted.
-            let without = if users.is_empty() { filters.each() } else { Vec::new() };
-            return Ok(UserPage { users, total: None, unfiltered: None, other_members: None, next, without });
-        }
+    if is_long {
+        let after = paging.after.as_deref().and_then(|after| after.parse().ok());
+        let Part { users, next } = page.app.list_users(&permit, wanted, after, PAGE).await?;
+        // In long lists, the matches of the remaining filters are not counted.
+        let without = if users.is_empty() { filters.each() } else { Vec::new() };
+        return Ok(UserPage { users, total: None, unfiltered: None, other_members: None, next, without });
+    }
+
+    let looking = page.app.scans.run(page.account, move || -> Result<UserPage, Problem> {
         let listing = Listing { wanted, order, is_descending, skipped, size: PAGE };
         let (users, total) = listing.run(&permit, now)?;
         let mut without = Vec::new();
@@ -215,10 +216,7 @@ async fn find(
             without,
         })
     });
-    looking.await.unwrap_or_else(|error| {
-        tracing::error!(%error, "listing users failed");
-        Err(Problem::internal())
-    })
+    looking.await?
 }
 
 fn order_of(sort: Option<&str>) -> (Order, bool) {

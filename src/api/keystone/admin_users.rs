@@ -73,11 +73,7 @@ async fn list(api: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminUsers>
     let permit = signed.caller.authorize::<ReadUsers>(&signed.now, &signed.rows)?;
     let listing = call.query::<UserQuery>()?.parse()?;
     let now = api.app.now(&signed.rows);
-    let page = tokio::task::spawn_blocking(move || listing.run(&permit, now)).await;
-    let page = page.unwrap_or_else(|error| {
-        tracing::error!(%error, "listing users failed");
-        Err(Problem::internal())
-    })?;
+    let page = api.app.scans.run(permit.account(), move || listing.run(&permit, now)).await??;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 

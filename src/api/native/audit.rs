@@ -15,7 +15,7 @@ use crate::api::sentence::{Sentence, changes};
 use crate::api::signed::Reader;
 use crate::app::permit::ReadAudit;
 use crate::app::record::{ChangeView, HeadView, RecordView, TrailName};
-use crate::app::{Caller, Failure};
+use crate::app::{App, Caller};
 use crate::clock::{DATE_LENGTH, parse_rfc3339};
 use crate::domain::audit::search::{Order, Pattern, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Chain, Observation};
@@ -329,7 +329,7 @@ impl AuditQuery {
             address: self.address.as_deref(),
         };
         let involves = match self.user.as_deref().zip(caller) {
-            Some((text, caller)) => Some(find_user(rows, account, caller, text).await?),
+            Some((text, caller)) => Some(find_user(&api.app, rows, account, caller, text).await?),
             None => None,
         };
         let wanted = Wanted { involves, ..filters.wanted(rows, account, caller.map(Caller::principal))? };
@@ -370,12 +370,13 @@ impl AuditQuery {
 
 /// The one user, present or deleted, whom the text names.
 async fn find_user(
+    app: &App,
     rows: &View,
     account: AccountId,
     caller: &Caller,
     text: &str,
 ) -> Result<Principal, Problem> {
-    let mut found = deleted_users(rows, account, caller, text).await?;
+    let mut found = deleted_users(app, rows, account, caller, text).await?;
     match named::user(rows, account, Some(caller.principal()), text) {
         Ok(user) => found.extend(Some(user).filter(|user| !found.contains(user))),
         Err(NotNamed::Missing) => {}
@@ -397,6 +398,7 @@ async fn find_user(
 
 /// The deleted users who had this login, if the account keeps them and the caller may read users.
 pub(in crate::api) async fn deleted_users(
+    app: &App,
     rows: &View,
     account: AccountId,
     caller: &Caller,
@@ -411,8 +413,7 @@ pub(in crate::api) async fn deleted_users(
 
     // This reads all kept logins.
     let (rows, login) = (rows.clone(), login.to_owned());
-    let searching = tokio::task::spawn_blocking(move || deleted_logins::with_login(&rows, account, &login));
-    Ok(searching.await.map_err(|_| Failure::Internal("searching deleted users panicked"))??)
+    Ok(app.scans.run(account, move || deleted_logins::with_login(&rows, account, &login)).await??)
 }
 
 /// The filters for audit records, from an API request or a page.

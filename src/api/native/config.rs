@@ -223,11 +223,11 @@ pub(in crate::api) async fn in_background<T: Send + 'static>(
     work: impl FnOnce(&App, &Caller) -> Result<T, Problem> + Send + 'static,
 ) -> Result<T, Problem> {
     let (reading, app, caller) = (begin_long_read(&api.app, caller)?, Arc::clone(&api.app), caller.clone());
-    let task = tokio::task::spawn_blocking(move || {
+    let scan = api.app.scans.run(caller.account(), move || {
         let _reading = reading;
         work(&app, &caller)
     });
-    task.await.map_err(|_| Failure::Internal("reading a configuration panicked"))?
+    scan.await?
 }
 
 const fn needs_openid_keys(action: &Action) -> bool {

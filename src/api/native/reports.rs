@@ -8,6 +8,7 @@ use super::{Answer, Api, Call, Operation, route};
 use crate::api::reply;
 use crate::app::nodes::report::Reported;
 use crate::clock::{LogTime, rfc3339};
+use crate::domain::AccountId;
 use crate::domain::restore::{self, Pending};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -133,7 +134,8 @@ async fn find_pending(api: &Api) -> Option<PendingView> {
     let view = api.app.cluster.view();
     let now = api.app.now(&view);
 
-    let pending = tokio::task::spawn_blocking(move || restore::find_pending(&view, now)).await.ok()?.ok()?;
+    let pending =
+        api.app.scans.run(AccountId::CLUSTER, move || restore::find_pending(&view, now)).await.ok()?.ok()?;
     let Pending { directories_without_key, first_directories, paused_webhooks } = pending;
     Some(PendingView { directories_without_key, first_directories, paused_webhooks })
 }

@@ -13,7 +13,7 @@ use crate::domain::{Action, Rejection, Timestamp};
 const TIME_LIMIT: Duration = Duration::from_secs(2);
 
 impl App {
-    /// As [`compare_access`], on a thread that answers no other requests.
+    /// As [`compare_access`], as a scan.
     ///
     /// # Errors
     /// The rule that rejects an action.
@@ -24,8 +24,7 @@ impl App {
         actions: Vec<Action>,
     ) -> Result<Preview, Failure> {
         let (now, caller, rows) = (self.now(rows), caller.clone(), rows.clone());
-        let comparing = tokio::task::spawn_blocking(move || compare_access(&caller, &rows, now, &actions));
-        Ok(comparing.await.map_err(|_| Failure::Internal("the preview of a change panicked"))??)
+        Ok(self.scans.run(caller.account(), move || compare_access(&caller, &rows, now, &actions)).await??)
     }
 }
 

@@ -18,6 +18,7 @@ use tokio::time::timeout;
 use super::App;
 use super::admit::reads::LongRead;
 use super::feed::SLOWEST;
+use super::scans::start_unqueued;
 use crate::domain::{AccountId, Rejection};
 
 /// The view of a download keeps replaced rows in memory, so a client may not read forever.
@@ -35,7 +36,7 @@ impl App {
     ) -> mpsc::Receiver<io::Result<Bytes>> {
         let (written, from) = mpsc::channel(1);
         let (to, parts) = mpsc::channel(WAITING_PARTS);
-        let writing = tokio::task::spawn_blocking(move || write(written));
+        let writing = start_unqueued(move || write(written));
 
         let app = Arc::clone(self);
         tokio::spawn(async move {

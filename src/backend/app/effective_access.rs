@@ -21,11 +21,15 @@ mod profile;
 mod user_access;
 mod visibility;
 
+use std::sync::Arc;
+
 use conclave_cluster::state::View;
 
 use super::dates::Ahead;
+use super::indexes::Indexes;
 use super::permit::ReadUsers;
-use super::user_list::{self, Wanted};
+use super::scans::Scans;
+use super::user_list::Wanted;
 use super::{App, Caller, Failure, Permit};
 use crate::domain::effective::{self, Audience, Entitlement, Roster};
 use crate::domain::openid::client;
@@ -46,6 +50,8 @@ pub struct AccessReader {
     now: Timestamp,
     /// Converts stored deadlines to dates.
     ahead: Ahead,
+    scans: Scans,
+    indexes: Arc<Indexes>,
 }
 
 /// Users in the order of their IDs.
@@ -79,6 +85,8 @@ impl AccessReader {
             visibility: Visibility::of(caller, newest)?,
             now: app.now(rows),
             ahead: app.ahead(rows).in_minutes(),
+            scans: app.scans.clone(),
+            indexes: Arc::clone(&app.indexes),
         })
     }
 
@@ -131,8 +139,7 @@ impl AccessReader {
         read: impl FnOnce(&Self) -> Result<T, Rejection> + Send + 'static,
     ) -> Result<T, Failure> {
         let reader = self.clone();
-        let reading = tokio::task::spawn_blocking(move || read(&reader));
-        Ok(reading.await.map_err(|_| Failure::Internal("reading effective access panicked"))??)
+        Ok(self.scans.run(self.account(), move || read(&reader)).await??)
     }
 
     /// Authorizes the caller, and returns whether the audience can have users. A machine-to-machine client has none, although no
@@ -171,8 +178,11 @@ impl AccessReader {
         // One user more than the page holds shows whether another page follows.
         let most = if filter.is_empty() { limit + 1 } else { MAX_EXAMINED.max(limit + 1) };
         // A search of all names finds one person among a million at once. Walking the audience would take hundreds of pages.
-        let candidates = match &filter.search {
-            Some(text) => user_list::search_ids(self.rows(), self.account(), text, after, most)?,
+        let candidates: Vec<UserId> = match &filter.search {
+            Some(text) => {
+                let names = self.indexes.names(self.rows(), self.account())?;
+                names.search(text, after).take(most).map(|hit| hit.id).collect()
+            }
             None => roster.page(after, most)?,
         };
         let has_more = candidates.len() == most;

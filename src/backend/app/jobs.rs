@@ -28,6 +28,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>) -> JoinSet<()> {
     jobs.spawn(app().finish_restores());
     jobs.spawn(app().watch_cluster());
     jobs.spawn(app().wake_feeds());
+    jobs.spawn(app().drop_idle_indexes());
     if let Some(schedule) = backups {
         let app = app();
         jobs.spawn(async move { app.save_backups(&schedule).await });

@@ -33,6 +33,7 @@ pub mod holders;
 mod hosted;
 pub mod idempotency;
 pub mod imports;
+pub mod indexes;
 pub mod jobs;
 pub mod keyring;
 pub mod keys;
@@ -57,6 +58,7 @@ pub mod refresh;
 pub mod registration;
 pub mod rotation;
 pub mod saml;
+pub mod scans;
 pub mod scim;
 mod secret_guesses;
 pub mod setup;
@@ -178,6 +180,9 @@ pub struct App {
     mails: mail::Mailer,
     feeds: feed::Feeds,
     pub long_reads: admit::reads::LongReads,
+    /// The queues of the API and the console.
+    pub scans: scans::Scans,
+    indexes: Arc<indexes::Indexes>,
     watched: console::cluster::Watched,
     webhooks: webhooks::Sending,
     statistics: statistics::Counters,
@@ -256,6 +261,8 @@ impl App {
             mails: mail::Mailer::default(),
             feeds: feed::Feeds::default(),
             long_reads: admit::reads::LongReads::default(),
+            scans: scans::Scans::new(8, 64),
+            indexes: Arc::default(),
             watched: console::cluster::Watched::default(),
             webhooks: webhooks::Sending::default(),
             statistics: statistics::Counters::default(),

@@ -8,9 +8,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
+use super::scans::start_unqueued;
 use super::{App, Failure};
 use crate::domain::level::HISTORY;
 use crate::domain::upkeep;
@@ -66,7 +66,7 @@ impl App {
         Ok(())
     }
 
-    /// The first such account after `after`. Reads many accounts, so it runs on a thread for blocking work.
+    /// The first such account after `after`. Reads many accounts, so it runs as a scan.
     async fn next_untidy(&self, mut after: Option<AccountId>) -> Result<Option<Untidy>, Failure> {
         let cluster = self.cluster.clone();
         let now = self.now(&cluster.view());
@@ -83,7 +83,7 @@ impl App {
                 after = Some(account);
             }
         };
-        spawn_blocking(look).await.map_err(|_| Failure::Internal("a scan of the accounts panicked"))
+        start_unqueued(look).await.map_err(|_| Failure::Internal("a scan of the accounts panicked"))
     }
 }
 

@@ -2,31 +2,29 @@
 //!
 //! # Why a listing reads all users
 //! Administrators request any page in any order, and the number of all users, so a [`Listing`] reads all users of the account.
-//! Run it on a thread that answers no other requests. It keeps only a sort key of each user, and reads the users of the page
+//! Run it as a scan ([`super::scans`]). It keeps only a sort key of each user, and reads the users of the page
 //! again.
 //!
 //! For accounts with more than [`MANY`] users, this takes too long. Their lists are in the order of logins, begin at a place in
-//! that order, and read a limited number of users for each page: [`Wanted::part`].
+//! that order, and read a limited number of users for each page: [`App::list_users`].
 //!
-//! # Why there is no index of parts of names
-//! A text in many names is soon found on the way through the list. For a text in few names, the rows of all users are searched
-//! as bytes, and only possible matches are decoded: this takes some hundredths of a second for a million users, and no memory.
-//! Only rows with letters outside ASCII go through Unicode folding.
+//! # When a search uses the index
+//! A text in many names is soon found on the way through the list. Only a text in few names is looked up in the index of names
+//! ([`super::indexes`]).
 
 #[cfg(test)]
 mod tests;
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use memchr::memmem;
-
-use super::Permit;
+use super::indexes::{Indexes, SortKey};
 use super::permit::ReadUsers;
+use super::{App, Failure, Permit};
 use crate::domain::group::nested;
 use crate::domain::mail::approval;
 use crate::domain::search::Search;
-use crate::domain::user::list::{Place, are_more_than, by_login, names_in, search};
+use crate::domain::user::list::{Place, are_more_than, by_login};
 use crate::domain::user::{self, User, deletion};
 use crate::domain::{
     AccountId, Email, GroupId, Label, Principal, Read, Rejection, RoleName, Stored, Timestamp, UserId,
@@ -129,6 +127,24 @@ enum Key {
     Text(String),
 }
 
+impl App {
+    /// The first matching users after a place in the order of logins, at most `size`.
+    pub async fn list_users(
+        &self,
+        permit: &Permit<ReadUsers>,
+        wanted: Wanted,
+        after: Option<Place>,
+        size: usize,
+    ) -> Result<Part, Failure> {
+        let (rows, account) = (permit.rows().clone(), permit.account());
+        let now = self.now(&rows);
+        let indexes = Arc::clone(&self.indexes);
+
+        let list = move || wanted.part_in((&rows, account), &indexes, after, size, now);
+        Ok(self.scans.run(account, list).await??)
+    }
+}
+
 impl Listing {
     /// The users of the page, and the number of users on all pages. Blocks until every user of the account was read.
     pub fn run(
@@ -151,15 +167,24 @@ impl Listing {
                 Some(_) | None => break,
             };
         }
-        found.sort_unstable();
-        if self.is_descending {
-            found.reverse();
+
+        // Only the users up to the end of the page are sorted.
+        let total = found.len();
+        let end = self.skipped.saturating_add(self.size);
+        let order = |one: &(Key, UserId), other: &(Key, UserId)| {
+            if self.is_descending { other.cmp(one) } else { one.cmp(other) }
+        };
+        if end < total {
+            found.select_nth_unstable_by(end, order);
+            found.truncate(end);
         }
+        found.sort_unstable_by(order);
+
         let mut users = Vec::new();
-        for (_, id) in found.iter().skip(self.skipped).take(self.size) {
+        for (_, id) in found.iter().skip(self.skipped) {
             users.extend(user::find(rows, account, *id)?);
         }
-        Ok((users, found.len()))
+        Ok((users, total))
     }
 
     fn key(&self, rows: &dyn Read, account: AccountId, user: &User) -> Result<Key, Rejection> {
@@ -193,20 +218,10 @@ impl Wanted {
             && unused_since.is_none()
     }
 
-    /// The first matching users after a place in the order of logins, at most `size`.
-    pub fn part(
-        &self,
-        permit: &Permit<ReadUsers>,
-        after: Option<Place>,
-        size: usize,
-        now: Timestamp,
-    ) -> Result<Part, Rejection> {
-        self.part_in((permit.rows(), permit.account()), after, size, now)
-    }
-
     fn part_in(
         &self,
         (rows, account): (&dyn Read, AccountId),
+        indexes: &Indexes,
         after: Option<Place>,
         size: usize,
         now: Timestamp,
@@ -234,10 +249,11 @@ impl Wanted {
                 return Ok(Part { users, next: None });
             }
             let is_enough = looked_at >= LOOKED_AT;
-            let is_rare = users.is_empty() && looked_at > CHUNK;
+            // At this rate, the part would not be full in time.
+            let is_rare = looked_at > CHUNK && users.len() * LOOKED_AT <= size * looked_at;
             if let Some(text) = unsearched.take_if(|_| is_enough || is_rare)
                 && let Some(rest) =
-                    self.searched((rows, account), text, last.as_ref(), size - users.len(), now)?
+                    self.searched((rows, account), indexes, text, last.as_ref(), size - users.len(), now)?
             {
                 users.extend(rest.users);
                 return Ok(Part { users, next: rest.next });
@@ -248,42 +264,48 @@ impl Wanted {
         }
     }
 
-    /// As [`Self::part_in`], by a search for the text in all rows. `None` if the other filters refuse too many of the users
+    /// As [`Self::part_in`], by the index of names. `None` if the other filters refuse too many of the users
     /// that it finds: each costs some more reads.
     fn searched(
         &self,
         (rows, account): (&dyn Read, AccountId),
+        indexes: &Indexes,
         text: &Search,
         after: Option<&Place>,
         size: usize,
         now: Timestamp,
     ) -> Result<Option<Part>, Rejection> {
-        let (mut first, mut refused) = (BTreeMap::new(), 0);
-        let filter = RowFilter::new(text);
-        search(rows, account, &|row| filter.may_match(row), &mut |user| {
-            if refused > MAX_REFUSED || !text.matches_user(&user.value) {
-                return Ok(());
+        let names = indexes.names(rows, account)?;
+        let mut first: BTreeMap<Place, Stored<User>> = BTreeMap::new();
+        let mut refused = 0;
+        for hit in names.search(text, None) {
+            let last =
+                first.last_key_value().filter(|_| first.len() > size).map(|(last, _)| SortKey::from(last));
+            let is_in_part = |key: SortKey<'_>| {
+                after.is_none_or(|after| key > SortKey::from(after)) && last.is_none_or(|last| key < last)
+            };
+            if !hit.key.is_none_or(is_in_part) {
+                continue;
             }
+
+            let Some(user) = user::find(rows, account, hit.id)? else { continue };
             let place = Place::of(&user.value);
-            let is_behind = after.is_none_or(|after| place > *after);
-            let has_room =
-                first.len() <= size || first.last_key_value().is_some_and(|(last, _)| place < *last);
-            if !is_behind || !has_room {
-                return Ok(());
+            if !is_in_part(SortKey::from(&place)) {
+                continue;
             }
+
             if self.has(rows, account, &user.value, now)? {
                 first.insert(place, user);
                 if first.len() > size + 1 {
                     first.pop_last();
                 }
+            } else if refused == MAX_REFUSED {
+                return Ok(None);
             } else {
                 refused += 1;
             }
-            Ok(())
-        })?;
-        if refused > MAX_REFUSED {
-            return Ok(None);
         }
+
         let has_more = first.len() > size && first.pop_last().is_some();
         let last = first.last_key_value().map(|(place, _)| place).or(after).cloned();
         Ok(Some(Part { users: first.into_values().collect(), next: last.filter(|_| has_more) }))
@@ -378,57 +400,6 @@ impl Wanted {
             Some(id) if self.is_effective => Ok(nested::all_groups_of(rows, account, user)?.contains(id)),
             Some(id) => Ok(group::is_member(rows, account, id, user)),
         }
-    }
-}
-
-/// The first `most` users after `after` who have the text in a name, by ID.
-pub(super) fn search_ids(
-    rows: &dyn Read,
-    account: AccountId,
-    text: &Search,
-    after: Option<UserId>,
-    most: usize,
-) -> Result<Vec<UserId>, Rejection> {
-    let filter = RowFilter::new(text);
-    let may_match = |row: &[u8]| filter.may_match(row);
-    user::list::search_ids(rows, account, &may_match, &|user| text.matches_user(user), after, most)
-}
-
-/// Rules out users by their stored bytes.
-struct RowFilter<'s> {
-    search: &'s Search,
-    finders: Vec<memmem::Finder<'s>>,
-    /// The bytes that were searched last, in lower case. One search there is quicker than one for each spelling.
-    folded: RefCell<Vec<u8>>,
-}
-
-impl<'s> RowFilter<'s> {
-    fn new(search: &'s Search) -> Self {
-        Self {
-            search,
-            finders: search.words().iter().map(memmem::Finder::new).collect(),
-            folded: RefCell::default(),
-        }
-    }
-
-    /// False only if the user does not match.
-    fn may_match(&self, row: &[u8]) -> bool {
-        let Some(names) = names_in(row) else { return true };
-        // A host that starts with `xn--` stands for other letters. This loop has no early exit, so that it is vectorized.
-        let pairs = names.iter().zip(names.get(1..).unwrap_or_default());
-        if pairs.fold(0, |found, (one, next)| found | (u8::from(*one == b'-') & u8::from(*next == b'-'))) != 0
-        {
-            return true;
-        }
-        if !names.is_ascii() {
-            return std::str::from_utf8(names)
-                .ok()
-                .is_none_or(|names| self.search.matches_stored_names(names));
-        }
-        let mut folded = self.folded.borrow_mut();
-        folded.clear();
-        folded.extend(names.iter().map(u8::to_ascii_lowercase));
-        self.finders.iter().all(|finder| finder.find(&folded).is_some())
     }
 }
 

@@ -1,12 +1,12 @@
 //! Finds users and groups by their position in the order of IDs, because SCIM clients ask for pages by number.
 
-use std::ops::{ControlFlow, Range};
+use std::ops::Range;
 
 use uuid::Uuid;
 
-use super::index::last_id;
 use crate::rows::{check_available, tables};
-use crate::user::{self, list};
+use crate::summaries::Summaries;
+use crate::user::{self, UserStatus};
 use crate::{AccountId, GroupId, Read, Rejection, UserId, group};
 
 /// What is listed.
@@ -17,88 +17,69 @@ pub enum Listed {
     Groups,
 }
 
-/// Where the pages of a list begin. It is valid as long as the rows of the account are the same.
-#[derive(Debug)]
-pub struct Listing {
-    account: AccountId,
-    listed: Listed,
-    total: usize,
-    /// The last ID of each [`STEP`].
-    marks: Vec<Uuid>,
-}
+/// The number of listed rows in each block.
+pub type Counts = Summaries<usize>;
 
-const STEP: usize = if cfg!(test) { 3 } else { 256 };
-
-impl Listing {
-    /// Counts the rows in one pass, without decoding them.
-    pub fn count(rows: &dyn Read, account: AccountId, listed: Listed) -> Result<Self, Rejection> {
-        check_available(rows, account)?;
-        let prefix = match listed {
-            Listed::Users => tables::USER.key(account, &[]),
-            Listed::Groups => tables::GROUP.key(account, &[]),
-        };
-
-        let mut listing = Self { account, listed, total: 0, marks: Vec::new() };
-        let mut result = Ok(());
-        rows.search(&prefix, &|_| true, &mut |key, row| {
-            result = listing.add(rows, key, row.value);
-            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        result.map(|()| listing)
+impl Listed {
+    /// Counts the blocks that have changed since `earlier`.
+    pub fn count(self, rows: &dyn Read, account: AccountId, earlier: &Counts) -> Result<Counts, Rejection> {
+        match self {
+            Self::Users => earlier.update_users(rows, account, |users| {
+                users.iter().filter(|user| !user.is_root && user.status != UserStatus::Deleted).count()
+            }),
+            Self::Groups => {
+                check_available(rows, account)?;
+                earlier.update(rows, &tables::GROUP.key(account, &[]), &|groups| Ok(groups.len()))
+            }
+        }
     }
 
-    pub const fn total(&self) -> usize {
-        self.total
-    }
-
-    /// The IDs at these positions, which begin at 0.
-    pub fn ids(&self, rows: &dyn Read, positions: Range<usize>) -> Result<Vec<Uuid>, Rejection> {
-        let positions = positions.start..positions.end.min(self.total);
+    /// The IDs at these positions, which begin at 0. `counts` must be those of `rows`.
+    pub fn ids(
+        self,
+        rows: &dyn Read,
+        account: AccountId,
+        counts: &Counts,
+        positions: Range<usize>,
+    ) -> Result<Vec<Uuid>, Rejection> {
+        let positions = positions.start..positions.end.min(total(counts));
         if positions.is_empty() {
             return Ok(Vec::new());
         }
 
-        let after = (positions.start / STEP).checked_sub(1).and_then(|step| self.marks.get(step)).copied();
-        let skipped = positions.start % STEP;
+        let mut after = None;
+        let mut skipped = positions.start;
+        for (last, count) in counts.blocks() {
+            let Some(rest) = skipped.checked_sub(*count) else { break };
+            after = Some(last);
+            skipped = rest;
+        }
+
         let limit = skipped + positions.len();
-        let ids: Vec<Uuid> = match self.listed {
-            Listed::Users => {
-                let with_root = user::list(rows, self.account, after.map(UserId::new), limit + 1)?;
+        let ids: Vec<Uuid> = match self {
+            Self::Users => {
+                let with_root = user::list(rows, account, after.map(UserId::new), limit + 1)?;
                 with_root.iter().filter(|row| !row.value.is_root).map(|row| *row.value.id.uuid()).collect()
             }
-            Listed::Groups => {
-                let groups = group::list(rows, self.account, after.map(GroupId::new), limit)?;
+            Self::Groups => {
+                let groups = group::list(rows, account, after.map(GroupId::new), limit)?;
                 groups.iter().map(|row| *row.value.id.uuid()).collect()
             }
         };
         Ok(ids.into_iter().take(limit).skip(skipped).collect())
     }
+}
 
-    fn add(&mut self, rows: &dyn Read, key: &[u8], row: &[u8]) -> Result<(), Rejection> {
-        if self.listed == Listed::Users && !self.is_visible(rows, key, row)? {
-            return Ok(());
-        }
-        self.total += 1;
-        if self.total.is_multiple_of(STEP) {
-            self.marks.push(last_id(key)?);
-        }
-        Ok(())
-    }
-
-    fn is_visible(&self, rows: &dyn Read, key: &[u8], row: &[u8]) -> Result<bool, Rejection> {
-        if let Some(is_hidden) = list::is_root_or_deleted(row) {
-            return Ok(!is_hidden);
-        }
-        let found = user::find(rows, self.account, UserId::new(last_id(key)?))?;
-        Ok(found.is_some_and(|row| super::users::is_visible(&row.value)))
-    }
+/// The length of the whole list.
+pub fn total(counts: &Counts) -> usize {
+    counts.blocks().map(|(_, count)| count).sum()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::testing::MemoryRows;
-    use crate::user::{User, UserStatus};
+    use crate::user::User;
     use crate::{Label, Timestamp};
 
     #[test]
@@ -114,7 +95,6 @@ mod tests {
                 is_root: number == 7,
                 name: None,
                 email: None,
-                // A long name takes the path that decodes.
                 first_name: Label::parse(&"x".repeat(if number % 2 == 0 { 200 } else { 2 })).ok(),
                 last_name: None,
                 status,
@@ -126,12 +106,13 @@ mod tests {
             visible.extend((number != 7 && status != UserStatus::Deleted).then_some(id));
         }
 
-        let listing = Listing::count(&rows, account, Listed::Users).unwrap();
-        assert_eq!(listing.total(), visible.len());
+        let counts = Listed::Users.count(&rows, account, &Counts::default()).unwrap();
+        assert_eq!(total(&counts), visible.len());
         for start in 0..15 {
             for count in 0..15 {
                 let expected: Vec<Uuid> = visible.iter().copied().skip(start).take(count).collect();
-                assert_eq!(listing.ids(&rows, start..start + count), Ok(expected), "{count} from {start}");
+                let found = Listed::Users.ids(&rows, account, &counts, start..start + count);
+                assert_eq!(found, Ok(expected), "{count} from {start}");
             }
         }
     }

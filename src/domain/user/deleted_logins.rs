@@ -135,7 +135,7 @@ fn select(
     is_meant: &dyn Fn(&DeletedLogin) -> bool,
 ) -> Result<Vec<UserId>, Rejection> {
     let mut found = Vec::new();
-    tables::DELETED_LOGIN.search(rows, account, &|_| true, &mut |row| {
+    tables::DELETED_LOGIN.visit(rows, account, &mut |row| {
         found.extend(row.map(|row| is_meant(&row.value).then_some(row.value.user)).transpose());
         if found.len() < AT_ONCE { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });

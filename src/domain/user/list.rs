@@ -1,13 +1,58 @@
 //! Lists users in the order of their logins, from any position: for accounts with too many users to read them all.
 
 use std::fmt;
-use std::ops::ControlFlow;
 use std::str::FromStr;
 
+use serde::Deserialize;
+
 use super::{User, UserStatus, find};
-use crate::rows::tables;
+use crate::rows::{from_bytes, tables};
 use crate::user::deletion::KEPT_FOR;
-use crate::{AccountId, Email, Principal, Read, Rejection, Stored, UserId, membership};
+use crate::{
+    AccountId, Email, Label, Principal, Read, Rejection, Stored, Timestamp, UserId, UserName, membership,
+};
+
+/// A [`User`] that borrows its texts, to read many rows without allocations. It has the same encoding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub struct UserRef<'r> {
+    pub id: UserId,
+    pub is_root: bool,
+    #[serde(borrow)]
+    pub name: Option<&'r str>,
+    #[serde(borrow)]
+    pub email: Option<&'r str>,
+    #[serde(borrow)]
+    pub first_name: Option<&'r str>,
+    #[serde(borrow)]
+    pub last_name: Option<&'r str>,
+    pub status: UserStatus,
+    pub epoch: u64,
+    pub created_at: Timestamp,
+    pub updated_at: Timestamp,
+}
+
+impl<'r> UserRef<'r> {
+    pub(crate) fn decode(row: &'r [u8]) -> Result<Self, Rejection> {
+        from_bytes(row)
+    }
+}
+
+impl<'r> From<&'r User> for UserRef<'r> {
+    fn from(user: &'r User) -> Self {
+        Self {
+            id: user.id,
+            is_root: user.is_root,
+            name: user.name.as_ref().map(UserName::as_str),
+            email: user.email.as_ref().map(Email::as_str),
+            first_name: user.first_name.as_ref().map(Label::as_str),
+            last_name: user.last_name.as_ref().map(Label::as_str),
+            status: user.status,
+            epoch: user.epoch,
+            created_at: user.created_at,
+            updated_at: user.updated_at,
+        }
+    }
+}
 
 /// A position in the order: directly after this name or address, in lower case.
 ///
@@ -84,71 +129,6 @@ pub fn by_login(
     Ok(found)
 }
 
-/// Calls `visit` for all users whose stored bytes pass `may_fit`. Other rows are not decoded.
-///
-/// # Errors
-/// As [`by_login`], and those of `visit`.
-pub fn search(
-    rows: &dyn Read,
-    account: AccountId,
-    may_fit: &dyn Fn(&[u8]) -> bool,
-    visit: &mut dyn FnMut(Stored<User>) -> Result<(), Rejection>,
-) -> Result<(), Rejection> {
-    let mut failure = None;
-    tables::USER.search(rows, account, may_fit, &mut |user| {
-        let is_there = |user: &Stored<User>| user.value.status != UserStatus::Deleted;
-        failure = user.and_then(|user| if is_there(&user) { visit(user) } else { Ok(()) }).err();
-        if failure.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-    });
-    failure.map_or(Ok(()), Err)
-}
-
-/// The first `most` users after `after`, by ID, whose stored bytes pass `may_fit` and who then pass `fits`. It reads no row
-/// before `after`, and none after the last user that it returns.
-pub fn search_ids(
-    rows: &dyn Read,
-    account: AccountId,
-    may_fit: &dyn Fn(&[u8]) -> bool,
-    fits: &dyn Fn(&User) -> bool,
-    after: Option<UserId>,
-    most: usize,
-) -> Result<Vec<UserId>, Rejection> {
-    let mut found = Vec::new();
-    let mut visit = |row: Result<Stored<User>, Rejection>| {
-        let is_wanted = |user: &User| user.status != UserStatus::Deleted && fits(user);
-        found.extend(row.map(|row| is_wanted(&row.value).then_some(row.value.id)).transpose());
-        if found.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-    };
-
-    match after {
-        Some(id) => tables::USER.search_after(rows, account, id.uuid().as_bytes(), may_fit, &mut visit),
-        None => tables::USER.search(rows, account, may_fit, &mut visit),
-    }
-    found.into_iter().take(most).collect()
-}
-
-/// The part of a stored user with the name, the email address, and the first and last name, between ASCII bytes that encode their
-/// lengths. `None` if one of them has more than 127 bytes.
-pub fn names_in(row: &[u8]) -> Option<&[u8]> {
-    // The version of the row, the id with its length, and `is_root`.
-    let names = row.get(19..)?;
-    let mut end = 0;
-    for _ in 0..4 {
-        end += match names.get(end..)? {
-            [0, ..] => 1,
-            [1, length @ 0..0x80, ..] => 2 + usize::from(*length),
-            _ => return None,
-        };
-    }
-    names.get(..end)
-}
-
-/// Whether a stored user is the root user or deleted. `None` where [`names_in`] cannot read the row.
-pub(crate) fn is_root_or_deleted(row: &[u8]) -> Option<bool> {
-    let status = *row.get(19 + names_in(row)?.len())?;
-    Some(*row.get(18)? == 1 || status == UserStatus::Deleted as u8)
-}
-
 fn text(key: Vec<u8>) -> Result<String, Rejection> {
     String::from_utf8(key).map_err(|_| Rejection::Damaged)
 }
@@ -190,7 +170,7 @@ mod tests {
     use crate::testing::MemoryRows;
     use crate::user::deletion::Deletion;
     use crate::user::{claim, save};
-    use crate::{Context, Email, Origin, Timestamp, UserName};
+    use crate::{Context, Origin};
 
     /// Users with a name, an address, or both.
     fn filled(users: &[(Option<&str>, Option<&str>)]) -> MemoryRows {
@@ -262,22 +242,6 @@ mod tests {
             let deletion = Deletion { due: Timestamp(5).plus(KEPT_FOR), by: None };
             tables::DELETION.put(&mut rows, account, id.uuid().as_bytes(), &deletion).unwrap();
             assert_eq!(was_disabled(&rows, account, id), Ok(was));
-        }
-    }
-
-    #[test]
-    fn a_search_by_id_reads_only_the_rows_of_its_page() {
-        let rows = filled(&["a", "b", "c", "d", "e", "f"].map(|name| (Some(name), None)));
-        let id = |number: u128| UserId::new(uuid::Uuid::from_u128(number));
-
-        for (after, expected, expected_reads) in [(None, [1, 2], 2), (Some(id(2)), [4, 5], 3)] {
-            let reads = std::cell::Cell::new(0);
-            let may_fit = |_: &[u8]| {
-                reads.set(reads.get() + 1);
-                true
-            };
-            let found = search_ids(&rows, AccountId::DEFAULT, &may_fit, &|user| user.id != id(3), after, 2);
-            assert_eq!((found, reads.get()), (Ok(expected.map(id).to_vec()), expected_reads));
         }
     }
 

@@ -53,13 +53,9 @@ proptest! {
             let behind = model.range((Bound::Excluded(key), Bound::Unbounded));
             prop_assert!(rows.range(Bound::Excluded(&[key])).eq(behind.map(|(_, row)| row.get())));
         }
-        // A search only reads leaves that may have a match, and skips rows with other prefixes.
-        let long = |bytes: &[u8]| bytes.windows(50).any(|part| part == [0; 50]);
-        let first_key = model.keys().next().copied().unwrap_or_default();
-        for prefix in [&[][..], &[first_key]] {
-            let found = rows.search(prefix, &long).filter(|row| long(row.value()));
-            let wanted = model.values().map(Row::get).filter(|row| row.key().starts_with(prefix));
-            prop_assert!(found.eq(wanted.filter(|row| long(row.value()))));
+        let unchanged: BTreeMap<u64, _> = first.leaves_with(&[]).map(|leaf| (leaf.id(), leaf)).collect();
+        for leaf in rows.leaves_with(&[]) {
+            prop_assert!(unchanged.get(&leaf.id()).is_none_or(|before| *before == leaf));
         }
 
         let differs = |key: &u8| model.get(key) != first_model.get(key);

@@ -108,6 +108,6 @@ async fn search_users(page: &Page<'_>, text: &str) -> Result<Vec<User>, Problem>
         return Ok(Vec::new());
     }
     let permit = page.current_permit()?;
-    let (users, _) = users_named(&permit, text, page.now()).await?;
+    let (users, _) = users_named(page, &permit, text).await?;
     Ok(users.into_iter().map(|row| row.value).collect())
 }

@@ -86,12 +86,8 @@ impl Users {
         let Cursor { after } = page.call.query()?;
         let after = after.and_then(|after| after.parse().ok());
         let (permit, now, is_of_all) = (permit.clone(), page.now(), client.is_none());
-        let looking = tokio::task::spawn_blocking(move || find(&permit, client.as_ref(), after, now));
-        let found = looking.await.map_err(|error| {
-            tracing::error!(%error, "looking for the users of an application failed");
-            Problem::internal()
-        })?;
-        let (found, last) = found?;
+        let looking = page.app.scans.run(page.account, move || find(&permit, client.as_ref(), after, now));
+        let (found, last) = looking.await??;
         let names = Names::new(page)?;
         let row = |(user, client, consent): &(UserId, ClientId, Consent)| -> Result<Row, Problem> {
             let is_known = client::find(page.view, page.account, client)?.is_some();

@@ -11,7 +11,7 @@ use crate::api::reply;
 use crate::api::sentence::names::{Kind, principal};
 use crate::app::permit::ReadUsers;
 use crate::app::record::TrailName;
-use crate::app::{Failure, user_list};
+use crate::app::user_list;
 use crate::clock::{self, DATE_LENGTH};
 use crate::domain::audit::AuditRecord;
 use crate::domain::audit::search::{By, Wanted};
@@ -190,7 +190,7 @@ impl AuditQuery {
 
         // A deleted user's login may have been given to somebody else since.
         let mut found: Vec<Principal> = exact_principal(page, &text)?.into_iter().collect();
-        for deleted in deleted_users(page.view, page.account, page.caller, &text).await? {
+        for deleted in deleted_users(page.app, page.view, page.account, page.caller, &text).await? {
             found.extend(Some(Principal::User(deleted)).filter(|one| !found.contains(one)));
         }
         if found.is_empty() {
@@ -284,10 +284,9 @@ async fn users(page: &Page<'_>, text: &str) -> Result<Vec<Principal>, Problem> {
     if !page.holds(permission::READ_USERS)? {
         return Ok(Vec::new());
     }
-    let (permit, now) = (page.permit::<ReadUsers>()?, page.now());
+    let permit = page.permit::<ReadUsers>()?;
     let filter = user_list::Wanted { search: Some(Search::new(text)), ..user_list::Wanted::default() };
-    let searching = tokio::task::spawn_blocking(move || filter.part(&permit, None, CANDIDATES, now));
-    let found = searching.await.map_err(|_| Failure::Internal("searching users panicked"))??;
+    let found = page.app.list_users(&permit, filter, None, CANDIDATES).await?;
     Ok(found.users.into_iter().map(|row| Principal::User(row.value.id)).collect())
 }
 

@@ -107,7 +107,7 @@ async fn send(
         }
         drop(view);
         let filter = filter.clone();
-        let reading = tokio::task::spawn_blocking(move || -> Result<_, Rejection> {
+        let reading = app.scans.run(caller.account(), move || -> Result<_, Rejection> {
             let (users, reached) = filter.by_id(&permit, after, PART, now)?;
             let lines = users
                 .iter()
@@ -115,7 +115,7 @@ async fn send(
                 .collect::<Result<String, _>>()?;
             Ok((lines, reached))
         });
-        let (lines, reached) = reading.await.map_err(|_| Failure::Internal("an export panicked"))??;
+        let (lines, reached) = reading.await??;
         text.push_str(&lines);
         let sent = timeout(SLOWEST, to.send(Ok(Bytes::from(std::mem::take(&mut text))))).await;
         let sent = sent.map_err(|_| Unavailable::Timeout { outcome_unknown: false })?;

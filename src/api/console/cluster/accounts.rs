@@ -147,10 +147,10 @@ pub(super) async fn list(page: &Page<'_>, operator: &Operator) -> Answer {
     found.truncate(PAGE);
     let (view, now) = (page.view.clone(), page.now());
     // Counting users reads many rows.
-    let reading = tokio::task::spawn_blocking(move || {
+    let reading = page.app.scans.run(AccountId::CLUSTER, move || {
         found.iter().map(|row| Row::new(&view, &row.value, now)).collect::<Result<Vec<_>, _>>()
     });
-    let rows = reading.await.map_err(|_| Failure::Internal("reading accounts panicked"))??;
+    let rows = reading.await??;
     page.show(&Accounts {
         frame: Frame::new(page, Section::Cluster, "Accounts")?,
         tabs: tabs("Accounts"),

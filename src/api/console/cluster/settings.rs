@@ -10,7 +10,6 @@ use crate::api::console::frame::{Frame, Section};
 use crate::api::console::page::Page;
 use crate::api::native::passkey_domain;
 use crate::api::openid::not_configured;
-use crate::app::Failure;
 use crate::app::sign_up::Exposure;
 use crate::config::SignUpRules;
 use crate::domain::openid::{self, Base};
@@ -156,8 +155,9 @@ async fn effects(page: &Page<'_>, before: &Base, after: &Base) -> Result<Vec<Str
     }
     let (view, before, after) = (page.view.clone(), before.clone(), after.clone());
     // This reads the factors of all accounts.
-    let counting = tokio::task::spawn_blocking(move || openid::passkeys_lost(&view, &before, Some(&after)));
-    let lost = counting.await.map_err(|_| Failure::Internal("counting passkeys panicked"))??;
+    let counting =
+        page.app.scans.run(AccountId::CLUSTER, move || openid::passkeys_lost(&view, &before, Some(&after)));
+    let lost = counting.await??;
     if lost > 0 {
         effects.push(format!("Passkeys that stop working: {lost}."));
     }

@@ -7,7 +7,6 @@ use uuid::Uuid;
 
 use crate::api::console::numbers::grouped;
 use crate::api::console::page::Page;
-use crate::app::Failure;
 use crate::domain::effective::{self, Audience, Entitlement};
 use crate::domain::{AccountId, Principal, Rejection, UserId, group, membership};
 use crate::http::problem::Problem;
@@ -126,14 +125,13 @@ impl MemberCounts {
     }
 }
 
-/// Counts on a blocking thread, so that other requests do not wait.
+/// Counts in a scan, so that other requests do not wait.
 async fn read<T: Send + 'static>(
     page: &Page<'_>,
     count: impl FnOnce(&View, AccountId) -> Result<T, Rejection> + Send + 'static,
 ) -> Result<T, Problem> {
     let (rows, account) = (page.view.clone(), page.account);
-    let counting = tokio::task::spawn_blocking(move || count(&rows, account));
-    Ok(counting.await.map_err(|_| Failure::Internal("counting users panicked"))??)
+    Ok(page.app.scans.run(account, move || count(&rows, account)).await??)
 }
 
 #[cfg(test)]

@@ -8,7 +8,6 @@ use crate::api::console::cluster::degradation;
 use crate::api::console::directories::Expiry;
 use crate::api::console::navigation::CLUSTER;
 use crate::api::console::page::Page;
-use crate::app::Failure;
 use crate::app::user_list::State;
 use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync;
@@ -59,8 +58,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     let (mut issues, mut checked) = (Vec::new(), None);
     if page.holds(permission::READ_USERS)? {
         let rows = view.clone();
-        let counting = tokio::task::spawn_blocking(move || People::count(&rows, account, now));
-        let people = counting.await.map_err(|_| Failure::Internal("counting users panicked"))??;
+        let people = page.app.scans.run(account, move || People::count(&rows, account, now)).await??;
         issues = people.issues();
         checked = people.is_part.then(|| counted(USERS, "user", "users"));
         issues.extend(invitations(view, account, now)?);
@@ -68,8 +66,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     }
     if page.holds(permission::READ_CLIENTS)? {
         let rows = view.clone();
-        let checking = tokio::task::spawn_blocking(move || secrets(&rows, account, now));
-        issues.extend(checking.await.map_err(|_| Failure::Internal("checking applications panicked"))??);
+        issues.extend(page.app.scans.run(account, move || secrets(&rows, account, now)).await??);
     }
     if page.holds(permission::READ_SETTINGS)? {
         issues.extend(directory_keys(view, account, now)?);

@@ -8,9 +8,9 @@ use super::UserView;
 use crate::api::native::{Answer, Api, Call, references};
 use crate::api::reply::{self, Page, PageQuery};
 use crate::api::signed::Reader;
+use crate::app::Permit;
 use crate::app::permit::{ReadGroups, ReadUsers};
 use crate::app::user_list::{Part, State, Wanted};
-use crate::app::{Failure, Permit};
 use crate::domain::search::Search;
 use crate::domain::{Rejection, Stored, Timestamp, UserId, user};
 
@@ -111,10 +111,7 @@ pub(super) async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answ
         ..filter
     };
 
-    let (reading, after) = (permit.clone(), page.after()?);
-    let searching = tokio::task::spawn_blocking(move || filter.part(&reading, after, limit, now));
-    let Part { users, next } =
-        searching.await.map_err(|_| Failure::Internal("searching users panicked"))??;
+    let Part { users, next } = api.app.list_users(permit, filter, page.after()?, limit).await?;
     let items = users.iter().map(|row| UserView::new(rows, account, &row.value)).collect::<Result<_, _>>()?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: next.map(reply::cursor) }))
 }

@@ -295,8 +295,7 @@ impl App {
             self.changed(&permit, caller, changed, &mut skipped, request.deadline).await?
         } else {
             let (whom, permit, most) = (run.whom.clone(), permit.clone(), run.change.at_once());
-            let looking = tokio::task::spawn_blocking(move || whom.split(&permit, most, now));
-            looking.await.map_err(|_| Failure::Internal("looking for users panicked"))??
+            self.scans.run(caller.account(), move || whom.split(&permit, most, now)).await??
         };
         let is_new_password = run.change == Change::NewPassword;
         let sends_demand = is_new_password && level::of(&view)? >= level::STEP_UP;

@@ -52,7 +52,7 @@ impl App {
         let reads_members = listed.iter().any(|change| matches!(change, MemberChange::RemoveMatching(_)));
         let members = if reads_members {
             let listed = listed.to_vec();
-            self.read_at_length(move || members::net(&mut reader, group, &listed)).await?
+            self.scim.scans.run(client.account, move || members::net(&mut reader, group, &listed)).await??
         } else {
             members::net(&mut reader, group, listed)?
         };

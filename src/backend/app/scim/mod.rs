@@ -14,13 +14,11 @@ mod user_state;
 mod users;
 mod writes;
 
-use std::sync::Arc;
-
 use conclave_scim::{ErrorKind, Object};
-use tokio::sync::Semaphore;
 
 use super::Failure;
 use super::cache::Cache;
+use super::scans::Scans;
 use crate::domain::{Rejection, ServiceId, Timestamp};
 pub use client::ScimClient;
 pub use reader::{Shown, entity_tag};
@@ -47,16 +45,15 @@ impl From<Rejection> for ScimFailure {
 pub(super) struct Memory {
     /// When this node last reported a request (`false`) or an error (`true`) of a directory.
     reported: Cache<(ServiceId, bool), Timestamp, 10_000>,
-    long_reads: Arc<Semaphore>,
-    listings: Arc<search::Listings>,
+    scans: Scans,
 }
 
 impl Default for Memory {
     fn default() -> Self {
         Self {
             reported: Cache::default(),
-            long_reads: Arc::new(Semaphore::new(LONG_READS)),
-            listings: Arc::default(),
+            // Few, because a response with the members of large groups is built in memory.
+            scans: Scans::new(3, 6),
         }
     }
 }
@@ -72,6 +69,3 @@ fn invalid(attribute: &str, rejection: Rejection) -> ScimFailure {
     }
     rejection.into()
 }
-
-/// The most long reads that run on a node at the same time. Others wait.
-const LONG_READS: usize = 4;

@@ -1,7 +1,5 @@
 //! Reads whole resources for one request, and counts how much it has read.
 
-use std::sync::Arc;
-
 use conclave_cluster::LogTime;
 use conclave_scim::{ErrorKind, Filter, Object, ResourceType, Selection};
 use serde_json::{Value, json};
@@ -9,7 +7,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{ScimClient, ScimFailure, groups, user_state};
-use crate::app::{App, Failure, Request};
+use crate::app::{App, Request};
 use crate::clock::rfc3339;
 use crate::domain::{GroupId, Principal, Rejection, Timestamp, UserId, account, group};
 
@@ -48,22 +46,9 @@ impl App {
     ) -> Result<Shown, ScimFailure> {
         let mut reader = Reader::new(client.clone(), request.deadline);
         if of == ResourceType::Group && selection.includes("members") {
-            return self.read_at_length(move || reader.show(of, id, &selection)).await;
+            return self.scim.scans.run(client.account, move || reader.show(of, id, &selection)).await?;
         }
         reader.show(of, id, &selection)
-    }
-
-    /// Runs a read whose length depends on the size of the account, off the threads that answer requests.
-    pub(super) async fn read_at_length<T: Send + 'static>(
-        &self,
-        read: impl FnOnce() -> Result<T, ScimFailure> + Send + 'static,
-    ) -> Result<T, ScimFailure> {
-        let permit = Arc::clone(&self.scim.long_reads).acquire_owned().await;
-        let reading = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
-            read()
-        });
-        reading.await.map_err(|_| Failure::Internal("a SCIM read panicked"))?
     }
 }
 

@@ -1,14 +1,15 @@
 //! Lists and searches resources: users before groups, each ordered by ID.
 //!
-//! # Why a node remembers listings
+//! # Why a list has an index
 //! Each response must state the exact total, and clients ask for pages by position. Counting for each page would make reading a
-//! whole list quadratic. So a node counts again only after the account has changed.
+//! whole list quadratic. So a node keeps a count for each block of rows, and counts again only the blocks that have changed.
 //!
 //! # Why `emails.value eq` finds only primary addresses
 //! Only that address identifies a user, and has an index. Entra looks up every user before it creates one, so reading all users
 //! after each miss would make a first synchronization quadratic. The work address that it looks for is the one it sends as primary.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 
 use conclave_scim::{ErrorKind, Filter, Index, Query, ResourceType, list_response};
@@ -17,11 +18,11 @@ use uuid::Uuid;
 
 use super::reader::{MAX_EXAMINED, Reader, too_many};
 use super::{ScimClient, ScimFailure};
-use crate::app::cache::Cache;
+use crate::app::indexes::Indexes;
 use crate::app::{App, Request};
-use crate::domain::directory::listing::{Listed, Listing};
+use crate::domain::directory::listing::{self, Listed};
 use crate::domain::directory::{groups, users};
-use crate::domain::{AccountId, Principal, Rejection, group, user};
+use crate::domain::{Principal, Rejection, group, user};
 
 /// A page ends early when its resources have this many memberships together, but not before [`FULL_PAGE`].
 const MEMBERSHIPS_PER_PAGE: usize = 100_000;
@@ -29,28 +30,6 @@ const MEMBERSHIPS_PER_PAGE: usize = 100_000;
 const FULL_PAGE: usize = 100;
 /// A page that needs more than this is rejected, because the response is built in memory.
 const MAX_MEMBERSHIPS: usize = 500_000;
-
-/// The listings that clients have asked for, each with the digest of the account that it was counted at.
-#[derive(Default)]
-pub(super) struct Listings(Cache<(AccountId, Listed), (u128, Arc<Listing>), 1_000>);
-
-impl Listings {
-    fn current(&self, client: &ScimClient, of: ResourceType) -> Result<Arc<Listing>, Rejection> {
-        let listed = match of {
-            ResourceType::User => Listed::Users,
-            ResourceType::Group => Listed::Groups,
-        };
-        let key = (client.account, listed);
-        let digest = client.view.group_digest(client.account.as_bytes());
-        if let Some(known) = self.0.get(key).filter(|known| known.0 == digest) {
-            return Ok(Arc::clone(&known.1));
-        }
-
-        let listing = Arc::new(Listing::count(&client.view, client.account, listed)?);
-        self.0.insert(key, Arc::new((digest, Arc::clone(&listing))));
-        Ok(listing)
-    }
-}
 
 impl App {
     /// One page of the resources of these types that match the query.
@@ -66,14 +45,14 @@ impl App {
             filters.push((*of, query.filter(*of)?));
         }
         let mut reader = Reader::new(client.clone(), request.deadline);
-        let listings = Arc::clone(&self.scim.listings);
+        let indexes = Arc::clone(&self.indexes);
         if filters
             .iter()
             .all(|(of, filter)| filter.as_ref().is_some_and(|filter| is_quick(*of, filter, &query)))
         {
-            return page(&mut reader, &listings, &filters, &query);
+            return page(&mut reader, &indexes, &filters, &query);
         }
-        self.read_at_length(move || page(&mut reader, &listings, &filters, &query)).await
+        self.scim.scans.run(client.account, move || page(&mut reader, &indexes, &filters, &query)).await?
     }
 }
 
@@ -86,7 +65,7 @@ fn is_quick(of: ResourceType, filter: &Filter, query: &Query) -> bool {
 
 fn page(
     reader: &mut Reader,
-    listings: &Listings,
+    indexes: &Indexes,
     filters: &[(ResourceType, Option<Filter>)],
     query: &Query,
 ) -> Result<Value, ScimFailure> {
@@ -95,13 +74,13 @@ fn page(
         let skipped = query.start_index.saturating_sub(total + 1);
         let room = query.count.saturating_sub(resources.len());
         let ids = if let Some(filter) = filter {
-            let matches = matching(reader, listings, *of, filter)?;
+            let matches = matching(reader, indexes, *of, filter)?;
             total += matches.len();
             matches.into_iter().skip(skipped).take(room).collect()
         } else {
-            let listing = listings.current(&reader.client, *of)?;
-            total += listing.total();
-            listing.ids(&reader.client.view, skipped..skipped.saturating_add(room))?
+            let (ids, count) = list_ids(&reader.client, indexes, *of, skipped..skipped.saturating_add(room))?;
+            total += count;
+            ids
         };
 
         let selection = query.selection(*of);
@@ -113,6 +92,22 @@ fn page(
         }
     }
     Ok(list_response(total, query.start_index, resources))
+}
+
+/// The IDs at these positions of the unfiltered list, and its length.
+fn list_ids(
+    client: &ScimClient,
+    indexes: &Indexes,
+    of: ResourceType,
+    positions: Range<usize>,
+) -> Result<(Vec<Uuid>, usize), Rejection> {
+    let listed = match of {
+        ResourceType::User => Listed::Users,
+        ResourceType::Group => Listed::Groups,
+    };
+    let counts = indexes.counts(&client.view, client.account, listed)?;
+    let ids = listed.ids(&client.view, client.account, &counts, positions)?;
+    Ok((ids, listing::total(&counts)))
 }
 
 /// Whether a page with this many resources and memberships ends before the next resource.
@@ -129,12 +124,18 @@ fn is_full(resources: usize, memberships: usize) -> Result<bool, ScimFailure> {
 
 fn matching(
     reader: &mut Reader,
-    listings: &Listings,
+    indexes: &Indexes,
     of: ResourceType,
     filter: &Filter,
 ) -> Result<Vec<Uuid>, ScimFailure> {
     let candidates = match filter.lookups(of) {
-        None => listings.current(&reader.client, of)?.ids(&reader.client.view, 0..MAX_EXAMINED + 1)?,
+        None => {
+            let (_, total) = list_ids(&reader.client, indexes, of, 0..0)?;
+            if total > MAX_EXAMINED {
+                return Err(too_many());
+            }
+            list_ids(&reader.client, indexes, of, 0..total)?.0
+        }
         Some(lookups) => {
             let mut found = BTreeSet::new();
             for (index, key) in lookups {

@@ -54,32 +54,6 @@ fn rows() -> MemoryRows {
 }
 
 #[test]
-fn the_filter_of_rows_passes_all_users_who_match() {
-    let mut rows = rows();
-    let (first_name, last_name) = (Label::parse("Jos\u{e9}").ok(), Label::parse("Garci\u{301}a").ok());
-    apply(&mut rows, Action::CreateUser(NewUser { first_name, last_name, ..new(7, Some("u-1203"), None) }));
-    apply(&mut rows, Action::CreateUser(new(8, Some("max"), Some("m@b\u{fc}cher.example"))));
-    let (first_name, last_name) = (Label::parse("太郎").ok(), Label::parse("山田").ok());
-    apply(&mut rows, Action::CreateUser(NewUser { first_name, last_name, ..new(9, Some("u-1204"), None) }));
-    for (text, expected) in [
-        // A host that is not ASCII always passes.
-        ("nobody", &["max"][..]),
-        ("山田太郎", &["max", "u-1204"]),
-        ("GARC\u{cd}A jose -120", &["u-1203", "max"]),
-        ("M\u{c9}YER anna", &["ann", "max"]),
-    ] {
-        let (words, mut passed) = (Search::new(text), Vec::new());
-        let filter = RowFilter::new(&words);
-        search(&rows, account(), &|row| filter.may_match(row), &mut |user| {
-            passed.push(user.value.login());
-            Ok(())
-        })
-        .unwrap();
-        assert_eq!(passed, expected, "{text}");
-    }
-}
-
-#[test]
 fn all_parts_together_have_each_user_who_is_wanted_once() {
     let rows = rows();
     let place: (&dyn Read, AccountId) = (&rows, account());
@@ -100,7 +74,7 @@ fn all_parts_together_have_each_user_who_is_wanted_once() {
         for size in 1..8 {
             let (mut by_login, mut after) = (Vec::new(), None);
             loop {
-                let part = wanted.part_in(place, after, size, NOW).unwrap();
+                let part = wanted.part_in(place, &Indexes::default(), after, size, NOW).unwrap();
                 // Only other filters than the text may end a part early.
                 let is_full = part.users.len() == size || part.next.is_none();
                 assert!(is_full || wanted.search.is_none() || wanted.state.is_some(), "{wanted:?} {size}");

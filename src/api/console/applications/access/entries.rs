@@ -197,7 +197,7 @@ pub(super) async fn picker(
     }
 
     if page.holds(permission::READ_USERS)? {
-        let (users, _) = users_named(&page.current_permit()?, &input.text, page.now()).await?;
+        let (users, _) = users_named(page, &page.current_permit()?, &input.text).await?;
         for row in users {
             let Entry { key, name, about, .. } = Entry::new(page, &Assignee::User(row.value.id))?;
             picks.push(Pick { value: key, name, about });

@@ -1,0 +1,132 @@
+//! Keeps the indexes that a node builds for itself: the positions of SCIM lists, and the names for the user search.
+//!
+//! An account's index is built by the first read that needs it, brought up to date by each further one
+//! ([`crate::domain::summaries`]), and dropped when it is no longer used. Use them only within a scan ([`super::scans`]).
+
+mod names;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use super::App;
+use super::scans::start_unqueued;
+use crate::domain::directory::listing::{Counts, Listed};
+use crate::domain::summaries::Summaries;
+use crate::domain::{AccountId, Read, Rejection};
+pub(super) use names::{NameIndex, SortKey};
+
+/// The indexes of all accounts that use one.
+#[derive(Default)]
+pub struct Indexes {
+    users: PerAccount<usize>,
+    groups: PerAccount<usize>,
+    names: PerAccount<Arc<names::Names>>,
+}
+
+/// An index is dropped if it was not used for a whole period.
+const IDLE_PERIOD: Duration = Duration::from_secs(30 * 60);
+
+impl Indexes {
+    /// The positions of the users or groups in `rows`.
+    pub(super) fn counts(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        listed: Listed,
+    ) -> Result<Arc<Counts>, Rejection> {
+        let index = match listed {
+            Listed::Users => &self.users,
+            Listed::Groups => &self.groups,
+        };
+        index.update(account, |earlier| listed.count(rows, account, earlier))
+    }
+
+    /// The names of the users in `rows`.
+    pub(super) fn names(&self, rows: &dyn Read, account: AccountId) -> Result<NameIndex, Rejection> {
+        let blocks = self.names.update(account, |earlier| {
+            earlier.update_users(rows, account, |users| Arc::new(names::Names::of(users)))
+        });
+        blocks.map(NameIndex)
+    }
+
+    fn drop_idle(&self) {
+        self.users.drop_idle();
+        self.groups.drop_idle();
+        self.names.drop_idle();
+    }
+}
+
+impl fmt::Debug for Indexes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Indexes").finish_non_exhaustive()
+    }
+}
+
+impl App {
+    /// Frees the indexes that are no longer used.
+    pub(super) async fn drop_idle_indexes(self: Arc<Self>) {
+        loop {
+            tokio::time::sleep(IDLE_PERIOD).await;
+            let indexes = Arc::clone(&self.indexes);
+            drop(start_unqueued(move || indexes.drop_idle()));
+        }
+    }
+}
+
+/// One kind of index.
+struct PerAccount<T>(Mutex<BTreeMap<AccountId, Kept<T>>>);
+
+struct Kept<T> {
+    /// Locked during an update, so that concurrent reads of the account do not each build the index.
+    latest: Arc<Mutex<Arc<Summaries<T>>>>,
+    is_used: bool,
+}
+
+impl<T> Default for PerAccount<T> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<T: Clone> PerAccount<T> {
+    fn update(
+        &self,
+        account: AccountId,
+        update: impl FnOnce(&Summaries<T>) -> Result<Summaries<T>, Rejection>,
+    ) -> Result<Arc<Summaries<T>>, Rejection> {
+        let latest = {
+            let mut accounts = lock(&self.0);
+            let kept =
+                accounts.entry(account).or_insert_with(|| Kept { latest: Arc::default(), is_used: true });
+            kept.is_used = true;
+            Arc::clone(&kept.latest)
+        };
+
+        let mut latest = lock(&latest);
+        let updated = Arc::new(update(&latest)?);
+        if updated.are_reusable() {
+            *latest = Arc::clone(&updated);
+        }
+        Ok(updated)
+    }
+
+    fn drop_idle(&self) {
+        // Freeing a large index takes a while, so that happens after the lock is released.
+        let mut idle = Vec::new();
+        lock(&self.0).retain(|_, kept| {
+            if !kept.is_used {
+                idle.push(Arc::clone(&kept.latest));
+            }
+            std::mem::take(&mut kept.is_used)
+        });
+        drop(idle);
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
