@@ -415,6 +415,11 @@ pub fn list(
     Ok(sessions)
 }
 
+/// The number of sessions that [`list`] would read, counted up to `most`.
+pub fn count_stored(rows: &dyn Read, account: AccountId, principal: &Principal, most: usize) -> usize {
+    tables::PRINCIPAL_SESSION.count(rows, account, &principal.key(), most)
+}
+
 /// All sessions of a principal, live or not.
 pub(crate) fn stored(
     rows: &dyn Read,

@@ -115,19 +115,23 @@ fn path_of(page: &Page<'_>) -> String {
 }
 
 async fn invitations(page: &Page<'_>) -> Answer {
-    let template = Invitations::new(page, page.view, "")?;
+    let template = Invitations::new(page, page.view, "").await?;
     page.show(&template)
 }
 
 impl Invitations {
     /// `text` is a submitted form.
-    fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
+    async fn new(page: &Page<'_>, view: &View, text: &str) -> Result<Self, Problem> {
         let permit = page.permit_at::<ReadUsers>(view)?;
         let (rows, account, now) = (permit.rows(), permit.account(), page.now());
         let Cursor { after } = page.call.query()?;
         let after = after.and_then(|after| after.parse().ok());
-        let mut found = invitation::list(rows, account, after, PAGE + 1, now)?;
-        found.extend(expired::list(rows, account, after, PAGE + 1, now)?);
+        let scanned = rows.clone();
+        let listing = page.app.scans.run(account, move || {
+            let valid = invitation::list(&scanned, account, after, PAGE + 1, now)?;
+            expired::list(&scanned, account, after, PAGE + 1, now).map(|expired| [valid, expired].concat())
+        });
+        let mut found = listing.await??;
         found.sort_unstable_by_key(|one| one.id);
         let has_more = found.len() > PAGE;
         found.truncate(PAGE);
@@ -187,7 +191,7 @@ impl Invitations {
 }
 
 async fn send(page: &Page<'_>) -> Answer {
-    let mut template = Invitations::new(page, page.view, page.call.form_text()?)?;
+    let mut template = Invitations::new(page, page.view, page.call.form_text()?).await?;
     let (roles, request) = (template.roles.resolve(page)?, page.request()?);
     let groups = template.groups.resolve(page)?;
     let language = template.language.resolve()?;
@@ -210,7 +214,7 @@ async fn send(page: &Page<'_>) -> Answer {
     let terms = Terms { roles, groups, language, profile };
     let mut report = Report::default();
     report.invite(page, &emails, &terms, &request).await?;
-    report.respond(page, page.call.form_text()?)
+    report.respond(page, page.call.form_text()?).await
 }
 
 /// The typed addresses. None of them may belong to a user, and all must fit into the daily limit: a long list takes several
@@ -281,7 +285,7 @@ impl Report {
     }
 
     /// Shows who was invited, and the links that are not emailed. The submitted `form`, if there is one, keeps the other addresses.
-    fn respond(self, page: &Page<'_>, form: &str) -> Answer {
+    async fn respond(self, page: &Page<'_>, form: &str) -> Answer {
         let Self { sent, skipped, left, failure } = self;
         let mut text = match sent.as_slice() {
             [] => "Nobody was invited.".to_owned(),
@@ -320,7 +324,7 @@ impl Report {
         }
         // This node has already applied the invitations.
         let mut template =
-            Invitations::new(page, &page.app.cluster.view(), if is_whole { "" } else { form })?;
+            Invitations::new(page, &page.app.cluster.view(), if is_whole { "" } else { form }).await?;
         if !form.is_empty() {
             template.emails = skipped.iter().chain(&left).map(Email::as_str).collect::<Vec<_>>().join("\n");
         }
@@ -370,7 +374,7 @@ async fn send_again(page: &Page<'_>) -> Answer {
         let request = if step == 0 { request.clone() } else { request.step(1_000 + step) };
         report.invite(page, emails, terms, &request).await?;
     }
-    report.respond(page, "")
+    report.respond(page, "").await
 }
 
 /// The profile of an invitation, without a username that a user has by now.

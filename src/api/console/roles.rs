@@ -114,7 +114,7 @@ pub(super) fn counted(found: usize) -> String {
 }
 
 /// The places that refer to a role, each with the effect of deleting it.
-fn references(page: &Page<'_>, role: &RoleName) -> Result<Vec<String>, Problem> {
+async fn references(page: &Page<'_>, role: &RoleName) -> Result<Vec<String>, Problem> {
     let (rows, account) = (page.view, page.account);
     let effect = if level::of(rows)? >= level::INVITATIONS {
         "The role is removed there."
@@ -125,7 +125,8 @@ fn references(page: &Page<'_>, role: &RoleName) -> Result<Vec<String>, Problem> 
     if settings::of(rows, account)?.registration.roles().contains(role) {
         references.push(format!("Registration assigns it to new users. {effect}"));
     }
-    match invitation::count_with_role(rows, account, role)? {
+    let (view, name) = (rows.clone(), role.clone());
+    match page.app.scans.run(account, move || invitation::count_with_role(&view, account, &name)).await?? {
         0 => {}
         1 => references.push(format!("1 invitation assigns it. {effect}")),
         count => references.push(format!("{} invitations assign it. {effect}", separated(count))),
@@ -262,12 +263,13 @@ async fn ask_to_delete(page: &Page<'_>, name: &str) -> Answer {
     let Stored { revision, value: Role { name: role, .. } } = existing(&permit, name)?;
     let action = Action::DeleteRole { role: role.clone() };
     let preview = AccessPreview::attempt(page, &action).await??;
+    let notes = references(page, &role).await?;
     let frame = Frame::new(page, Section::Roles, format!("Delete the role {role}?"))?;
     let same = by_api(&frame, "DELETE", &format!("roles/{role}"));
     let template = Irreversible {
         frame,
         text: "The role is removed from all its members at once.".to_owned(),
-        preview: Some(preview.with_notes(references(page, &role)?)),
+        preview: Some(preview.with_notes(notes)),
         fields: vec![("revision", revision.to_string())],
         button: "Delete role",
         back: page_of(page, &role),

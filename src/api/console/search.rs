@@ -134,7 +134,7 @@ async fn search(page: &Page<'_>) -> Answer {
     let mut others = Vec::new();
     if !q.is_empty() {
         others.extend(address(page, &q)?);
-        others.extend(by_id(page, &q, now)?);
+        others.extend(by_id(page, &q, now).await?);
         others.extend(by_name(page, &q)?);
     }
     let (mut users, mut more) = (Vec::new(), None);
@@ -177,15 +177,19 @@ fn address(page: &Page<'_>, text: &str) -> Result<Option<Hit>, Problem> {
 }
 
 /// The results for an id of any kind.
-fn by_id(page: &Page<'_>, text: &str, now: Timestamp) -> Result<Vec<Hit>, Problem> {
+async fn by_id(page: &Page<'_>, text: &str, now: Timestamp) -> Result<Vec<Hit>, Problem> {
     // Log lines contain the id as `user/…` or `session/…`.
     let text = text.rsplit('/').next().unwrap_or(text);
     let Ok(id) = text.parse::<Uuid>() else { return Ok(Vec::new()) };
     let (view, account) = (page.view, page.account);
+    let rows = view.clone();
+    let key_owner =
+        page.app.scans.run(account, move || service::owner_of(&rows, account, ApiKeyId::new(id))).await?;
+
     let mut hits = Vec::new();
     hits.extend(of_principal(page, "User", &Principal::User(UserId::new(id)), "")?);
     hits.extend(of_principal(page, "Service account", &Principal::Service(ServiceId::new(id)), "")?);
-    if let Some(owner) = service::owner_of(view, account, ApiKeyId::new(id)) {
+    if let Some(owner) = key_owner {
         hits.extend(of_principal(page, "API key", &Principal::Service(owner), "")?);
     }
     if page.holds(permission::READ_SESSIONS)?

@@ -26,7 +26,7 @@ use crate::domain::authority::permission;
 use crate::domain::service::{self, ApiKey, ServiceAccount};
 use crate::domain::{
     Action, ApiKeyId, GroupId, Lifetime, Principal, Resource, ServiceId, SessionId, Stored, Timestamp,
-    directory, session,
+    directory,
 };
 use crate::http::problem::Problem;
 
@@ -188,17 +188,17 @@ async fn service_page(page: &Page<'_>) -> Answer {
     if directory::exists(page.view, page.account, id) && page.holds(permission::READ_SETTINGS)? {
         return redirect(&super::directories::page_of(page, id));
     }
-    show_service(page, None)
+    show_service(page, None).await
 }
 
 /// The page, with the rejected value for a role.
-fn show_service(page: &Page<'_>, invalid: Option<FieldInput>) -> Answer {
+async fn show_service(page: &Page<'_>, invalid: Option<FieldInput>) -> Answer {
     let permit = page.current_permit::<ReadServices>()?;
     let service = existing(&permit, page.call)?;
     let (rows, account, now) = (permit.rows(), permit.account(), page.now());
     let status = if invalid.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let (principal, path) = (Principal::Service(service.id), page_of(&service, account));
-    let mut sessions = session::list(rows, account, &principal, now)?;
+    let mut sessions = page.app.list_sessions(rows, account, principal).await?;
     sessions.sort_by_key(|session| Reverse(session.used_at));
     let used = sessions.first().map(|session| session.used_at);
     let shown = sessions.iter().take(if page.holds(permission::READ_SESSIONS)? { MAX_SESSIONS } else { 0 });
@@ -271,7 +271,7 @@ async fn change_role(page: &Page<'_>, is_added: bool) -> Answer {
     let OneRole { role } = page.form()?;
     let role = match find_role(permit.rows(), permit.account(), &role)? {
         Ok(found) => found.value.name,
-        Err(input) => return show_service(page, Some(input)),
+        Err(input) => return show_service(page, Some(input)).await,
     };
     let (path, name) = (page_of(&service, page.account), quoted(service.name.as_str()));
     let principal = Principal::Service(service.id);

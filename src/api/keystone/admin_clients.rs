@@ -157,14 +157,21 @@ struct ClientQuery {
     size: Option<String>,
 }
 
-async fn list(_: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminClients>) -> Answer {
+async fn list(api: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminClients>) -> Answer {
     let permit = signed.caller.authorize::<ReadServices>(&signed.now, &signed.rows)?;
     let query: ClientQuery = call.query()?;
     let place = PageRange::new(query.page, query.size.as_deref(), 1_000, 1_000)?;
     let (rows, account) = (permit.rows(), permit.account());
-    let mut all: Vec<Stored<ServiceAccount>> = service::list(rows, account, None, usize::MAX)?;
-    all.retain(|row| row.value.client.is_some());
-    all.sort_by(|a, b| a.value.created_at.cmp(&b.value.created_at).then(a.value.id.cmp(&b.value.id)));
+    let view = rows.clone();
+    let listing = api.app.scans.run(account, move || {
+        service::list(&view, account, None, usize::MAX).map(|mut all: Vec<Stored<ServiceAccount>>| {
+            all.retain(|row| row.value.client.is_some());
+            all.sort_by_key(|row| (row.value.created_at, row.value.id));
+            all
+        })
+    });
+    let all = listing.await??;
+
     let mut content = Vec::new();
     for row in all.iter().skip(place.skipped()).take(place.size()) {
         if let Some(client) = &row.value.client {

@@ -10,7 +10,7 @@ use super::tokens::account_of_refresh;
 use super::{Answer, Api, Call, Operation, route};
 use crate::api::access::{Access, Authorized, Need};
 use crate::api::reply;
-use crate::domain::{AccountId, Action, session};
+use crate::domain::{AccountId, Action};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 use crate::secret::Secret;
@@ -188,7 +188,7 @@ async fn logout(api: &Api, call: &Call, by: &Leaver) -> Answer {
     let caller = &signed.caller;
     let request = named(call, caller)?;
     let principal = caller.principal();
-    let open = session::list(&signed.now, caller.account(), &principal, api.app.now(&signed.now))?;
+    let open = api.app.list_sessions(&signed.now, caller.account(), principal).await?;
     let command = caller.command(&request, Vec::new(), Action::EndSessions { principal, except: None });
     let done = api.app.execute(&command, &request).await?;
     let body = LoggedOut { message, sessions_terminated: open.len() };

@@ -216,12 +216,15 @@ async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answer {
     let page = PageQuery { limit, cursor };
     let (limit, after) = (page.limit()?, page.after()?);
     let now = api.app.now(&signed.rows);
-    let found = match status {
-        Some(InvitationStatus::Expired) => {
-            invitation::expired::list(permit.rows(), permit.account(), after, limit + 1, now)?
-        }
-        None => invitation::list(permit.rows(), permit.account(), after, limit + 1, now)?,
+
+    // A page can skip any number of invitations that have the other status.
+    let (rows, account) = (permit.rows().clone(), permit.account());
+    let list = move || match status {
+        Some(InvitationStatus::Expired) => invitation::expired::list(&rows, account, after, limit + 1, now),
+        None => invitation::list(&rows, account, after, limit + 1, now),
     };
+    let found = api.app.scans.run(account, list).await??;
+
     let views = found.iter().map(|one| InvitationView::new(permit.rows(), permit.account(), one));
     let page = Page::new(views.collect::<Result<Vec<_>, _>>()?, limit, |one| one.id.clone(), |one| one);
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))

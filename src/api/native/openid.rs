@@ -399,7 +399,8 @@ async fn set_base(api: &Api, call: &Call) -> Answer {
         && !body.confirm
         && base.as_ref() != Some(&before)
     {
-        return Err(unconfirmed(openid::passkeys_lost(&view, &before, base.as_ref())?));
+        let count = move || openid::passkeys_lost(&view, &before, base.as_ref());
+        return Err(unconfirmed(api.app.scans.run(AccountId::CLUSTER, count).await??));
     }
     let done = api.app.set_openid_base(base, &call.request("", "operator")?).await?;
     let changed = done.reply != Reply::Changed(false);

@@ -9,7 +9,7 @@ use crate::api::call::bad_id;
 use crate::api::reply::{self, Page, time};
 use crate::api::signed::{EndSessions, OrOwn, ReaderOf, Varied, Writer, signed_command};
 use crate::app::permit::ReadSessions;
-use crate::domain::session::{self, Method, Refresh, Session};
+use crate::domain::session::{Method, Refresh, Session};
 use crate::domain::{Action, SessionId};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -84,8 +84,7 @@ impl SessionView {
 
 async fn list(api: &Api, _: &Call, by: &ReaderOf<ReadSessions>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
-    let now = api.app.now(&signed.rows);
-    let sessions = session::list(permit.rows(), permit.account(), about, now)?;
+    let sessions = api.app.list_sessions(permit.rows(), permit.account(), *about).await?;
     let current = signed.caller.session();
     let items = sessions.iter().map(|session| SessionView::new(session, current)).collect();
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))

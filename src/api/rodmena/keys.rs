@@ -10,6 +10,7 @@ use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, route};
 use crate::app::Failure;
 use crate::app::holders::Absent;
+use crate::app::scans::start_unqueued;
 use crate::auth::client_key::ClientKey;
 use crate::auth::token;
 use crate::domain::{AccountId, Action, Rejection, holder};
@@ -77,7 +78,10 @@ async fn rotate(api: &Api, _: &Call, writer: &Writer) -> Answer {
     let written = api.write(writer, Absent::Leave, action, |_| false).await?;
     let migrated = match written.account {
         Some(account) => {
-            let held = holder::holdings(&written.rows, account)?;
+            let rows = written.rows.clone();
+            // The old key is invalid by now, so the response must not wait in a queue until it times out.
+            let counting = start_unqueued(move || holder::holdings(&rows, account));
+            let held = counting.await.map_err(|_| Failure::Internal("a scan failed"))??;
             Migrated {
                 roles: held.roles,
                 memberships: held.members,

@@ -61,6 +61,7 @@ pub mod saml;
 pub mod scans;
 pub mod scim;
 mod secret_guesses;
+mod session_list;
 pub mod setup;
 pub mod sign_in;
 pub mod sign_in_failures;

@@ -64,9 +64,7 @@ impl Scans {
 
 /// Starts a scan that something else limits, such as a download, which would keep its turn while it waits for the client. The
 /// receiver gets an error if the scan panics or cannot start.
-pub(super) fn start_unqueued<T: Send + 'static>(
-    scan: impl FnOnce() -> T + Send + 'static,
-) -> oneshot::Receiver<T> {
+pub fn start_unqueued<T: Send + 'static>(scan: impl FnOnce() -> T + Send + 'static) -> oneshot::Receiver<T> {
     let (sender, receiver) = oneshot::channel();
     let started = thread::Builder::new().name("scan".to_owned()).spawn(move || {
         lower_priority();

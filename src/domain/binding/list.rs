@@ -87,11 +87,32 @@ pub fn bound(
     let head = match (&filter.grantee, &filter.on, &filter.role) {
         (Some(grantee), Some(on), _) => prefix(grantee, on),
         (Some(grantee), None, _) => grantee.key(),
+        (None, Some(on), Some(role)) if has_fewer_by_role(rows, account, on, role) => {
+            return search.in_index(&tables::ROLE_BINDING, role.as_str(), after);
+        }
         (None, Some(on), _) => return search.in_index(&tables::TARGET_BINDING, on.as_str(), after),
         (None, None, Some(role)) => return search.in_index(&tables::ROLE_BINDING, role.as_str(), after),
         (None, None, None) => Vec::new(),
     };
     search.run(&tables::BINDING, &head, after.map(BindingKey::to_bytes), BindingKey::from_bytes)
+}
+
+/// Whether the role has fewer bindings than the target. Both indexes list their common bindings in the same order.
+fn has_fewer_by_role(rows: &dyn Read, account: AccountId, on: &Target, role: &RoleName) -> bool {
+    let count =
+        |index: &Table<()>, by: &str, most| index.count(rows, account, &joined(by.as_bytes(), &[]), most);
+
+    // A growing bound keeps the cost near that of the smaller index.
+    for most in [BATCH, 16 * BATCH, 256 * BATCH] {
+        let of_target = count(&tables::TARGET_BINDING, on.as_str(), most);
+        if count(&tables::ROLE_BINDING, role.as_str(), of_target) < of_target {
+            return true;
+        }
+        if of_target < most {
+            break;
+        }
+    }
+    false
 }
 
 struct Search<'a> {
@@ -138,5 +159,38 @@ impl Search<'_> {
             after = page.into_iter().next_back().map(|(bytes, _)| bytes);
         }
         Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::binding::{Validity, groups_with};
+    use crate::testing::MemoryRows;
+    use crate::{GroupId, Timestamp};
+
+    #[test]
+    fn the_groups_of_a_role_are_found_without_the_bindings_of_other_roles() {
+        let account = AccountId::DEFAULT;
+        let group = |number: u128| GroupId::new(Uuid::from_u128(number));
+        let [rare, common] = ["rare", "common"].map(|name| RoleName::parse(name).unwrap());
+        let validity = Validity { created_at: Timestamp(1), expires_at: None };
+
+        let mut rows = MemoryRows::default();
+        for number in 0..1_000 {
+            let role = if number % 400 == 0 { rare.clone() } else { common.clone() };
+            let key = BindingKey { grantee: Grantee::Group(group(number)), on: Target::all(), role };
+            tables::BINDING.put(&mut rows, account, &key.to_bytes(), &validity).unwrap();
+            tables::ROLE_BINDING.put(&mut rows, account, &key.indexed(key.role.as_str()), &()).unwrap();
+            tables::TARGET_BINDING.put(&mut rows, account, &key.indexed(key.on.as_str()), &()).unwrap();
+        }
+        assert_eq!(groups_with(&rows, account, &common).unwrap().len(), 997);
+
+        // Reading the whole index of the target would find this damage.
+        let last = joined(Target::all().as_str().as_bytes(), &[0xff]);
+        tables::TARGET_BINDING.put(&mut rows, account, &last, &()).unwrap();
+        assert_eq!(groups_with(&rows, account, &rare), Ok([0, 400, 800].map(group).to_vec()));
     }
 }

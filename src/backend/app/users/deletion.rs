@@ -28,8 +28,8 @@ impl App {
 
     async fn delete_due_users_of(&self, account: AccountId) -> Result<(), Failure> {
         let rows = self.cluster.view();
-        let due = deletion::due(&rows, account, self.now(&rows))?;
-        drop(rows);
+        let now = self.now(&rows);
+        let due = self.scans.run(account, move || deletion::due(&rows, account, now)).await??;
         for users in due.chunks(MAX_TRANSACTION) {
             if !self.cluster.is_leader() {
                 return Ok(());
