@@ -36,7 +36,7 @@ use crate::http::metrics::HttpMetrics;
 use crate::http::server::{Server, Settings};
 use crate::http::tls::{Tls, TlsError};
 use crate::leader::Leader;
-use crate::replica::Rules;
+use crate::replica::{Rules, count_actions};
 use crate::telemetry::Metrics;
 use crate::tenants::{Limits, Tenants};
 use figures::{Figures, Sources};
@@ -145,6 +145,7 @@ impl Node {
         let limits = Limits {
             per_account: config.max_in_flight_per_account,
             in_all: config.max_in_flight,
+            count_actions,
             ..Limits::default()
         };
         let tenants = Tenants::proposing_to(cluster.clone(), limits, config.request_timeout)

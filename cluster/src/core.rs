@@ -48,7 +48,7 @@ pub(crate) struct Core {
     /// Locked while the membership is changed.
     pub(crate) changing: Arc<Mutex<()>>,
     /// Whether the disk is nearly full.
-    pub(crate) space: DiskSpace,
+    pub(crate) space: Arc<DiskSpace>,
     /// Ids of removed nodes.
     pub(crate) gone: RwLock<BTreeSet<NodeId>>,
     /// The addresses of the members.
@@ -201,6 +201,10 @@ impl Core {
         }
     }
 
+    pub(crate) fn has_room_for(&self, proposal: &Proposal) -> bool {
+        !self.space.is_short() || (self.space.can_free() && self.store.frees_space(proposal))
+    }
+
     /// On the leader: puts commands into the log, and returns the result of each once it is applied.
     pub(crate) async fn propose(
         &self,
@@ -210,7 +214,7 @@ impl Core {
         if proposals.iter().any(|proposal| proposal.command.len() > Proposal::MAX_COMMAND_BYTES) {
             return Err(Unavailable::TooLong);
         }
-        if self.space.is_short() {
+        if !proposals.iter().all(|proposal| self.has_room_for(proposal)) {
             return Err(Unavailable::Overloaded);
         }
         if self.leads() {

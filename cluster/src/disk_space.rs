@@ -1,35 +1,67 @@
-//! Tracks whether the disk has room for elections, membership changes and the next snapshot.
+//! Decides what a node still writes when its disk fills.
+//!
+//! A leader keeps a reserve for elections, membership changes and the next snapshot. Work that frees space must write
+//! before it frees anything, so it may use half of that reserve.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Whether the disk was nearly full at the last check.
+/// The free space at the last check.
 #[derive(Debug, Default)]
-pub(crate) struct DiskSpace(AtomicBool);
+pub(crate) struct DiskSpace(Mutex<Option<Measured>>);
+
+#[derive(Clone, Copy, Debug)]
+struct Measured {
+    free_bytes: u64,
+    snapshot_bytes: u64,
+}
 
 impl DiskSpace {
+    /// Whether only the reserve is left.
     pub(crate) fn is_short(&self) -> bool {
-        self.0.load(Ordering::Acquire)
+        self.measured().is_some_and(|now| now.free_bytes < reserve_bytes(now.snapshot_bytes))
+    }
+
+    /// Whether there is room for work that frees space.
+    pub(crate) fn can_free(&self) -> bool {
+        self.measured().is_none_or(|now| has_room_to_free(now.free_bytes, now.snapshot_bytes))
+    }
+
+    /// Whether a snapshot of this length can be written. One that fills the disk would stop the node.
+    pub(crate) fn fits_snapshot(&self, bytes: u64) -> bool {
+        self.measured().is_none_or(|now| now.free_bytes >= bytes.saturating_add(KEPT_BACK_BYTES / 2))
     }
 
     pub(crate) fn see(&self, free_bytes: u64, snapshot_bytes: u64) {
-        let is_short = free_bytes < KEPT_BACK_BYTES.saturating_add(snapshot_bytes);
-        if self.0.swap(is_short, Ordering::AcqRel) == is_short {
-            return;
-        }
-        if is_short {
-            tracing::error!(
+        let was_short = self.is_short();
+        *self.measured() = Some(Measured { free_bytes, snapshot_bytes });
+
+        match (was_short, self.is_short()) {
+            (false, true) => tracing::error!(
                 free_bytes,
-                "the disk is nearly full: this node rejects writes while it is the leader"
-            );
-        } else {
-            tracing::info!(free_bytes, "disk space is available again");
+                "the disk is nearly full: this node rejects writes while it is the leader, except deletions and revocations"
+            ),
+            (true, false) => tracing::info!(free_bytes, "disk space is available again"),
+            (false, false) | (true, true) => {}
         }
     }
+
+    fn measured(&self) -> MutexGuard<'_, Option<Measured>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether there is room for work that frees space.
+pub(crate) fn has_room_to_free(free_bytes: u64, snapshot_bytes: u64) -> bool {
+    free_bytes >= reserve_bytes(snapshot_bytes) / 2
 }
 
 /// Whether there is room for files that no request waits for. Their limit is reached long before a leader refuses commands.
 pub(crate) fn has_room_for_files(free_bytes: u64, snapshot_bytes: u64) -> bool {
     free_bytes >= KEPT_BACK_BYTES.saturating_mul(2).saturating_add(snapshot_bytes)
+}
+
+fn reserve_bytes(snapshot_bytes: u64) -> u64 {
+    KEPT_BACK_BYTES.saturating_add(snapshot_bytes)
 }
 
 /// Kept free beside the room for a snapshot. The data written between two checks is many times smaller.
@@ -53,6 +85,14 @@ mod tests {
             space.see(free_bytes, snapshot_bytes);
             assert_eq!(space.is_short(), is_short, "{free_bytes} free, a snapshot of {snapshot_bytes}");
         }
+    }
+
+    #[test]
+    fn a_snapshot_of_a_state_that_has_shrunk_fits_into_the_reserve() {
+        let space = DiskSpace::default();
+        space.see(KEPT_BACK_BYTES / 2 + 700, 1_000);
+        assert!(space.is_short() && space.can_free());
+        assert!(space.fits_snapshot(700) && !space.fits_snapshot(701));
     }
 
     #[test]

@@ -20,7 +20,7 @@ use crate::machine::{Applied, Proposal};
 use crate::membership::{ChangeError, MembershipChange, ResultingMembership, change, handover, health};
 use crate::node::Node;
 use crate::seal::{DataKeyError, DataKeyStatus};
-use crate::state::View;
+use crate::state::{ApplyTimes, View};
 use crate::status::{self, Status};
 use crate::timekeeper::{self, ClockStatus};
 use crate::usage::{DiskUsage, LogSyncs};
@@ -46,6 +46,12 @@ impl Cluster {
         deadline: Instant,
     ) -> Result<Vec<Applied>, Unavailable> {
         self.core().propose(proposals, deadline).await
+    }
+
+    /// Whether this node's disk has room for a command. [`Cluster::propose`] rejects all its commands if one has none.
+    #[must_use]
+    pub fn has_room_for(&self, proposal: &Proposal) -> bool {
+        self.core().has_room_for(proposal)
     }
 
     /// The current rows of this node. Other nodes may have acknowledged newer writes.
@@ -178,6 +184,12 @@ impl Cluster {
     #[must_use]
     pub fn log_syncs(&self) -> LogSyncs {
         self.node.log_syncs()
+    }
+
+    /// How long its log entries have taken to apply.
+    #[must_use]
+    pub fn apply_times(&self) -> ApplyTimes {
+        self.core().store.apply_times()
     }
 
     /// Whether it can serve: it has caught up since its start, knows a leader, is not refused, and is not stopping.

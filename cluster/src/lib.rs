@@ -13,7 +13,7 @@
 //! (`log`), a [`state::Store`], files beside it ([`blobs`]) and a [`Clock`]; `start` does so for a real [`folder`].
 //! [`seal`] encrypts what they write to the disk. Nodes authenticate each other by certificates ([`pki`]): a node
 //! receives one when it joins ([`enrol`]), may replace it while it runs (`certificates`), and is refused once it is
-//! removed (`fence`). A leader whose disk is nearly full refuses commands (`disk_space`). `timekeeper` keeps the time
+//! removed (`fence`). A leader whose disk is nearly full refuses most commands (`disk_space`). `timekeeper` keeps the time
 //! that entries are stamped with (`time`). `raft` implements the interfaces of openraft. `testing` runs whole nodes on
 //! simulated parts.
 //!
@@ -114,7 +114,7 @@ pub use machine::{Applied, Machine, NewerLevel, Proposal, RequestId, Verdict};
 pub use membership::{ChangeError, MembershipChange, ResultingMembership};
 pub use seal::KeyWrapper;
 pub use start_error::StartError;
-pub use state::View;
+pub use state::{ApplyTimes, View};
 pub use status::{MemberStatus, Role, Status};
 pub use timekeeper::ClockStatus;
 pub use usage::{DiskUsage, LogSyncs};

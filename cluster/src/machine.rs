@@ -52,6 +52,16 @@ pub trait Machine: Send + Sync + 'static {
         false
     }
 
+    /// Whether a command only deletes or revokes. A leader whose disk is nearly full accepts no others.
+    fn frees_space(&self, _command: &[u8]) -> bool {
+        false
+    }
+
+    /// The kind of a command and its group, for the node's log: without any data of users.
+    fn describe(&self, _command: &[u8]) -> String {
+        String::new()
+    }
+
     /// The removed nodes and the certificates that the rows record; `None` if they cannot be read. Called before the
     /// node listens, and at each [`crate::Cluster::follow_roster`].
     fn roster(&self, _rows: &View) -> Option<Roster> {

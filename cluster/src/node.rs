@@ -31,6 +31,7 @@ use crate::raft::log_store::LogStore;
 use crate::raft::machine_store::MachineStore;
 use crate::raft::network::{AddressBook, Network};
 use crate::raft::service::RaftService;
+use crate::raft::transfers::Transfers;
 use crate::raft::{Raft, convert, settings};
 use crate::reports::Reports;
 use crate::seal::Vault;
@@ -87,14 +88,23 @@ impl Node {
         let durable = Arc::new(move || durability.borrow().durable.map(|position| position.index));
         let append_ttl = Duration::from_millis(config.timing.election_max_ms);
         let addresses = AddressBook::default();
-        let network = Network::new(identity.node, Arc::clone(&transport), addresses.clone(), append_ttl);
+        let transfers = Transfers::default();
+        let network = Network::new(
+            identity.node,
+            Arc::clone(&transport),
+            addresses.clone(),
+            transfers.clone(),
+            append_ttl,
+        );
+        let space = Arc::new(DiskSpace::default());
         let time = Arc::new(Mutex::new(Time::new(store.at(), clock.steady())));
+        let on_applied = timekeeper::follow_log(Arc::clone(&time), Arc::clone(&clock));
         let raft = Raft::new(
             identity.node.0,
             settings,
             network,
             LogStore::new(Arc::clone(&log), durable),
-            MachineStore::new(store.clone(), timekeeper::follow_log(Arc::clone(&time), Arc::clone(&clock))),
+            MachineStore::new(store.clone(), on_applied, Arc::clone(&space), transfers),
         );
         let raft = raft.await.map_err(|error| StartError::Raft(error.to_string()))?;
         let reports = Reports::new(run, &*clock);
@@ -111,7 +121,7 @@ impl Node {
             is_stopping: AtomicBool::new(false),
             promotes: config.promotes,
             changing: Arc::default(),
-            space: DiskSpace::default(),
+            space,
             gone: RwLock::default(),
             addresses: addresses.clone(),
             names: config.names.clone(),
@@ -367,13 +377,10 @@ async fn maintain_snapshots(core: Weak<Core>) {
     loop {
         time::sleep(BETWEEN_LOOKS).await;
         let Some(core) = core.upgrade().filter(|core| !core.is_stopping()) else { return };
-        if core.space.is_short() {
-            continue;
-        }
         // `watch_raft` and `watch_disk` report the errors.
         if core.store.is_snapshot_urgent() {
             drop(core.raft.trigger().snapshot().await);
-        } else if Instant::now() >= next_check {
+        } else if Instant::now() >= next_check && !core.space.is_short() {
             drop(core.store.check_long_snapshot().await);
             next_check = Instant::now() + BETWEEN_CHECKS;
         }

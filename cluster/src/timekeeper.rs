@@ -92,7 +92,7 @@ impl Core {
             let time = self.time();
             !time.is_known() || time.age(self.clock.steady()) >= OLDEST_STAMP
         };
-        if (is_due || self.store.is_overdue()) && !self.space.is_short() {
+        if (is_due || self.store.is_overdue()) && self.space.can_free() {
             let deadline = Instant::now() + OLDEST_STAMP;
             self.learn_time(deadline).await;
             if let Err(error) = self.write(Vec::new(), deadline).await {

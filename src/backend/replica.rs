@@ -61,6 +61,13 @@ impl Machine for Rules {
         decode_reply(reply) == Err(Rejection::Restoring)
     }
 
+    fn describe(&self, command: &[u8]) -> String {
+        decode_command(command).map_or_else(
+            |_| "unknown".to_owned(),
+            |command| format!("{} in account {}", command.action.kind(), command.account),
+        )
+    }
+
     fn roster(&self, rows: &View) -> Option<Roster> {
         roster(rows).ok()
     }
@@ -98,6 +105,14 @@ pub fn encode_command(command: &Command) -> Result<Bytes, Rejection> {
     let mut bytes = Vec::with_capacity(USUAL_BYTES);
     bytes.push(VERSION);
     postcard::to_extend(command, bytes).map(Bytes::from).map_err(|_| Rejection::Damaged)
+}
+
+/// The number of actions in an encoded command. A short one counts as one, which saves decoding it.
+pub fn count_actions(command: &[u8]) -> usize {
+    if command.len() <= USUAL_BYTES {
+        return 1;
+    }
+    decode_command(command).map_or(1, |command| command.action.each().len())
 }
 
 /// Decodes the state machine's reply to a command.
@@ -214,6 +229,24 @@ mod tests {
     use crate::domain::restore::{NewPart, RestoreCommand, RestoredRow, WholeRestore};
     use crate::domain::rows::prefix_of;
     use crate::domain::{AccountId, Action, Actor, Origin, RestoreId, SecretHash};
+
+    #[test]
+    fn a_command_is_described_without_its_data() {
+        let account = AccountId::parse("100000000001").unwrap();
+        let encode = |action| {
+            let command =
+                Command { account, by: Actor::System, origin: Origin::default(), expect: Vec::new(), action };
+            encode_command(&command).unwrap()
+        };
+        let key = Action::OpenKeyAccount { key: SecretHash::new([1; 32]) };
+        let many = encode(Action::Transaction(vec![key.clone(); 100]));
+
+        assert_eq!(Rules.describe(&encode(key)), "OpenKeyAccount in account 100000000001");
+        assert_eq!(Rules.describe(&many), "Transaction in account 100000000001");
+        let nested = encode(Action::Restore(RestoreCommand::Continue));
+        assert_eq!(Rules.describe(&nested), "Restore.Continue in account 100000000001");
+        assert_eq!((count_actions(&many), count_actions(&nested)), (100, 1));
+    }
 
     /// Otherwise a client with an idempotency key would get 503 for a day.
     #[test]

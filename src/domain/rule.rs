@@ -174,6 +174,14 @@ impl Action {
         }
     }
 
+    /// The variant, and those of the enums of commands inside it, such as `Group.Delete`. It has none of their data.
+    pub fn kind(&self) -> String {
+        let action = self.without_page().1;
+        let depth =
+            1 + usize::from(action.rule().is_some()) + usize::from(matches!(action, Self::Console(_)));
+        format!("{action:?}").split(['(', ')', ' ']).take(depth).collect::<Vec<_>>().join(".")
+    }
+
     pub(crate) fn spec(&self) -> Spec {
         flat::spec(self)
     }

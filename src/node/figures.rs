@@ -5,11 +5,14 @@
 
 use std::fmt;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use conclave_cluster::pki::CertificateFacts;
-use conclave_cluster::{ClockStatus, Cluster, DiskUsage, LogSyncs, LogTime, MemberStatus, Role, Status};
+use conclave_cluster::{
+    ApplyTimes, ClockStatus, Cluster, DiskUsage, LogSyncs, LogTime, MemberStatus, Role, Status,
+};
 use prometheus_client::collector::Collector;
-use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
+use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric, NoLabelSet};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::gauge::ConstGauge;
@@ -58,6 +61,7 @@ impl Collector for Figures {
         page.certificates(&sources)?;
         page.disk(sources.cluster.disk_usage().unwrap_or_default())?;
         page.syncs(sources.cluster.log_syncs())?;
+        page.applies(&sources.cluster.apply_times())?;
         page.spans(telemetry::export_stats())?;
         page.hasher(sources.app.hasher.stats())?;
         page.tenants(sources.tenants.stats())?;
@@ -226,6 +230,27 @@ impl Page<'_> {
         let help = "Time spent syncing the Raft log: each write waits for a sync on a quorum of nodes";
         let name = "conclave_log_sync_seconds";
         total.encode(self.0.encode_descriptor(name, help, None, total.metric_type())?)
+    }
+
+    fn applies(&mut self, times: &ApplyTimes) -> fmt::Result {
+        let longest = ConstGauge::new(times.longest.as_secs_f64());
+        let help = "The longest time to apply a log entry in the last one to two minutes: all other writes wait for it";
+        let name = "conclave_apply_longest_seconds";
+        longest.encode(self.0.encode_descriptor(name, help, None, longest.metric_type())?)?;
+
+        let seconds =
+            |bound: Duration| if bound == Duration::MAX { f64::INFINITY } else { bound.as_secs_f64() };
+        let buckets: Vec<(f64, u64)> =
+            ApplyTimes::BOUNDS.into_iter().map(seconds).zip(times.counts).collect();
+        let name = "conclave_apply_duration_seconds";
+        let help = "Time to apply a log entry";
+        let mut histogram = self.0.encode_descriptor(name, help, None, MetricType::Histogram)?;
+        histogram.encode_histogram::<NoLabelSet>(
+            times.total.as_secs_f64(),
+            times.counts.iter().sum(),
+            &buckets,
+            None,
+        )
     }
 
     fn spans(&mut self, stats: ExportStats) -> fmt::Result {

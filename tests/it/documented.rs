@@ -467,6 +467,7 @@ async fn scrape(node: &Alone) {
         "conclave_raft_revision",
         "conclave_tenants_actors",
         "conclave_verifier_cached_tokens",
+        "conclave_apply_longest_seconds",
         "conclave_hash_pool_done_total",
         "conclave_log_bytes",
         "conclave_state_bytes",

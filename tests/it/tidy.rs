@@ -74,8 +74,8 @@ const REPLICATION: [&str; 4] = ["openraft", "openraft_rt", "raft_log", "sled"];
 /// The modules of the crate that replicates, from the inside out: each knows only those before it. A machine is asked about
 /// rows of the state, and the state asks the machine: these two are one layer.
 const CLUSTER_LAYERS: &str = "\
-    files identity usage error seal pki fence machine state log wire reports config network raft time \
-    disk_space blobs core enrol folder call start_error membership barrier gossip timekeeper node status handle \
+    files identity usage error seal pki fence machine state log wire reports config network disk_space raft \
+    time blobs core enrol folder call start_error membership barrier gossip timekeeper node status handle \
     certificates start archive offline";
 
 const MAX_LINES: usize = 800;

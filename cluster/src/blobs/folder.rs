@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::{BlobDevice, is_part};
-use crate::disk_space::has_room_for_files;
+use crate::disk_space::{has_room_for_files, has_room_to_free};
 use crate::files::{self, HISTORY};
 use crate::seal::{DataKey, DataKeyError, Kind, Vault};
 use crate::usage;
@@ -67,13 +67,17 @@ impl BlobDevice for Folder {
         }
     }
 
+    fn has_room(&self, frees_space: bool) -> bool {
+        let snapshots = usage::below(&self.vault.path(files::STATE).join("snapshots"));
+        // The folder of the files may not exist yet.
+        let Some(free) = self.path.ancestors().find_map(usage::free_bytes) else { return true };
+        // A node keeps two snapshots, and its reserve has room for one.
+        if frees_space { has_room_to_free(free, snapshots / 2) } else { has_room_for_files(free, snapshots) }
+    }
+
     fn write(&self, name: &str, sealed: &[u8]) -> io::Result<()> {
         let path = self.path.join(name);
         path.parent().map_or(Ok(()), files::create_folder)?;
-        let snapshots = usage::below(&self.vault.path(files::STATE).join("snapshots"));
-        if usage::free_bytes(&self.path).is_some_and(|free| !has_room_for_files(free, snapshots)) {
-            return Err(io::Error::new(io::ErrorKind::StorageFull, "the disk is nearly full"));
-        }
         let before = length(&path);
         files::write_secret_by(&self.path.join(ASIDE), &path, sealed)?;
         self.count(before, sealed.len() as u64);

@@ -54,6 +54,11 @@ pub(crate) trait BlobDevice: fmt::Debug + Send + Sync {
     /// The bytes of a file, damaged or not; `None` if there is no file.
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
 
+    /// Whether the disk has room for another file.
+    fn has_room(&self, _frees_space: bool) -> bool {
+        true
+    }
+
     /// Writes a file, or replaces it; durable when this returns. After a power failure, either the old or the new file
     /// exists.
     fn write(&self, name: &str, sealed: &[u8]) -> io::Result<()>;
@@ -88,8 +93,23 @@ impl Blobs {
     /// # Errors
     /// When the disk fails or is nearly full, or the node has stopped. Then either the old or the new file exists.
     pub fn put(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.write(name, bytes, false)
+    }
+
+    /// As [`Blobs::put`], for a file that takes the place of rows or of a longer file. It may use the disk's reserve.
+    ///
+    /// # Errors
+    /// As [`Blobs::put`].
+    pub fn put_to_free_space(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.write(name, bytes, true)
+    }
+
+    fn write(&self, name: &str, bytes: &[u8], frees_space: bool) -> io::Result<()> {
         check(name, MAX_PARTS)?;
         let _writing = self.0.hold()?;
+        if !self.0.device.has_room(frees_space) {
+            return Err(io::Error::new(io::ErrorKind::StorageFull, "the disk is nearly full"));
+        }
         let sealed = self.0.device.key()?.seal(name.as_bytes(), bytes)?;
         self.0.device.write(name, &[&[VERSION][..], &sealed].concat())
     }

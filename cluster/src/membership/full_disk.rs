@@ -3,9 +3,10 @@
 //! # Why
 //! A log that cannot be written is final: the node stops. Disks of one cluster are alike and fill alike, so all
 //! nodes would stop, one after the other, and with them all reads. So the leader reserves the room that elections,
-//! membership changes and the next snapshot need. It refuses commands without carrying out any part of them, and all
-//! other work continues until there is room. Another node may have room, so the leader hands over to the voters in
-//! turn, by their ids. Each new leader does the same, and the first one with enough room keeps leading.
+//! membership changes and the next snapshot need. It refuses commands without carrying out any part of them, except
+//! those that free space, and all other work continues until there is room. Another node may have room, so the leader
+//! hands over to the voters in turn, by their ids. Each new leader does the same, and the first one with enough
+//! room keeps leading.
 
 use std::path::PathBuf;
 use std::sync::Weak;

@@ -8,8 +8,10 @@ use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, OptionalSend};
 
+use super::transfers::Transfers;
 use super::{Answers, LogId, StoredMembership, Types, convert};
 use crate::clock::LogTime;
+use crate::disk_space::DiskSpace;
 use crate::state::{self, Fault, SnapshotInfo, SnapshotReader, SnapshotWriter, Store};
 
 /// Gets the time of the state after each entry and each snapshot.
@@ -20,6 +22,8 @@ pub(crate) type OnApplied = Arc<dyn Fn(LogTime) + Send + Sync>;
 pub(crate) struct MachineStore {
     store: Store,
     on_applied: OnApplied,
+    space: Arc<DiskSpace>,
+    transfers: Transfers,
 }
 
 /// A snapshot, as openraft passes it around.
@@ -34,8 +38,13 @@ pub(crate) enum SnapshotData {
 }
 
 impl MachineStore {
-    pub(crate) fn new(store: Store, on_applied: OnApplied) -> Self {
-        Self { store, on_applied }
+    pub(crate) fn new(
+        store: Store,
+        on_applied: OnApplied,
+        space: Arc<DiskSpace>,
+        transfers: Transfers,
+    ) -> Self {
+        Self { store, on_applied, space, transfers }
     }
 }
 
@@ -80,7 +89,8 @@ impl RaftStateMachine<Types> for MachineStore {
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self> {
         // openraft asks again after the next `snapshot_every` entries.
-        (force || self.store.is_snapshot_due()).then(|| self.clone())
+        let is_wanted = self.store.is_snapshot_due() && self.space.fits_snapshot(self.store.snapshot_bytes());
+        (force || is_wanted).then(|| self.clone())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
@@ -124,6 +134,8 @@ impl RaftSnapshotBuilder<Types> for MachineStore {
     async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<Types, SnapshotData>> {
         let info = self.store.build_snapshot().await.map_err(fault)?;
         tracing::debug!(applied = ?info.applied, bytes = info.bytes, "built a snapshot");
+        // openraft purges the log as soon as it learns of the snapshot.
+        self.transfers.wait_for_receivers().await;
         Ok(SnapshotOf::<Types, SnapshotData> { meta: meta(&info)?, snapshot: SnapshotData::Built })
     }
 }

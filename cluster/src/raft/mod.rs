@@ -22,6 +22,7 @@ pub(crate) mod network;
 mod recent;
 pub(crate) mod runtime;
 pub(crate) mod service;
+pub(crate) mod transfers;
 
 openraft::declare_raft_types!(
     /// The types that openraft is configured with.

@@ -15,9 +15,11 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::SnapshotOf;
+use tokio::time::Instant;
 
 use super::convert::{self, log_id, position, vote, vote_record};
 use super::machine_store::SnapshotData;
+use super::transfers::Transfers;
 use super::{Member, SNAPSHOT_STEP, Types};
 use crate::identity::NodeId;
 use crate::network::{Channel, Peer, Transport, TransportError};
@@ -85,6 +87,7 @@ pub(crate) struct Network {
     node: NodeId,
     addresses: AddressBook,
     transport: Arc<dyn Transport>,
+    transfers: Transfers,
     /// The minimum timeout for an answer to entries, because the follower syncs its disk first.
     append_ttl: Duration,
 }
@@ -97,6 +100,7 @@ pub(crate) struct Connection {
     /// The address of the target when the connection was made.
     addr: String,
     transport: Arc<dyn Transport>,
+    transfers: Transfers,
     append_ttl: Duration,
 }
 
@@ -105,9 +109,10 @@ impl Network {
         node: NodeId,
         transport: Arc<dyn Transport>,
         addresses: AddressBook,
+        transfers: Transfers,
         append_ttl: Duration,
     ) -> Self {
-        Self { node, addresses, transport, append_ttl }
+        Self { node, addresses, transport, transfers, append_ttl }
     }
 }
 
@@ -121,6 +126,7 @@ impl RaftNetworkFactory<Types> for Network {
             addresses: self.addresses.clone(),
             addr: member.peer_addr.clone(),
             transport: Arc::clone(&self.transport),
+            transfers: self.transfers.clone(),
             append_ttl: self.append_ttl,
         }
     }
@@ -176,6 +182,7 @@ impl Connection {
         };
         let vote_of_leader = vote_record(leader);
         let session = session(vote_of_leader.term);
+        let begun = Instant::now();
         let mut offset = 0;
         loop {
             let part = reader.next(SNAPSHOT_PART_BYTES).map_err(|error| unreachable(&error.to_string()))?;
@@ -187,6 +194,7 @@ impl Connection {
             if response != (Response::SnapshotPart { next: offset }) {
                 return Err(unexpected().into());
             }
+            self.transfers.record_progress(begun);
         }
         let end = Request::SnapshotEnd {
             session,
@@ -198,6 +206,7 @@ impl Connection {
         };
         loop {
             let response = self.ask_again(&end).await?;
+            self.transfers.record_progress(begun);
             if let Response::Snapshot { vote: answer } = response {
                 return Ok(SnapshotResponse::new(vote(answer)));
             }

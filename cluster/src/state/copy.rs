@@ -24,12 +24,10 @@
 
 use std::fs::File;
 use std::io;
-use std::panic::resume_unwind;
+use std::iter::from_fn;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, Receiver};
-use std::thread::{self, ScopedJoinHandle};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use sled::{Batch, Db, IVec};
 
@@ -37,12 +35,15 @@ use crate::machine::Machine;
 use crate::seal::DataKey;
 
 use super::fault::Damage;
-use super::image::{Limits, Loader, State};
+use super::image::{Limits, State};
+use super::leaf::Leaf;
+use super::loader::Loader;
+use super::merge::{Run, merge_runs, sort_pairs};
 use super::meta::Meta;
 use super::packs::{self, Packer, encoded, unpack};
-use super::pair::{check, split};
-use super::record::{Record, Space, hash, length};
-use super::row::RowRef;
+use super::pair::check;
+use super::parallel::{count_threads, map_parts};
+use super::record::{Record, Space, length};
 
 /// An open state database. All calls block.
 pub(super) struct SledCopy {
@@ -140,8 +141,8 @@ impl SledCopy {
             (Space::Requests, forgotten),
             (Space::BriefRequests, forgotten_early),
         ] {
-            for pack in self.db.range(packs::of(space)) {
-                let (name, head) = pack.map_err(sled)?;
+            for pack in self.read_packs(space) {
+                let (name, head) = pack?;
                 let pack = self.open_one(&name, &head)?;
                 let records = unpack(&pack).ok_or_else(|| Damage::new("pack"))?;
                 records
@@ -150,61 +151,81 @@ impl SledCopy {
                     .try_for_each(&mut take)?;
             }
         }
-        let packs = self.open_rows()?;
-        let records = row_records(&packs)?;
-        self.packed_rows = records.len();
-        // The last record of each row counts.
-        let last = records.chunk_by(|a, b| a.key() == b.key()).filter_map(<[RowRecord<'_>]>::last);
-        loader.set_rows(last.filter_map(|record| Some((RowRef::of_pair(record.pair)?, record.hash))));
+        loader.pack_history();
+
+        let (rows, packed_rows) = self.read_rows()?;
+        self.packed_rows = packed_rows;
+        loader.set_rows(rows);
         let state = loader.finish(meta).ok_or_else(|| Damage::new("digest"))?;
         self.written = state.clone();
         Ok(state)
     }
 
-    /// The content of the packs of rows, in their order, many packs in one buffer.
+    /// The current rows, and the number of records in their packs.
     ///
-    /// With a million users, a start spends most of its time on opening them, so several threads do it.
-    fn open_rows(&self) -> Result<Vec<Vec<u8>>, Damage> {
-        let mut opened = thread::scope(|scope| {
-            let start = |_| {
-                let (batches, taken) = mpsc::sync_channel::<(usize, Vec<(IVec, IVec)>)>(BATCHES_WAITING);
-                (batches, scope.spawn(move || self.open_batches(taken)))
-            };
-            let (batches, readers): (Vec<_>, Vec<_>) = (0..readers()).map(start).unzip();
-            let mut packs = self.db.range(packs::of(Space::Rows));
-            for (number, to) in batches.iter().cycle().enumerate() {
-                let batch = packs.by_ref().take(PACKS_IN_BATCH).collect::<Result<Vec<_>, _>>();
-                let batch = batch.map_err(|error| Damage::new(error.to_string()))?;
-                // Also frees the data that reading has pushed out of sled's cache.
-                free_replaced();
-                // Sending fails when the reader has stopped at damaged data.
-                if batch.is_empty() || to.send((number, batch)).is_err() {
-                    break;
-                }
+    /// More than half of the records may be outdated. So the packs are read in rounds, each of a share of the rows so far,
+    /// and merged into these before the next round.
+    fn read_rows(&self) -> Result<(Vec<Leaf>, usize), Damage> {
+        let mut packs = self.read_packs(Space::Rows).fuse();
+        let mut rows = Vec::new();
+        let mut packed_rows = 0;
+        loop {
+            let bytes: usize = rows.iter().map(Leaf::bytes).sum();
+            let most_packs = (bytes / ROUND_SHARE / PIECE_BYTES).max(PACKS_IN_FIRST_ROUND);
+            let runs = self.read_runs(packs.by_ref().take(most_packs))?;
+            if runs.is_empty() {
+                return Ok((rows, packed_rows));
             }
-            drop(batches);
-            let mut opened = Vec::new();
-            for reader in readers {
-                opened.append(&mut joined(reader)?);
-            }
-            Ok::<_, Damage>(opened)
-        })?;
-        opened.sort_unstable_by_key(|(number, _)| *number);
-        Ok(opened.into_iter().map(|(_, packs)| packs).collect())
+
+            packed_rows += runs.iter().map(|run| run.records).sum::<usize>();
+            rows = merge_runs(rows, runs.into_iter().map(|run| run.pairs).collect());
+        }
     }
 
-    fn open_batches(
+    /// Sorts packs into runs, the oldest first. One thread at a time reads from sled, while the others decrypt and sort.
+    fn read_runs(
         &self,
-        batches: Receiver<(usize, Vec<(IVec, IVec)>)>,
-    ) -> Result<Vec<(usize, Vec<u8>)>, Damage> {
-        let open = |(number, batch): (usize, Vec<(IVec, IVec)>)| {
-            let mut packs = Vec::with_capacity(batch.len() * PIECE_BYTES);
-            for (name, head) in batch {
-                packs.append(&mut self.open_one(&name, &head)?);
-            }
-            Ok((number, packs))
+        mut packs: impl Iterator<Item = Result<SealedPack, Damage>> + Send,
+    ) -> Result<Vec<NumberedRun>, Damage> {
+        let batches = from_fn(|| {
+            let batch: Result<Vec<_>, _> = packs.by_ref().take(PACKS_IN_RUN).collect();
+            // Also frees the data that reading has pushed out of sled's cache.
+            free_replaced();
+            batch.map(|batch| Some(batch).filter(|batch| !batch.is_empty())).transpose()
+        });
+        let batches = Mutex::new(batches.enumerate());
+        let next_batch = || batches.lock().unwrap_or_else(PoisonError::into_inner).next();
+        let work = |_| -> Result<Vec<NumberedRun>, Damage> {
+            from_fn(&next_batch).map(|(number, batch)| self.open_run(number, batch?)).collect()
         };
-        batches.into_iter().map(open).collect()
+
+        let mut runs = Vec::new();
+        for of_thread in map_parts((0..count_threads()).collect::<Vec<usize>>(), work) {
+            runs.append(&mut of_thread?);
+        }
+        runs.sort_unstable_by_key(|run| run.number);
+        Ok(runs)
+    }
+
+    fn open_run(&self, number: usize, batch: Vec<SealedPack>) -> Result<NumberedRun, Damage> {
+        let packs = batch.into_iter().map(|(name, head)| self.open_one(&name, &head));
+        let packs = packs.collect::<Result<Vec<_>, _>>()?;
+        let pairs = packs.iter().flat_map(|pack| encoded(pack)).map(|record| pair_of_row(record?));
+        let pairs = pairs.collect::<Option<Vec<_>>>().ok_or_else(|| Damage::new("pack"))?;
+        Ok(NumberedRun { number, records: pairs.len(), pairs: sort_pairs(pairs) })
+    }
+
+    /// The packs of a space, the oldest first.
+    fn read_packs(&self, space: Space) -> impl Iterator<Item = Result<SealedPack, Damage>> + Send {
+        let count_access = |pack: sled::Result<SealedPack>| -> sled::Result<SealedPack> {
+            let (name, head) = pack?;
+            // sled evicts pages only after 64 accesses to one of the 256 shards of its cache, and a scan accesses each page
+            // once. Without a lookup for each pack, up to 16,384 pages of 24 kB would stay in memory.
+            self.db.contains_key(&name)?;
+            Ok((name, head))
+        };
+        let packs = self.db.range(packs::of(space)).map(count_access);
+        packs.map(|pack| pack.map_err(|error| Damage::new(error.to_string())))
     }
 
     /// Whether the database has the format that this release writes.
@@ -320,64 +341,29 @@ impl SledCopy {
     }
 }
 
-/// The record of a row in a pack: its value, or that it was deleted.
-struct RowRecord<'p> {
-    /// The row's pair; for a deleted row, its key without a value.
-    pair: &'p [u8],
-    /// The hash of the record, for the digest.
-    hash: u128,
+/// The name of a pack, and the beginning of its value.
+type SealedPack = (IVec, IVec);
+
+/// The records of consecutive packs of rows.
+struct NumberedRun {
+    number: usize,
+    /// How many records the packs had, with the outdated ones.
+    records: usize,
+    pairs: Run,
 }
 
-impl<'p> RowRecord<'p> {
-    fn of(record: &'p [u8]) -> Option<Self> {
-        let (space, pair) = record.split_first()?;
-        let (key, value) = check(pair)?;
-        Some(Self { pair, hash: hash(Space::from_number(*space)?, key, value) })
-    }
-
-    fn key(&self) -> &'p [u8] {
-        split(self.pair).0
-    }
+/// The pair in the encoded record of a row: its key and value, or its key alone if it was deleted.
+fn pair_of_row(record: &[u8]) -> Option<&[u8]> {
+    let (space, pair) = record.split_first()?;
+    (*space == Space::Rows.number() && check(pair).is_some()).then_some(pair)
 }
 
-/// The records of rows in packs, by key. Those of one key stay in the order in which they were written.
-fn row_records(packs: &[Vec<u8>]) -> Result<Vec<RowRecord<'_>>, Damage> {
-    let mut records = thread::scope(|scope| {
-        let parts = packs.chunks(packs.len().div_ceil(readers()).max(1));
-        let parts: Vec<_> = parts.map(|packs| scope.spawn(move || records_in(packs))).collect();
-        let mut records = Vec::new();
-        for part in parts {
-            records.append(&mut joined(part)?);
-        }
-        Ok::<_, Damage>(records)
-    })?;
-    // Each part is in order already.
-    records.sort_by_key(RowRecord::key);
-    Ok(records)
-}
-
-fn records_in(packs: &[Vec<u8>]) -> Result<Vec<RowRecord<'_>>, Damage> {
-    let records = packs.iter().flat_map(|packs| encoded(packs));
-    let records = records.map(|record| RowRecord::of(record?)).collect::<Option<Vec<_>>>();
-    let mut records = records.ok_or_else(|| Damage::new("pack"))?;
-    records.sort_by_key(RowRecord::key);
-    Ok(records)
-}
-
-fn readers() -> usize {
-    thread::available_parallelism().map_or(1, usize::from).min(MAX_READERS)
-}
-
-fn joined<T>(thread: ScopedJoinHandle<'_, T>) -> T {
-    thread.join().unwrap_or_else(|panic| resume_unwind(panic))
-}
-
-/// More threads would only wait for the one that reads the file.
-const MAX_READERS: usize = 4;
-/// One in tests, whose databases are small, so that the records of one row go to several readers.
-const PACKS_IN_BATCH: usize = if cfg!(test) { 1 } else { 256 };
-/// The number of batches that may wait for each reader.
-const BATCHES_WAITING: usize = 4;
+/// A round reads this fraction of the rows so far, which bounds the memory of outdated records. Each round may copy all
+/// rows, so that smaller rounds take longer.
+const ROUND_SHARE: usize = 6;
+const PACKS_IN_FIRST_ROUND: usize = 8 * PACKS_IN_RUN;
+/// One in tests, whose databases are small, so that the records of one row go to several runs.
+const PACKS_IN_RUN: usize = if cfg!(test) { 1 } else { 512 };
 
 #[cfg(test)]
 impl SledCopy {

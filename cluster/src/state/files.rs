@@ -42,7 +42,8 @@ impl SnapshotFolder {
         let part = self.path(&number.to_string(), PART);
         let file = File::options().create(true).truncate(true).read(true).write(true).open(&part)?;
         let sealed = SealedWriter::begin(file, &self.key)?;
-        Ok(Box::new(Part { dir: self.dir.clone(), path: Some(part), key: Arc::clone(&self.key), sealed }))
+        let key = Arc::clone(&self.key);
+        Ok(Box::new(Part { dir: self.dir.clone(), path: Some(part), key, sealed, unsynced_bytes: 0 }))
     }
 
     pub(super) fn ids(&self) -> io::Result<Vec<String>> {
@@ -84,11 +85,18 @@ struct Part {
     path: Option<PathBuf>,
     key: Arc<DataKey>,
     sealed: SealedWriter<File>,
+    unsynced_bytes: usize,
 }
 
 impl Write for Part {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.sealed.write(bytes)
+        if self.unsynced_bytes >= SYNC_BYTES {
+            self.sealed.get_ref().sync_data()?;
+            self.unsynced_bytes = 0;
+        }
+        let written = self.sealed.write(bytes)?;
+        self.unsynced_bytes += written;
+        Ok(written)
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -151,3 +159,5 @@ const SNAPSHOT: &str = ".snapshot";
 const BAD: &str = ".bad";
 const PART: &str = ".part";
 const READ_BYTES: usize = 256 * 1024;
+/// A snapshot is synced in steps. The syncs of the log, and so all writes, would wait behind one sync of gigabytes.
+const SYNC_BYTES: usize = 4 << 20;

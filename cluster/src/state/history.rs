@@ -55,9 +55,8 @@ impl History {
     pub(super) fn forget(&mut self, ended: u64) -> Vec<Row> {
         let Some(command) = self.ended.put(&ended.to_be_bytes(), None) else { return Vec::new() };
         let rows: Vec<Row> = rows_in(command.get().value()).map(RowRef::to_row).collect();
-        for row in &rows {
-            self.versions.put(&version(row.key(), ended), None);
-        }
+        let versions: Vec<Vec<u8>> = rows.iter().map(|row| version(row.key(), ended)).collect();
+        self.versions.delete_all(versions.iter().map(Vec::as_slice));
         rows
     }
 

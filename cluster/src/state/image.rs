@@ -9,9 +9,9 @@ use crate::machine::{Machine, RequestId};
 
 use super::history::History;
 use super::meta::{LogPosition, Meta};
-use super::record::{Record, Space, decode_past, decode_request};
+use super::record::{Record, Space};
 use super::requests::{Remembered, Requests};
-use super::row::{Row, RowRef};
+use super::row::Row;
 use super::rows::Rows;
 use super::view::View;
 
@@ -167,6 +167,14 @@ impl State {
             as u64
     }
 
+    /// [`State::bytes`] with what a snapshot adds to each record.
+    pub(super) fn snapshot_bytes(&self) -> u64 {
+        const ROW_BYTES: usize = 5;
+        const OTHER_BYTES: usize = 17;
+        let others = self.len() - self.rows.len();
+        self.bytes() + (self.rows.len() * ROW_BYTES + others * OTHER_BYTES) as u64
+    }
+
     /// Whether the state has no record.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -216,77 +224,5 @@ impl State {
             requests.after(known).map(move |(id, remembered)| Record::request(space, id, remembered))
         });
         rows.chain(history).chain(requests)
-    }
-}
-
-/// Builds a state from its records, in any order, and checks them.
-pub(super) struct Loader<'m> {
-    machine: &'m dyn Machine,
-    state: State,
-    rows: Vec<Row>,
-    history: Vec<(u64, LogTime, Row)>,
-    digest: u128,
-    taken: usize,
-}
-
-impl<'m> Loader<'m> {
-    pub(super) fn new(machine: &'m dyn Machine, limits: Limits) -> Self {
-        let state = State::empty(limits);
-        Self { machine, state, rows: Vec::new(), history: Vec::new(), digest: 0, taken: 0 }
-    }
-
-    /// Adds one record; `None` when it is invalid.
-    pub(super) fn add(&mut self, record: Record) -> Option<()> {
-        let hash = record.hash();
-        match record.space {
-            Space::Rows => {
-                self.count(hash);
-                let row = Row::from_pair(record.pair)?;
-                self.state.count_in_group(self.machine, row.key(), hash, true);
-                self.rows.push(row);
-            }
-            Space::History => {
-                self.count(hash);
-                self.history.push(decode_past(record.key(), record.value())?);
-            }
-            Space::Requests | Space::BriefRequests => {
-                self.count(hash);
-                let (id, remembered) = decode_request(record.key(), record.value())?;
-                self.state.requests_in(record.space).remember(id, remembered);
-            }
-        }
-        Some(())
-    }
-
-    /// Sets all rows at once: by key, each key once, with the hash of the row's record.
-    pub(super) fn set_rows<'r>(&mut self, rows: impl Iterator<Item = (RowRef<'r>, u128)>) {
-        let rows = rows.map(|(row, hash)| {
-            self.count(hash);
-            self.state.count_in_group(self.machine, row.key(), hash, true);
-            row.bytes()
-        });
-        self.state.rows = Rows::from_sorted(rows);
-    }
-
-    fn count(&mut self, hash: u128) {
-        self.digest = self.digest.wrapping_add(hash);
-        self.taken += 1;
-    }
-
-    /// The state, if its records match the digest of `meta`, and none is there twice.
-    pub(super) fn finish(mut self, meta: Meta) -> Option<State> {
-        if self.digest != meta.digest {
-            return None;
-        }
-        if !self.rows.is_empty() {
-            self.rows.sort();
-            // Each key can have only one row.
-            self.rows.dedup_by(|a, b| a.key() == b.key());
-            self.state.rows = Rows::from_sorted(self.rows.into_iter());
-        }
-        self.state.history = History::from_parts(self.history);
-        self.state.meta = meta;
-        // The digest is a sum: it counts two records with the same key twice, and the state holds only one.
-        (self.state.len() == self.taken).then_some(self.state)
     }
 }

@@ -119,6 +119,51 @@ impl PartialEq for Leaf {
     }
 }
 
+/// Collects rows, which arrive by key, in full leaves.
+#[derive(Default)]
+pub(super) struct LeafWriter {
+    leaves: Vec<Leaf>,
+    bytes: Vec<u8>,
+    starts: Vec<[u8; 2]>,
+}
+
+impl LeafWriter {
+    pub(super) fn push(&mut self, row: &[u8]) {
+        if self.bytes.len() + row.len() > LEAF_BYTES {
+            self.close_leaf();
+        }
+        self.starts.push(to_u16(self.bytes.len()));
+        self.bytes.extend_from_slice(row);
+    }
+
+    /// Adds all rows of a leaf without copying them.
+    pub(super) fn push_leaf(&mut self, leaf: Leaf) {
+        self.close_leaf();
+        self.leaves.push(leaf);
+    }
+
+    pub(super) fn finish(mut self) -> Vec<Leaf> {
+        self.close_leaf();
+        self.leaves
+    }
+
+    fn close_leaf(&mut self) {
+        if self.starts.is_empty() {
+            return;
+        }
+        self.bytes.extend_from_slice(self.starts.as_flattened());
+        self.bytes.extend_from_slice(&to_u16(self.starts.len()));
+        self.leaves.push(Leaf::new(self.bytes.as_slice().into()));
+        self.bytes.clear();
+        self.starts.clear();
+    }
+}
+
+/// Maximum length of a leaf's rows, so that the whole leaf takes 4 kB; a longer row has a leaf of its own. By
+/// calculation, twice as much would save 2 % of the memory, and each change would copy twice as much. Small in tests,
+/// which have few rows.
+pub(super) const LEAF_BYTES: usize = if cfg!(test) { 64 } else { 3900 };
+
 fn to_u16(number: usize) -> [u8; 2] {
     u16::try_from(number).unwrap_or(u16::MAX).to_le_bytes()
 }

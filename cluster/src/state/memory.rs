@@ -11,7 +11,8 @@ use tokio::sync::watch;
 use crate::machine::Machine;
 
 use super::fault::{Damage, Durability, Fault};
-use super::image::{Limits, Loader, State};
+use super::image::{Limits, State};
+use super::loader::Loader;
 use super::media::{Done, KEPT_SNAPSHOTS, Loaded, Media, Sink};
 use super::record::{Record, Space};
 use super::snapshot;

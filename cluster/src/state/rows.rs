@@ -8,7 +8,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
-use super::leaf::Leaf;
+use super::leaf::{LEAF_BYTES, Leaf, LeafWriter};
 use super::row::{Row, RowRef};
 
 /// One row for each key. A clone is cheap, and shares the data that does not change.
@@ -27,9 +27,19 @@ pub(super) struct Rows {
 
 impl Rows {
     /// Makes rows from the bytes of their pairs, which are sorted by key and have each key once.
+    #[cfg(test)]
     pub(super) fn from_sorted<R: AsRef<[u8]>>(rows: impl Iterator<Item = R>) -> Self {
-        let (mut all, mut rows) = (Self::default(), rows.peekable());
-        while let Some(leaf) = Leaf::of_next(&mut rows, LEAF_BYTES) {
+        let mut leaves = LeafWriter::default();
+        for row in rows {
+            leaves.push(row.as_ref());
+        }
+        Self::from_leaves(leaves.finish())
+    }
+
+    /// Makes rows from leaves, which are sorted by key and have each key once.
+    pub(super) fn from_leaves(leaves: Vec<Leaf>) -> Self {
+        let mut all = Self::default();
+        for leaf in leaves {
             all.len += leaf.len();
             all.bytes += leaf.bytes();
             all.add(leaf);
@@ -220,8 +230,3 @@ fn first_after(prefix: &[u8]) -> Option<Vec<u8>> {
     *key.last_mut()? += 1;
     Some(key)
 }
-
-/// Maximum length of a leaf's rows, so that the whole leaf takes 4 kB; a longer row has a leaf of its own. By
-/// calculation, twice as much would save 2 % of the memory, and each change would copy twice as much. Small in tests,
-/// which have few rows.
-const LEAF_BYTES: usize = if cfg!(test) { 64 } else { 3900 };

@@ -17,7 +17,8 @@ use crate::clock::LogTime;
 use crate::machine::Machine;
 
 use super::fault::Damage;
-use super::image::{Limits, Loader, State};
+use super::image::{Limits, State};
+use super::loader::Loader;
 use super::meta::{LogPosition, Meta};
 use super::record::{Record, Space};
 

@@ -1,8 +1,10 @@
 //! Keeps the state of a node: in memory for reads, and in the state database.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
 
 use arc_swap::ArcSwap;
 use tokio::sync::{oneshot, watch};
@@ -21,6 +23,7 @@ use super::meta::LogPosition;
 use super::recovery::{Recovery, recover};
 use super::schedule::Kept;
 use super::snapshot::{self, SnapshotInfo};
+use super::timing::{ApplyClock, ApplyTimes};
 use super::transfer::{SnapshotReader, SnapshotWriter};
 use super::view::View;
 
@@ -93,6 +96,7 @@ struct Inner {
     durability: watch::Sender<Durability>,
     snapshots: Mutex<Kept>,
     has_read_failed: Arc<AtomicBool>,
+    apply_clock: Mutex<ApplyClock>,
 }
 
 /// How many bytes of commands the state database may be behind before applying must wait. Its next batch
@@ -128,6 +132,7 @@ impl Store {
             durability,
             snapshots: Mutex::new(recovered.snapshots),
             has_read_failed: Arc::default(),
+            apply_clock: Mutex::new(ApplyClock::new(Instant::now())),
         };
         Ok((Self { inner: Arc::new(inner) }, recovered.recovery))
     }
@@ -200,6 +205,7 @@ impl Store {
         if let Some(fault) = &self.inner.durability.borrow().fault {
             return Err(fault.clone());
         }
+        let begun = Instant::now();
         let mut next = self.inner.next();
         if next.applied().is_some_and(|last| last.index >= position.index) {
             return Err(Fault::new(format!("entry {position} is not after the last applied entry")));
@@ -217,7 +223,19 @@ impl Store {
         }
         self.inner.media.follow(Arc::clone(&shown));
         self.inner.show(shown);
+        self.inner.record_apply(begun, entry);
         Ok(applied)
+    }
+
+    /// How long entries have taken to apply.
+    #[must_use]
+    pub fn apply_times(&self) -> ApplyTimes {
+        self.inner.apply_clock().read(Instant::now())
+    }
+
+    /// See [`Machine::frees_space`].
+    pub(crate) fn frees_space(&self, proposal: &Proposal) -> bool {
+        self.inner.machine.frees_space(&proposal.command)
     }
 
     /// Waits until everything applied so far is durable.
@@ -261,6 +279,11 @@ impl Store {
     /// The room to keep for the next snapshot: the length of the last one, unless the state has shrunk since.
     pub(crate) fn next_snapshot_bytes(&self) -> u64 {
         self.snapshot().map_or(0, |last| last.bytes.min(2 * self.inner.shown.load().bytes()))
+    }
+
+    /// The length of a snapshot of the present state, without the headers of its blocks.
+    pub(crate) fn snapshot_bytes(&self) -> u64 {
+        self.inner.shown.load().snapshot_bytes()
     }
 
     /// Checks a snapshot that [`Store::open_snapshot`] does not check, and replaces it if it is damaged.
@@ -414,6 +437,27 @@ impl Inner {
 
     fn snapshots(&self) -> std::sync::MutexGuard<'_, Kept> {
         self.snapshots.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn apply_clock(&self) -> std::sync::MutexGuard<'_, ApplyClock> {
+        self.apply_clock.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn record_apply(&self, begun: Instant, entry: Entry<'_>) {
+        let now = Instant::now();
+        let took = now.duration_since(begun);
+        let is_notable = self.apply_clock().record(took, now);
+
+        if is_notable && let Entry::Commands { proposals, .. } = entry {
+            let kinds = proposals.iter().map(|proposal| self.machine.describe(&proposal.command));
+            let kinds = Vec::from_iter(kinds.collect::<BTreeSet<_>>()).join(", ");
+            tracing::warn!(
+                ms = took.as_millis(),
+                commands = proposals.len(),
+                kinds,
+                "a log entry was slow to apply, and all other writes waited"
+            );
+        }
     }
 
     fn show(&self, state: Arc<State>) {

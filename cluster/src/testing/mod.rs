@@ -48,6 +48,8 @@ mod clients;
 #[cfg(test)]
 mod copies;
 #[cfg(test)]
+mod full_disk;
+#[cfg(test)]
 pub(crate) mod keys;
 #[cfg(test)]
 pub(crate) mod machine;

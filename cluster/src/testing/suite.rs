@@ -17,6 +17,7 @@ use crate::log::disk::DiskLog;
 use crate::raft::Types;
 use crate::raft::log_store::LogStore;
 use crate::raft::machine_store::MachineStore;
+use crate::raft::transfers::Transfers;
 use crate::seal::Vault;
 use crate::state::{Disk, Folder, Limits, MemoryDisk, Store};
 
@@ -27,7 +28,10 @@ fn stores(log: Arc<dyn LogDevice>, disk: &Disk) -> (LogStore, MachineStore) {
     let (store, _) = Store::open(disk, Arc::new(Names), Limits::default()).unwrap();
     let durability = store.durability();
     let durable = Arc::new(move || durability.borrow().durable.map(|position| position.index));
-    (LogStore::new(log, durable), MachineStore::new(store, Arc::new(|_| ())))
+    (
+        LogStore::new(log, durable),
+        MachineStore::new(store, Arc::new(|_| ()), Arc::default(), Transfers::default()),
+    )
 }
 
 impl StoreBuilder<Types, LogStore, MachineStore, TempDir> for Real {

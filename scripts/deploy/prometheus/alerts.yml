@@ -80,6 +80,15 @@ groups:
           summary: A sync of the log on {{ $labels.instance }} takes {{ $value | humanizeDuration }}
           runbook: docs/operate/monitoring.md#slow-disk
 
+      - alert: ConclaveApplySlow
+        expr: conclave_apply_longest_seconds{job="conclave"} > 0.25
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: Log entries on {{ $labels.instance }} take up to {{ $value | humanizeDuration }} to apply
+          description: The writes of all accounts wait meanwhile.
+          runbook: docs/operate/monitoring.md#slow-apply
+
       - alert: ConclaveDiskFills
         expr: >-
           conclave_disk_free_bytes{job="conclave"} < 2e9

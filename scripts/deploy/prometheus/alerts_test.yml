@@ -18,6 +18,7 @@ tests:
       - {series: 'conclave_raft_revision{job="conclave", instance="b"}', values: '0+100x300'}
       - {series: 'conclave_log_sync_seconds_total{job="conclave", instance="a"}', values: '0+3x300'}
       - {series: 'conclave_log_syncs_total{job="conclave", instance="a"}', values: '0+1000x300'}
+      - {series: 'conclave_apply_longest_seconds{job="conclave", instance="a"}', values: '0.02x300'}
       - {series: 'conclave_disk_free_bytes{job="conclave", instance="a"}', values: '5e10-1000x300'}
       - {series: 'conclave_certificate_expiry_seconds{job="conclave", instance="a"}', values: '5e6-15x300'}
       - {series: 'conclave_http_certificate_expiry_seconds{job="conclave", instance="a"}', values: '1e6-15x300'}
@@ -64,6 +65,7 @@ tests:
       - {series: 'conclave_raft_revision{job="conclave", instance="c"}', values: '10x300'}
       - {series: 'conclave_log_sync_seconds_total{job="conclave", instance="b"}', values: '0+6x300'}
       - {series: 'conclave_log_syncs_total{job="conclave", instance="b"}', values: '0+100x300'}
+      - {series: 'conclave_apply_longest_seconds{job="conclave", instance="b"}', values: '2x300'}
       - {series: 'conclave_disk_free_bytes{job="conclave", instance="b"}', values: '1e9x300'}
       - {series: 'conclave_certificate_expiry_seconds{job="conclave", instance="b"}', values: '1e6-15x300'}
       # Of a life of 90 days, and of one of six; and one that had ended before.
@@ -92,6 +94,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 75m
         exp_samples:
+          - {labels: '{alertname="ConclaveApplySlow"}', value: 1}
           - {labels: '{alertname="ConclaveAuditLost"}', value: 1}
           - {labels: '{alertname="ConclaveBackupOld"}', value: 1}
           - {labels: '{alertname="ConclaveCertificateExpires"}', value: 1}

@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use conclave_cluster::{CallHandler, NodeId, Unavailable};
+use conclave_cluster::{CallHandler, Cluster, NodeId, Unavailable};
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 use tracing::Instrument;
@@ -20,6 +20,7 @@ pub trait NodeHandler: Send + Sync + 'static {
 }
 
 pub(super) struct Handler {
+    pub(super) cluster: Cluster,
     pub(super) tenants: Tenants,
     pub(super) limits: Arc<AttemptLimits>,
     pub(super) node: OnceLock<Arc<dyn NodeHandler>>,
@@ -32,7 +33,8 @@ impl CallHandler for Handler {
             return Box::pin(std::future::ready(Err(Unavailable::Overloaded)));
         };
         let node = self.node.get().cloned();
-        let answering = answer(self.tenants.clone(), Arc::clone(&self.limits), node, from, asked);
+        let answering =
+            answer(self.cluster.clone(), self.tenants.clone(), Arc::clone(&self.limits), node, from, asked);
         let Some(Trace { request, parent }) = trace else { return Box::pin(answering) };
         // Keep the id of the caller's request here too, as on the node that received it.
         let span = tracing::debug_span!("handle", from = from.0);
@@ -44,6 +46,7 @@ impl CallHandler for Handler {
 }
 
 async fn answer(
+    cluster: Cluster,
     tenants: Tenants,
     limits: Arc<AttemptLimits>,
     node: Option<Arc<dyn NodeHandler>>,
@@ -52,6 +55,8 @@ async fn answer(
 ) -> Result<Bytes, Unavailable> {
     let deadline = Instant::now() + asked.remaining();
     let outcome = match asked {
+        // Before the queue: the log would reject its whole entry, with the commands that free space.
+        LeaderRequest::Submit { proposal, .. } if !cluster.has_room_for(&proposal) => Err(Refused::NotDone),
         LeaderRequest::Submit { account, proposal, .. } => {
             let (account, begun) = (AccountKey::new(account), Instant::now());
             // Covers the time from the account's queue until a majority has the command and this node has applied it.

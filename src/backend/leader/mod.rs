@@ -88,7 +88,12 @@ pub enum LeaderError {
 impl Leader {
     /// Sends requests through `cluster`, and handles the requests that other nodes send to this node.
     pub fn new(cluster: Cluster, tenants: Tenants) -> Self {
-        let handler = Arc::new(Handler { tenants, limits: Arc::default(), node: OnceLock::new() });
+        let handler = Arc::new(Handler {
+            cluster: cluster.clone(),
+            tenants,
+            limits: Arc::default(),
+            node: OnceLock::new(),
+        });
         cluster.set_call_handler(Arc::<Handler>::clone(&handler));
         let times = Family::new_with_constructor(Self::histogram as fn() -> Histogram);
         for to in [SELF, ANOTHER] {

@@ -102,21 +102,23 @@ impl TenantActor {
         let now = Instant::now();
         let mut entry: Vec<QueuedProposal> = Vec::new();
         let mut bytes = 0usize;
+        let mut actions = 0usize;
         while entry.len() < limits.entry_proposals.max(1) {
             let Some(mut queued) = queue.proposals.pop_front() else { break };
             if queued.deadline <= now {
                 queued.caller.answer(Err(Refused::TooLate));
                 continue;
             }
-            bytes = bytes.saturating_add(queued.proposal.command.len());
-            if bytes > limits.entry_bytes && !entry.is_empty() {
+            let with_bytes = bytes.saturating_add(queued.proposal.command.len());
+            let with_actions = actions.saturating_add((limits.count_actions)(&queued.proposal.command));
+            if (with_bytes > limits.entry_bytes || with_actions > limits.entry_actions) && !entry.is_empty() {
                 queue.proposals.push_front(queued);
                 break;
             }
             if queued.caller.pack() {
                 entry.push(queued);
-            } else {
-                bytes = bytes.saturating_sub(queued.proposal.command.len());
+                bytes = with_bytes;
+                actions = with_actions;
             }
         }
         entry

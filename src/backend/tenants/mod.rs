@@ -8,6 +8,7 @@
 //!   and in total (by count and by bytes). Beyond the limits, the answer is `Busy` at once.
 //! - **An account has one entry in flight at a time**; proposals that arrive meanwhile go into the next entry. This
 //!   keeps the account's order, and a busier account packs more proposals into an entry.
+//! - **An entry is small**, in bytes and in actions, because all other accounts wait while it is applied.
 //! - **Turns are given in the order of the requests for them**, and an account requests one turn at a time. So an
 //!   account with 256 proposals waits in the same line, once, as an account with a single proposal.
 //! - **Every refusal says whether the proposal may have happened.** Before it is packed, it cannot have happened:
@@ -71,6 +72,10 @@ pub struct Limits {
     pub entry_proposals: usize,
     /// Bytes of the commands in one entry; one proposal may be longer than this alone.
     pub entry_bytes: usize,
+    /// Actions of the commands in one entry; one proposal may have more than this alone.
+    pub entry_actions: usize,
+    /// Counts the actions of a command.
+    pub count_actions: fn(&[u8]) -> usize,
     /// An actor stops after this time without work.
     pub idle: Duration,
 }
@@ -83,7 +88,9 @@ impl Default for Limits {
             bytes_in_all: 64 << 20,
             entries_in_flight: 64,
             entry_proposals: 64,
-            entry_bytes: 512 << 10,
+            entry_bytes: 64 << 10,
+            entry_actions: 256,
+            count_actions: |_| 1,
             idle: Duration::from_secs(30),
         }
     }

@@ -147,7 +147,7 @@ async fn entries_are_bounded_in_bytes() {
     let tenants = tenants(Limits::default(), &log).await;
     let mut calls = vec![begin(&tenants, "a", "first", 1000).await];
     for _ in 0..5 {
-        calls.push(begin(&tenants, "a", vec![b'x'; 200 << 10], 1000).await);
+        calls.push(begin(&tenants, "a", vec![b'x'; 25 << 10], 1000).await);
     }
     for call in join_all(calls).await {
         assert!(call.unwrap().is_ok());
@@ -155,6 +155,20 @@ async fn entries_are_bounded_in_bytes() {
     assert_eq!(log.sizes(), [1, 2, 2, 1]);
     let huge = proposal(vec![0; Proposal::MAX_COMMAND_BYTES + 1]);
     assert_eq!(tenants.submit(&account("a"), huge, within(1000)).await, Err(Refused::TooLong));
+}
+
+#[tokio::test(start_paused = true)]
+async fn entries_are_bounded_in_actions() {
+    let log = Log::new(10);
+    let tenants = tenants(Limits { count_actions: <[u8]>::len, ..Limits::default() }, &log).await;
+    let mut calls = Vec::new();
+    for actions in [1, 100, 100, 100, 300, 1] {
+        calls.push(begin(&tenants, "a", vec![b'x'; actions], 1000).await);
+    }
+    for call in join_all(calls).await {
+        assert!(call.unwrap().is_ok());
+    }
+    assert_eq!(log.sizes(), [1, 2, 1, 1, 1]);
 }
 
 #[tokio::test(start_paused = true)]

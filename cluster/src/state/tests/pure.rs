@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use proptest::prelude::*;
 
-use super::super::image::Loader;
+use super::super::loader::Loader;
 use super::super::meta::Meta;
 use super::super::requests::Remembered;
 use super::super::rows::Rows;

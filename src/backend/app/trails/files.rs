@@ -174,7 +174,7 @@ impl TrailFiles {
             && let Some(held) = self.holding(last, upto)?
         {
             // The node may have been stopped before this file was durable.
-            self.put(last, &held)?;
+            self.put(last, &held, Blobs::put_to_free_space)?;
             return Ok(Stored::All);
         }
         if next > upto.sequence {
@@ -203,7 +203,7 @@ impl TrailFiles {
             if Block::decode(self.chain, &bytes).as_ref() != Some(&block) {
                 return Err(io::Error::other("these records could not be read back"));
             }
-            self.put(number, &bytes)?;
+            self.put(number, &bytes, Blobs::put_to_free_space)?;
             next = end + 1;
         }
         Ok(Stored::All)
@@ -236,9 +236,9 @@ impl TrailFiles {
         // The block may have been stored from the rows in the meantime, and go further.
         let block = self.joined(number, sent)?;
         if block.records.len() == count {
-            self.put(number, bytes)?;
+            self.put(number, bytes, Blobs::put)?;
         } else {
-            self.put(number, &block.encode())?;
+            self.put(number, &block.encode(), Blobs::put)?;
         }
         Ok(Some(block.first().sequence))
     }
@@ -258,7 +258,7 @@ impl TrailFiles {
             if block.records.is_empty() {
                 self.blobs.remove(&name)?;
             } else {
-                self.blobs.put(&name, &block.encode())?;
+                self.blobs.put_to_free_space(&name, &block.encode())?;
             }
         }
         Ok(())
@@ -287,7 +287,7 @@ impl TrailFiles {
         if self.blobs.get(&self.short_name(newest))?.is_none()
             && let Some(short) = self.blobs.get(&self.name(newest))?
         {
-            self.blobs.put(&self.short_name(newest), &short)?;
+            self.blobs.put_to_free_space(&self.short_name(newest), &short)?;
         }
         self.blobs.remove(&self.name(newest))
     }
@@ -330,14 +330,19 @@ impl TrailFiles {
 
     /// Writes the file of a block. An existing part that begins earlier stays under the short name: if records between the two
     /// are lost, no other node may have the older ones.
-    fn put(&self, number: u64, bytes: &[u8]) -> io::Result<()> {
+    fn put(
+        &self,
+        number: u64,
+        bytes: &[u8],
+        write: fn(&Blobs, &str, &[u8]) -> io::Result<()>,
+    ) -> io::Result<()> {
         let [name, short] = self.names_of(number);
         let first = |bytes: &[u8]| BlockHead::read(bytes).map(|head| head.first);
         let is_older = |own: &Vec<u8>| first(own).is_some_and(|own| Some(own) < first(bytes));
         if let Some(own) = self.blobs.get(&name)?.filter(is_older) {
-            self.blobs.put(&short, &own)?;
+            write(&self.blobs, &short, &own)?;
         }
-        self.blobs.put(&name, bytes)?;
+        write(&self.blobs, &name, bytes)?;
         if self.blobs.get(&short)?.is_some_and(|own| is_older(&own)) {
             return Ok(());
         }
