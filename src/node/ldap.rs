@@ -66,6 +66,9 @@ impl Listeners {
             tracing::info!(%address, tls = transport == Transport::Tls, "serving LDAP");
             accepting.spawn(Port { transport, ..port.clone() }.accept(listener));
         }
+        if ports.plain.is_some() || ports.tls.is_some() {
+            accepting.spawn(Arc::clone(app).keep_ldap_indexes());
+        }
         Ok(Self { ports, _accepting: accepting })
     }
 }

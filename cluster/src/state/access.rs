@@ -10,6 +10,7 @@ use super::transaction::Transaction;
 use super::view::View;
 
 fn raw(row: RowRef<'_>) -> RawRow<'_> {
+    super::tally::add_row();
     RawRow { revision: row.revision(), value: row.value() }
 }
 

@@ -27,7 +27,6 @@ pub(super) struct Rows {
 
 impl Rows {
     /// Makes rows from the bytes of their pairs, which are sorted by key and have each key once.
-    #[cfg(test)]
     pub(super) fn from_sorted<R: AsRef<[u8]>>(rows: impl Iterator<Item = R>) -> Self {
         let mut leaves = LeafWriter::default();
         for row in rows {
@@ -182,6 +181,15 @@ impl Rows {
         &'r self,
         earlier: &'r Self,
     ) -> impl Iterator<Item = (&'r [u8], Option<RowRef<'r>>)> + use<'r> {
+        self.since_within(earlier, &|_, _| true)
+    }
+
+    /// As [`Self::since`], but right only for some keys: `overlaps` tells whether one of them may lie between two keys, inclusive.
+    pub(super) fn since_within<'r>(
+        &'r self,
+        earlier: &'r Self,
+        overlaps: &dyn Fn(&[u8], &[u8]) -> bool,
+    ) -> impl Iterator<Item = (&'r [u8], Option<RowRef<'r>>)> + use<'r> {
         let (mut before, mut now) = (Vec::new(), Vec::new());
         for difference in earlier.leaves.diff(&self.leaves) {
             match difference {
@@ -193,6 +201,14 @@ impl Rows {
                 }
             }
         }
+
+        let is_wanted = |leaf: &&Leaf| {
+            let ends = leaf.get(0).zip(leaf.get(leaf.len().saturating_sub(1)));
+            ends.is_some_and(|(first, last)| overlaps(first.key(), last.key()))
+        };
+        before.retain(is_wanted);
+        now.retain(is_wanted);
+
         let mut before = before.into_iter().flat_map(Leaf::all).peekable();
         let mut now = now.into_iter().flat_map(Leaf::all).peekable();
         from_fn(move || {

@@ -1,6 +1,7 @@
 //! The rows as reads see them.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -177,6 +178,18 @@ impl View {
     #[must_use]
     pub fn groups(&self) -> Groups {
         Groups(self.state.groups.clone())
+    }
+
+    /// The keys with one of `prefixes` whose rows differ in `other`, in order. No prefix may start with another. Takes time for
+    /// all differences, but not for the rows that the views share. It compares the present rows, even in views of the past.
+    #[must_use]
+    pub fn changed_keys<'v>(&'v self, other: &'v Self, prefixes: &BTreeSet<Vec<u8>>) -> Vec<&'v [u8]> {
+        let overlaps = |first: &[u8], last: &[u8]| {
+            let nearest = prefixes.range::<[u8], _>((Bound::Unbounded, Bound::Included(last))).next_back();
+            nearest.is_some_and(|prefix| first <= prefix.as_slice() || first.starts_with(prefix))
+        };
+        let changes = self.state.rows.since_within(&other.state.rows, &overlaps);
+        changes.map(|(key, _)| key).filter(|key| overlaps(key, key)).collect()
     }
 
     /// A transaction over these rows that is never kept, to find out how a machine would decide. It shows the present

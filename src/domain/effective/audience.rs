@@ -51,6 +51,8 @@ pub struct Roster<'r> {
 
 /// The most users that are read at once to count them.
 const CHUNK: usize = 4_096;
+/// What a short list counts as, because each page seeks in it again.
+const ROWS_PER_LIST: usize = 64;
 
 /// At most `limit` users of an audience that follow `after`.
 pub fn users_of(
@@ -120,6 +122,18 @@ impl<'r> Roster<'r> {
             }
         }
         Ok(users)
+    }
+
+    /// About the number of rows that all pages read, counted up to `most`. Much faster than reading them.
+    pub fn estimate_rows(&self, most: usize) -> usize {
+        let mut rows = self.named.len();
+        for prefix in &self.lists {
+            if rows >= most {
+                break;
+            }
+            rows += self.rows.count(prefix, most - rows).max(ROWS_PER_LIST);
+        }
+        rows.min(most)
     }
 
     /// The first `limit` IDs after `after` in all lists, including those of deleted users.

@@ -131,6 +131,22 @@ pub fn login(user: &User, is_email_claimed: bool) -> String {
     if user.name.is_none() && is_email_claimed { user.id.to_string() } else { user.login() }
 }
 
+/// The prefixes of the rows that decide the names and the address in a user's entry: the user, and what
+/// [`is_claimed`](crate::openid::email::is_claimed) reads. The rest of each key is the user's ID.
+pub fn user_prefixes(account: AccountId) -> [Vec<u8>; 4] {
+    [
+        tables::USER.key(account, &[]),
+        tables::OWN_EMAIL.key(account, &[]),
+        tables::CONFIRMED_EMAIL.key(account, &[]),
+        tables::VOUCHED_EMAIL.key(account, &[]),
+    ]
+}
+
+/// The prefix of the rows with the names of groups. The rest of each key is the group's ID.
+pub fn group_prefix(account: AccountId) -> Vec<u8> {
+    tables::GROUP.key(account, &[])
+}
+
 /// Stores or removes the settings of a client. Its app passwords go with them, so that a new client with its ID inherits none.
 pub(crate) fn store(
     context: &mut Context<'_>,

@@ -22,6 +22,8 @@ pub fn is_verified(rows: &dyn Read, account: AccountId, user: &User) -> Result<b
 }
 
 /// Whether the address may belong to another person: the user entered it, and nobody has confirmed it or vouched for it.
+///
+/// [`crate::ldap::user_prefixes`] must list the tables that this reads.
 pub fn is_claimed(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
     Ok(is_own(rows, account, user)? && !is_proven(rows, account, user)?)
 }

@@ -247,14 +247,14 @@ impl Connection {
         let (tree, base) = (self.tree().await?, parse(&search.base)?);
         if let Some(entry) = self.public_entry(&base, search.scope, tree.as_ref()) {
             if search.scope.includes(0) && filter::matches(&filter::resolve(&search.filter, None)?, &entry)? {
-                entry.write(&mut self.out, id, &search::selection(search))?;
+                entry.write(&mut self.out, id, &search::selection(search), &[])?;
             }
             self.send(id, Response::SearchDone(LdapResult::SUCCESS));
             return Ok(Next::Request);
         }
         let tree = tree.ok_or_else(anonymous)?;
         let base = find(&tree, &base)?;
-        let mut running = Running::new(&self.app, id, (tree, base), search, page.as_ref())?;
+        let mut running = Running::begin(&self.app, id, (tree, base), search, page.as_ref()).await?;
         // A page of no entries abandons the search.
         let end = match page {
             Some(Page { size: 0, .. }) => Some(search::End::Complete),

@@ -1,14 +1,17 @@
 //! The entries and their values. A value is made only when a filter or a response needs it.
 
+use std::borrow::Cow;
+
 use conclave_ldap::{EntryWriter, oid};
 
+use super::members::Members;
 use super::schema::{
     Attribute, GROUP_CLASSES, OBJECT_CLASSES, POSIX_GROUP_CLASS, POSIX_USER_CLASS, USER_CLASSES,
 };
-use super::tree::{GROUPS, Key, PEOPLE, Person, Tree, groups_dn, people_dn};
+use super::tree::{GROUPS, Key, PEOPLE, Person, Tree, groups_dn, people_dn, text};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::group::Group;
-use crate::domain::{Label, Rejection, Timestamp};
+use crate::domain::{Rejection, Timestamp};
 
 pub(super) struct Entry<'t> {
     pub(super) dn: String,
@@ -86,7 +89,23 @@ impl<'t> Entry<'t> {
         Self { dn, content: Content::Fixed(values.map(|(name, value)| (name, value.to_owned())).collect()) }
     }
 
-    pub(super) fn values(&self, attribute: Attribute) -> Result<Vec<String>, Rejection> {
+    /// Whether a value of the attribute passes the test.
+    pub(super) fn has_value(
+        &self,
+        attribute: Attribute,
+        test: &dyn Fn(&str) -> bool,
+    ) -> Result<bool, Rejection> {
+        if let Content::Group(tree, group) = &self.content
+            && tree.is_member_list(attribute)
+        {
+            return Members::of(group.id)
+                .has_login(tree, &|login| test(&member_value(tree, attribute, login)));
+        }
+        Ok(self.values(attribute)?.iter().any(|value| test(value)))
+    }
+
+    /// Not for the members of a group.
+    fn values(&self, attribute: Attribute) -> Result<Vec<String>, Rejection> {
         match &self.content {
             _ if attribute == Attribute::EntryDn => Ok(vec![self.dn.clone()]),
             _ if attribute == Attribute::SubschemaSubentry => Ok(vec![SUBSCHEMA.to_owned()]),
@@ -100,17 +119,25 @@ impl<'t> Entry<'t> {
         }
     }
 
-    /// Appends the entry as a response to the request `id`. After an error, `out` is as before.
-    pub(super) fn write(&self, out: &mut Vec<u8>, id: u32, selection: &Selection) -> Result<(), Rejection> {
+    /// Appends the entry as a response to the request `id`, for a group with the logins of its `members`. After an error, `out` is
+    /// as before.
+    pub(super) fn write(
+        &self,
+        out: &mut Vec<u8>,
+        id: u32,
+        selection: &Selection,
+        members: &[String],
+    ) -> Result<(), Rejection> {
         let start = out.len();
         let written = EntryWriter::message(out, id, &self.dn, |writer| {
-            for attribute in &selection.attributes {
-                let values = self.values(*attribute)?;
-                if !values.is_empty() {
-                    writer.attribute(attribute.name());
-                }
-                for value in values.iter().filter(|_| !selection.types_only) {
-                    writer.value(value.as_bytes());
+            for attribute in selection.attributes.iter().copied() {
+                if let Content::Group(tree, _) = &self.content
+                    && tree.is_member_list(attribute)
+                {
+                    let values = members.iter().map(|login| member_value(tree, attribute, login));
+                    selection.write(writer, attribute, values);
+                } else {
+                    selection.write(writer, attribute, self.values(attribute)?.into_iter().map(Cow::Owned));
                 }
             }
             Ok(())
@@ -119,32 +146,39 @@ impl<'t> Entry<'t> {
     }
 }
 
+impl Selection {
+    fn write<'v>(
+        &self,
+        writer: &mut EntryWriter<'_>,
+        attribute: Attribute,
+        values: impl ExactSizeIterator<Item = Cow<'v, str>>,
+    ) {
+        if values.len() > 0 {
+            writer.attribute(attribute.name());
+        }
+        for value in values.filter(|_| !self.types_only) {
+            writer.value(value.as_bytes());
+        }
+    }
+}
+
 #[expect(clippy::wildcard_enum_match_arm, reason = "a user has no other attributes")]
 fn of_user(tree: &Tree, person: &Person, attribute: Attribute) -> Result<Vec<String>, Rejection> {
-    let Person { user, login, is_email_claimed } = person;
+    let Person { user, login, .. } = person;
     let number = || if is_unix_login(login) { tree.number_of(user.id.uuid()) } else { Ok(None) };
-    let (first, last) = (text(user.first_name.as_ref()), text(user.last_name.as_ref()));
     let value = match attribute {
         Attribute::ObjectClass => return Ok(classes(&USER_CLASSES, number()?.and(Some(POSIX_USER_CLASS)))),
         Attribute::MemberOf => {
             let groups = tree.groups_of(user.id)?.into_iter().filter_map(|id| tree.group(id).transpose());
             return groups.map(|group| tree.group_dn(&group?)).collect();
         }
-        Attribute::Uid => Some(login.clone()),
-        Attribute::Cn | Attribute::DisplayName => Some(match (first, last) {
-            (Some(first), Some(last)) => format!("{first} {last}"),
-            _ => first.or(last).unwrap_or(login).to_owned(),
-        }),
-        Attribute::Sn => Some(last.unwrap_or(login).to_owned()),
-        Attribute::GivenName => first.map(str::to_owned),
-        Attribute::Mail => user.email.as_ref().filter(|_| !is_email_claimed).map(ToString::to_string),
         Attribute::UidNumber | Attribute::GidNumber => number()?.map(|number| number.to_string()),
         Attribute::HomeDirectory => number()?.map(|_| format!("/home/{login}")),
         Attribute::LoginShell => number()?.map(|_| "/bin/bash".to_owned()),
         Attribute::EntryUuid => Some(user.id.to_string()),
         Attribute::CreateTimestamp => Some(generalized_time(user.created_at)),
         Attribute::ModifyTimestamp => Some(generalized_time(user.updated_at)),
-        _ => None,
+        _ => person.find_name(attribute),
     };
     Ok(Vec::from_iter(value))
 }
@@ -152,14 +186,8 @@ fn of_user(tree: &Tree, person: &Person, attribute: Attribute) -> Result<Vec<Str
 #[expect(clippy::wildcard_enum_match_arm, reason = "a group has no other attributes")]
 fn of_group(tree: &Tree, group: &Group, attribute: Attribute) -> Result<Vec<String>, Rejection> {
     let number = || tree.number_of(group.id.uuid());
-    let members = |value: &dyn Fn(String) -> String| -> Result<Vec<String>, Rejection> {
-        let people = tree.members_of(group.id, None, usize::MAX)?.into_iter();
-        people.filter_map(|id| tree.person(id).transpose()).map(|person| Ok(value(person?.login))).collect()
-    };
     let value = match attribute {
         Attribute::ObjectClass => return Ok(classes(&GROUP_CLASSES, number()?.and(Some(POSIX_GROUP_CLASS)))),
-        Attribute::Member => return members(&|login| tree.user_dn(&login)),
-        Attribute::MemberUid if tree.has_posix => return members(&|login| login),
         Attribute::Cn => Some(tree.group_name(group)?),
         Attribute::Description => text(group.description.as_ref()).map(str::to_owned),
         Attribute::GidNumber => number()?.map(|number| number.to_string()),
@@ -184,9 +212,8 @@ fn classes(usual: &[&str], posix: Option<&str>) -> Vec<String> {
     usual.iter().copied().chain(posix).map(str::to_owned).collect()
 }
 
-/// LDAP has no empty values.
-fn text(label: Option<&Label>) -> Option<&str> {
-    label.map(|label| label.as_str().trim()).filter(|text| !text.is_empty())
+fn member_value<'l>(tree: &Tree, attribute: Attribute, login: &'l str) -> Cow<'l, str> {
+    if attribute == Attribute::Member { Cow::Owned(tree.user_dn(login)) } else { Cow::Borrowed(login) }
 }
 
 /// `20261123143300Z`

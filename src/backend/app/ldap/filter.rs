@@ -153,23 +153,23 @@ impl Check {
 
     /// `None` is undefined.
     pub(super) fn test(&self, entry: &Entry<'_>) -> Result<Option<bool>, Rejection> {
-        let values =
-            self.attribute().map(|attribute| entry.values(attribute)).transpose()?.unwrap_or_default();
-        let mut values = values.iter();
         Ok(Some(match self {
             Self::Undefined => return Ok(None),
-            Self::Present(_) => values.next().is_some(),
+            Self::Present(attribute) => entry.has_value(*attribute, &|_| true)?,
             // Two users can have addresses that differ only in the form of a sigma. This compares as the index of logins does.
-            Self::Equal(Attribute::Uid | Attribute::Mail, _, login) => {
+            Self::Equal(attribute @ (Attribute::Uid | Attribute::Mail), _, login) => {
                 let login = login.trim_matches(' ').to_lowercase();
-                values.any(|value| value.to_lowercase() == login)
+                entry.has_value(*attribute, &|value| value.to_lowercase() == login)?
             }
-            Self::Equal(_, test, _) | Self::Substrings(_, test) => values.any(|value| test.matches(value)),
-            Self::Exact(_, text) => values.any(|value| value == text),
-            Self::Within(_, range) => {
-                values.filter_map(|value| number(value)).any(|value| range.contains(&value))
+            Self::Equal(attribute, test, _) | Self::Substrings(attribute, test) => {
+                entry.has_value(*attribute, &|value| test.matches(value))?
             }
-            Self::SameDn(_, dn) => values.any(|value| value.parse::<Dn>().is_ok_and(|value| value == *dn)),
+            Self::Exact(attribute, text) => entry.has_value(*attribute, &|value| value == text.as_str())?,
+            Self::Within(attribute, range) => entry
+                .has_value(*attribute, &|value| number(value).is_some_and(|value| range.contains(&value)))?,
+            Self::SameDn(attribute, dn) => {
+                entry.has_value(*attribute, &|value| value.parse::<Dn>().is_ok_and(|value| value == *dn))?
+            }
             Self::IsOneOf(groups) => {
                 matches!(&entry.content, Content::Group(_, group) if groups.contains(&group.id))
             }
@@ -179,8 +179,9 @@ impl Check {
             },
             Self::OrInDn(attribute, test) => {
                 let dn = entry.dn.parse::<Dn>().unwrap_or_default();
-                let in_dn = dn.0.iter().filter_map(|rdn| rdn.value_of(attribute.name()));
-                values.map(String::as_str).chain(in_dn).any(|value| test.matches(value))
+                let mut in_dn = dn.0.iter().filter_map(|rdn| rdn.value_of(attribute.name()));
+                in_dn.any(|value| test.matches(value))
+                    || entry.has_value(*attribute, &|value| test.matches(value))?
             }
         }))
     }

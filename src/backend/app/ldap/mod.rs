@@ -1,14 +1,15 @@
 //! The read-only LDAP server: each application with `ldap` has a tree of the users that it admits, and of their groups.
 //!
-//! Nothing is stored or cached for it. Each operation reads the rows linearizably, checks the connection's credential again, and
+//! No entry is stored or cached. Each operation reads the rows linearizably, checks the connection's credential again, and
 //! makes its entries from the users and groups. `conclave_ldap` has the protocol, and `node` the ports and TLS.
 //!
 //! | module | does |
 //! |---|---|
 //! | `connection` | reads requests, and responds to each in turn |
 //! | `bind` | verifies credentials, at the bind and before each operation |
-//! | `tree`, `entry`, `schema` | which entries there are, their values, and the attributes |
-//! | `filter`, `candidates`, `search` | which entries match, which ones must be looked at, and in which steps |
+//! | `tree`, `entry`, `members`, `schema` | which entries there are, their values, and the attributes |
+//! | `filter`, `plan`, `candidates`, `search` | which entries match, which ones must be looked at, and in which steps |
+//! | `index`, `indexes` | finds entries by their names, and keeps that up to date for each account |
 
 mod app_passwords;
 mod bind;
@@ -16,19 +17,22 @@ mod candidates;
 mod connection;
 mod entry;
 mod filter;
+mod index;
+mod indexes;
+mod members;
+mod plan;
 mod schema;
 mod search;
 mod throttle;
 mod tree;
 
-use std::sync::Arc;
-
+use arc_swap::ArcSwapOption;
 use conclave_ldap::{LdapResult, ResultCode};
-use tokio::sync::Semaphore;
 
 pub(super) use filter::parse_time;
 
 use super::Failure;
+use super::scans::Scans;
 use crate::domain::Rejection;
 pub use app_passwords::MintedAppPassword;
 pub use bind::{BIND_EVENT, reader_dn};
@@ -39,12 +43,17 @@ pub use tree::{groups_dn, people_dn};
 pub(super) struct Memory {
     throttle: throttle::Throttle,
     /// Long searches take turns, so that they leave the cores to other requests.
-    long_searches: Arc<Semaphore>,
+    scans: Scans,
+    indexes: ArcSwapOption<indexes::Indexes>,
 }
 
 impl Default for Memory {
     fn default() -> Self {
-        Self { throttle: throttle::Throttle::default(), long_searches: Arc::new(Semaphore::new(2)) }
+        Self {
+            throttle: throttle::Throttle::default(),
+            scans: Scans::new(2, 8),
+            indexes: ArcSwapOption::empty(),
+        }
     }
 }
 

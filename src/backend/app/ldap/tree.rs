@@ -5,6 +5,8 @@ use conclave_ldap::{Dn, Rdn, fold, push_escaped};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::schema::Attribute;
+use crate::domain::effective::{self, Audience, Entitlement};
 use crate::domain::group::ldap_name::LdapNames;
 use crate::domain::group::{self, Group, nested};
 use crate::domain::ldap::{self, posix};
@@ -13,7 +15,7 @@ use crate::domain::openid::client::{self, ClientId, ClientType};
 use crate::domain::openid::email;
 use crate::domain::openid::options::{self, SharedGroups};
 use crate::domain::user::{self, User};
-use crate::domain::{AccountId, GroupId, Principal, Rejection, Timestamp, UserId, account};
+use crate::domain::{AccountId, GroupId, Label, Principal, Rejection, Timestamp, UserId, account};
 
 /// A tree at one revision, as one connection sees it.
 pub(super) struct Tree {
@@ -40,6 +42,13 @@ pub(super) enum Key {
     Groups,
     User(UserId),
     Group(GroupId),
+}
+
+/// The kinds of entries that have rows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    User,
+    Group,
 }
 
 /// A user in a tree.
@@ -106,6 +115,45 @@ impl Key {
     }
 }
 
+impl Kind {
+    pub(super) const fn is_of(self, key: Key) -> bool {
+        matches!((self, key), (Self::User, Key::User(_)) | (Self::Group, Key::Group(_)))
+    }
+
+    pub(super) const fn key_of(self, id: Uuid) -> Key {
+        match self {
+            Self::User => Key::User(UserId::new(id)),
+            Self::Group => Key::Group(GroupId::new(id)),
+        }
+    }
+}
+
+impl Person {
+    pub(super) fn of(rows: &View, account: AccountId, user: User) -> Result<Self, Rejection> {
+        let is_email_claimed = email::is_claimed(rows, account, &user)?;
+        let login = ldap::login(&user, is_email_claimed);
+        Ok(Self { user, login, is_email_claimed })
+    }
+
+    /// The value of an attribute with a name or the email address. It is the same in every tree.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the other attributes are no names")]
+    pub(super) fn find_name(&self, attribute: Attribute) -> Option<String> {
+        let Self { user, login, is_email_claimed } = self;
+        let (first, last) = (text(user.first_name.as_ref()), text(user.last_name.as_ref()));
+        match attribute {
+            Attribute::Uid => Some(login.clone()),
+            Attribute::Cn | Attribute::DisplayName => Some(match (first, last) {
+                (Some(first), Some(last)) => format!("{first} {last}"),
+                _ => first.or(last).unwrap_or(login).to_owned(),
+            }),
+            Attribute::Sn => Some(last.unwrap_or(login).to_owned()),
+            Attribute::GivenName => first.map(str::to_owned),
+            Attribute::Mail => user.email.as_ref().filter(|_| !is_email_claimed).map(ToString::to_string),
+            _ => None,
+        }
+    }
+}
+
 impl Tree {
     /// The whole tree, if the client has one and is enabled.
     pub(super) fn open(
@@ -168,9 +216,7 @@ impl Tree {
         {
             return Ok(None);
         }
-        let is_email_claimed = email::is_claimed(rows, account, &user)?;
-        let login = ldap::login(&user, is_email_claimed);
-        Ok(Some(Person { user, login, is_email_claimed }))
+        Person::of(rows, account, user).map(Some)
     }
 
     /// The user with this `uid`.
@@ -224,11 +270,12 @@ impl Tree {
         if let Some(viewer) = self.viewer {
             return Ok(Vec::from_iter(Some(viewer).filter(|viewer| Some(*viewer) > after)));
         }
-        // Users come after the other kinds of members.
-        let after = Principal::User(after.unwrap_or(UserId::new(Uuid::nil())));
-        let members = nested::all_members_of(&self.rows, self.account, group, Some(&after), limit)?;
-        let user = |member| if let Principal::User(id) = member { Some(id) } else { None };
-        Ok(members.into_iter().filter_map(user).collect())
+        effective::users_of(&self.rows, self.account, &Audience::Of(Entitlement::Group(group)), after, limit)
+    }
+
+    /// Whether the attribute of a group has a value for each member.
+    pub(super) fn is_member_list(&self, attribute: Attribute) -> bool {
+        attribute == Attribute::Member || (attribute == Attribute::MemberUid && self.has_posix)
     }
 
     /// The POSIX number of a user or group.
@@ -260,6 +307,11 @@ impl Tree {
         let is_shared = &|group| is_among(&self.shared_with_client, group);
         read(LdapNames { rows: &self.rows, account: self.account, is_shared })
     }
+}
+
+/// LDAP has no empty values.
+pub(super) fn text(label: Option<&Label>) -> Option<&str> {
+    label.map(|label| label.as_str().trim()).filter(|text| !text.is_empty())
 }
 
 fn is_among(shared: &SharedGroups, group: GroupId) -> bool {
