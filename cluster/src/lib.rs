@@ -32,7 +32,7 @@
 //!     fn apply(&self, _: LogTime, _: u64, rows: &mut Transaction<'_>, command: &[u8]) -> Verdict {
 //!         let now = rows.get(b"count").map_or(0, |row| row.value()[0]);
 //!         rows.put(b"count", &[now + command[0]]);
-//!         Verdict { reply: Bytes::from(vec![now + command[0]]), keep: true }
+//!         Verdict { reply: Bytes::from(vec![now + command[0]]), keep: true, is_idempotent: false }
 //!     }
 //!
 //!     fn group<'k>(&self, _: &'k [u8]) -> Option<&'k [u8]> {

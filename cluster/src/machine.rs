@@ -99,6 +99,9 @@ pub struct Verdict {
     pub reply: Bytes,
     /// Whether the rows written by the transaction are kept; `false` for a refusal.
     pub keep: bool,
+    /// Whether the machine recognises a retry of this command by the rows that it has written. Then the request is not
+    /// remembered, which saves memory. Ignored for a refusal.
+    pub is_idempotent: bool,
 }
 
 /// Identifies one request of one caller. A repeated id gets the first reply and changes nothing.

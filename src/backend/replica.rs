@@ -27,13 +27,13 @@ pub struct Rules;
 
 impl Machine for Rules {
     fn apply(&self, at: LogTime, revision: u64, rows: &mut Transaction<'_>, command: &[u8]) -> Verdict {
-        let outcome = match decode_command(command) {
-            Ok(command) => domain::apply(rows, Timestamp(at.0), revision, &command),
-            Err(rejection) => Err(rejection),
-        };
+        let command = decode_command(command);
+        let is_idempotent = command.as_ref().is_ok_and(|command| command.action.is_idempotent());
+        let outcome = command.and_then(|command| domain::apply(rows, Timestamp(at.0), revision, &command));
+
         // A reply that cannot be encoded stays empty. `decode_reply` returns `Damaged` for it, on every node alike.
         let reply = postcard::to_extend(&outcome, vec![VERSION]).unwrap_or_default();
-        Verdict { reply: reply.into(), keep: outcome.is_ok() }
+        Verdict { reply: reply.into(), keep: outcome.is_ok(), is_idempotent }
     }
 
     fn group<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {

@@ -111,6 +111,8 @@ pub const SMS: u32 = 6;
 pub const GUARDS: u32 = 7;
 /// A command that cancels a scheduled deletion, and changes nothing else.
 pub const CANCELLED_DELETIONS: u32 = 7;
+/// Client credentials that `apply` confirms, in place of a linearizable read.
+pub const OPTIMISTIC_GRANTS: u32 = 7;
 /// Invitations with a username and attributes.
 pub const INVITATION_PROFILES: u32 = 7;
 /// Imports that tell absent values from empty ones, and end access whatever else in a record is wrong.

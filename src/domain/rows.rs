@@ -409,6 +409,7 @@ where
 }
 
 pub(super) mod overlay;
+pub mod read_set;
 pub(super) mod tables;
 pub(super) mod void;
 

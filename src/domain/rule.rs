@@ -5,6 +5,7 @@ mod flat;
 
 use crate::authority::Me;
 use crate::console::ConsoleCommand;
+use crate::openid::OpenIdCommand;
 use crate::{Action, Context, Rejection, Reply};
 pub use effect::{Audited, Effect, Logins, NamedObject};
 
@@ -184,6 +185,12 @@ impl Action {
 
     pub(crate) fn spec(&self) -> Spec {
         flat::spec(self)
+    }
+
+    /// Whether `apply` recognises a retry by the rows, so that the cluster need not remember the request. Remembered requests
+    /// count in the digest: never change the answer for a released command.
+    pub const fn is_idempotent(&self) -> bool {
+        matches!(self, Self::OpenId(OpenIdCommand::ConfirmProgram(_)))
     }
 
     /// The effects of this action alone. For those of a transaction or a plan, ask [`Action::each`] of its actions.

@@ -12,6 +12,7 @@ mod leavers;
 mod lists;
 mod mappings;
 mod metadata;
+mod optimistic;
 mod other_browsers;
 mod pages;
 mod proofs;

@@ -115,7 +115,7 @@ struct Keyless;
 
 impl Machine for Keyless {
     fn apply(&self, _: LogTime, _: u64, _: &mut Transaction<'_>, _: &[u8]) -> Verdict {
-        Verdict { reply: Bytes::new(), keep: false }
+        Verdict { reply: Bytes::new(), keep: false, is_idempotent: false }
     }
 
     fn group<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {

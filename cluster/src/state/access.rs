@@ -44,6 +44,7 @@ impl Read for View {
     }
 
     fn visit_blocks(&self, prefix: &[u8], visit: &mut dyn FnMut(&dyn Block)) -> bool {
+        self.record_prefix(prefix);
         let Some(rows) = self.current_rows() else { return false };
         for leaf in rows.leaves_with(prefix) {
             visit(leaf);

@@ -116,10 +116,12 @@ impl State {
             return Applied::Done { revision, at, reply: verdict.reply, replayed: false };
         }
         let ended = if verdict.keep { self.write(machine, &writes) } else { 0 };
-        let remembered =
-            Remembered { fingerprint: proposal.fingerprint, revision, at, reply: &verdict.reply };
-        self.count(&Record::request(space, proposal.request, remembered), true);
-        self.requests_in(space).remember(proposal.request, remembered);
+        if !(verdict.keep && verdict.is_idempotent) {
+            let remembered =
+                Remembered { fingerprint: proposal.fingerprint, revision, at, reply: &verdict.reply };
+            self.count(&Record::request(space, proposal.request, remembered), true);
+            self.requests_in(space).remember(proposal.request, remembered);
+        }
         self.forget(self.limits.forget_per_command, ended);
         Applied::Done { revision, at, reply: verdict.reply, replayed: false }
     }

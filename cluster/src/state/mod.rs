@@ -14,6 +14,7 @@
 //!   digest is a function of the revision.
 //! - **A refusal is remembered like a success.** A caller whose reply was lost must get the first answer, and not
 //!   a second decision by rows that have changed meanwhile.
+//! - **A command that recognises its own retry is not remembered** if it succeeds: see [`crate::Verdict::is_idempotent`].
 //! - **Forgetting is part of applying.** Each command removes old history and requests by log time, with bounded
 //!   work, so every node forgets the same records at the same revision. When no commands come, the entries that carry
 //!   only the time do it. Such an entry then uses a revision too.
@@ -39,6 +40,7 @@ pub(crate) mod meta;
 pub(crate) mod packs;
 mod pair;
 mod parallel;
+mod reads;
 mod record;
 mod recovery;
 mod requests;
@@ -64,6 +66,7 @@ pub use key_set::KeySet;
 #[cfg(any(test, feature = "testing"))]
 pub use memory::MemoryDisk;
 pub use meta::{LogPosition, Meta};
+pub use reads::{Reads, Recorder};
 pub(crate) use record::Record;
 pub use record::Space;
 pub use recovery::Recovery;

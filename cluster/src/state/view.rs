@@ -13,6 +13,7 @@ use crate::machine::RequestId;
 
 use super::image::{Group, State};
 use super::meta::{LogPosition, Meta};
+use super::reads::Recorder;
 use super::row::{RowRef, scan, scan_start};
 use super::rows::Rows;
 use super::transaction::Transaction;
@@ -25,6 +26,7 @@ pub struct View {
     state: Arc<State>,
     // Set in a view of the past.
     as_of: Option<u64>,
+    recorder: Option<Recorder>,
 }
 
 /// The digests of all groups at one revision. Unlike a view, it keeps no rows in memory.
@@ -61,12 +63,21 @@ pub enum AsOfError {
 
 impl View {
     pub(super) fn new(state: Arc<State>) -> Self {
-        Self { state, as_of: None }
+        Self { state, as_of: None, recorder: None }
+    }
+
+    /// The same rows, as a view that tells `recorder` what is read from it. Digests, comparisons and trials are not recorded.
+    #[must_use]
+    pub fn recording(&self, recorder: &Recorder) -> Self {
+        Self { recorder: Some(recorder.clone()), ..self.clone() }
     }
 
     /// The row with this key, if there is one.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<RowRef<'_>> {
+        if let Some(recorder) = &self.recorder {
+            recorder.record_key(key);
+        }
         match self.as_of {
             None => self.state.rows.get(key),
             Some(revision) => self.past_row(key, revision),
@@ -80,6 +91,7 @@ impl View {
         prefix: &[u8],
         after: Option<&[u8]>,
     ) -> Box<dyn Iterator<Item = RowRef<'v>> + Send + 'v> {
+        self.record_prefix(prefix);
         match self.as_of {
             None => Box::new(scan(&self.state.rows, prefix, after)),
             Some(revision) => Box::new(PastScan {
@@ -94,6 +106,7 @@ impl View {
     /// The number of rows whose keys start with `prefix`, counted up to `most`. Much faster than a scan.
     #[must_use]
     pub fn count(&self, prefix: &[u8], most: usize) -> usize {
+        self.record_prefix(prefix);
         match self.as_of {
             None => self.state.rows.count(prefix, most),
             Some(_) => self.scan(prefix, None).take(most).count(),
@@ -122,6 +135,7 @@ impl View {
         Ok(Self {
             state: Arc::clone(&self.state),
             as_of: (revision < self.state.meta.revision).then_some(revision),
+            recorder: self.recorder.clone(),
         })
     }
 
@@ -203,6 +217,12 @@ impl View {
     #[must_use]
     pub fn state(&self) -> &Arc<State> {
         &self.state
+    }
+
+    pub(super) fn record_prefix(&self, prefix: &[u8]) {
+        if let Some(recorder) = &self.recorder {
+            recorder.record_prefix(prefix);
+        }
     }
 
     fn past_row(&self, key: &[u8], revision: u64) -> Option<RowRef<'_>> {

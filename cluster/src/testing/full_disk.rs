@@ -22,7 +22,7 @@ struct Deleting;
 
 impl Machine for Deleting {
     fn apply(&self, _: LogTime, _: u64, _: &mut Transaction<'_>, _: &[u8]) -> Verdict {
-        Verdict { reply: Bytes::new(), keep: true }
+        Verdict { reply: Bytes::new(), keep: true, is_idempotent: false }
     }
 
     fn group<'k>(&self, _: &'k [u8]) -> Option<&'k [u8]> {

@@ -31,20 +31,24 @@ impl Machine for Names {
         match words[..] {
             ["put", key, value] => {
                 rows.put(key.as_bytes(), value.as_bytes());
-                Verdict { reply: Bytes::from(value.to_owned()), keep: true }
+                Verdict { reply: Bytes::from(value.to_owned()), keep: true, is_idempotent: false }
             }
             ["take", name, owner] => {
                 if let Some(row) = rows.get(name.as_bytes()) {
-                    return Verdict { reply: Bytes::copy_from_slice(row.value()), keep: false };
+                    return Verdict {
+                        reply: Bytes::copy_from_slice(row.value()),
+                        keep: false,
+                        is_idempotent: false,
+                    };
                 }
                 rows.put(name.as_bytes(), owner.as_bytes());
-                Verdict { reply: Bytes::from(owner.to_owned()), keep: true }
+                Verdict { reply: Bytes::from(owner.to_owned()), keep: true, is_idempotent: false }
             }
             ["add", counter] => {
                 let before = rows.get(counter.as_bytes()).and_then(|row| number(row.value()));
                 add(rows, counter, before.unwrap_or(0) + 1, at)
             }
-            _ => Verdict { reply: Bytes::from_static(b"what?"), keep: false },
+            _ => Verdict { reply: Bytes::from_static(b"what?"), keep: false, is_idempotent: false },
         }
     }
 
@@ -61,7 +65,7 @@ pub(crate) fn number(value: &[u8]) -> Option<u64> {
 fn add(rows: &mut Transaction<'_>, counter: &str, now: u64, at: LogTime) -> Verdict {
     rows.put(counter.as_bytes(), now.to_string().as_bytes());
     rows.put(format!("{counter}-changed").as_bytes(), at.0.to_string().as_bytes());
-    Verdict { reply: Bytes::from(now.to_string()), keep: true }
+    Verdict { reply: Bytes::from(now.to_string()), keep: true, is_idempotent: false }
 }
 
 /// The machine with a bug in it.

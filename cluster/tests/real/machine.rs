@@ -21,14 +21,14 @@ impl Machine for Names {
             ["take", name, owner] => {
                 if let Some(row) = rows.get(name.as_bytes()) {
                     let reply = Bytes::copy_from_slice(row.value());
-                    return Verdict { reply, keep: false };
+                    return Verdict { reply, keep: false, is_idempotent: false };
                 }
                 rows.put(name.as_bytes(), owner.as_bytes());
                 (owner.to_owned(), true)
             }
             _ => ("what?".to_owned(), false),
         };
-        Verdict { reply: Bytes::from(reply), keep }
+        Verdict { reply: Bytes::from(reply), keep, is_idempotent: false }
     }
 
     fn group<'k>(&self, _: &'k [u8]) -> Option<&'k [u8]> {

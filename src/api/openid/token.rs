@@ -9,7 +9,7 @@ use warp::http::header::{AUTHORIZATION, HeaderValue, PRAGMA, WWW_AUTHENTICATE};
 use warp::http::{HeaderName, StatusCode};
 use warp::reply::Response;
 
-use super::{issuer_urls, with_query};
+use super::{account_id, issuer_urls, with_query};
 use crate::api::call::Call;
 use crate::api::{Answer, Api};
 use crate::app::Failure;
@@ -163,23 +163,32 @@ struct TokenRequest {
     scope: Option<String>,
 }
 
+impl FromClient<TokenRequest> {
+    fn wanted<'r>(&'r self, proof: Option<&'r str>) -> Wanted<'r> {
+        Wanted { scope: self.parameters.scope.as_deref(), resources: &self.resources, proof }
+    }
+}
+
 pub(super) async fn token(api: &Api, call: &Call, account: &str) -> Answer {
+    let parsed = read_token_request(call);
+    let well_formed = parsed.as_ref().ok().and_then(|parsed| parsed.as_ref().ok());
+    if let Some(client) = well_formed
+        && let Some(response) = grant_optimistically(api, call, account, client).await?
+    {
+        return Ok(response);
+    }
+
     let (view, account, _) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
-    let mut client = match FromClient::<TokenRequest>::read(call)? {
+    let client = match parsed? {
         Ok(client) => client,
         Err(refusal) => return Ok(refusal),
     };
-    client.resources.extend(split_off(call.form_text()?, AUDIENCE).0);
     let grant = match grant(&client.parameters) {
         Ok(grant) => grant,
         Err(error) => return Ok(refused(error)),
     };
     let request = call.request_once();
-    let wanted = Wanted {
-        scope: client.parameters.scope.as_deref(),
-        resources: &client.resources,
-        proof: call.one(&DPOP)?,
-    };
+    let wanted = client.wanted(call.one(&DPOP)?);
     let tokens = api.app.grant_tokens(&view, account, &client.proof, &grant, wanted, &request).await;
     let response = client.answer(
         api,
@@ -188,6 +197,34 @@ pub(super) async fn token(api: &Api, call: &Call, account: &str) -> Answer {
         tokens.map(|tokens| tokens.map(|tokens| granted(&tokens, matches!(grant, Grant::Exchange { .. })))),
     )?;
     with_nonce(api, call, account, response)
+}
+
+fn read_token_request(call: &Call) -> Result<Result<FromClient<TokenRequest>, Response>, Problem> {
+    let mut parsed = FromClient::<TokenRequest>::read(call)?;
+    if let Ok(client) = &mut parsed {
+        client.resources.extend(split_off(call.form_text()?, AUDIENCE).0);
+    }
+    Ok(parsed)
+}
+
+/// The response to client credentials, if they need no linearizable read.
+async fn grant_optimistically(
+    api: &Api,
+    call: &Call,
+    account: &str,
+    client: &FromClient<TokenRequest>,
+) -> Result<Option<Response>, Problem> {
+    let (Ok(Grant::Client), Ok(account), Ok(proof)) =
+        (grant(&client.parameters), account_id(account), call.one(&DPOP))
+    else {
+        return Ok(None);
+    };
+
+    let local = api.app.cluster.view();
+    let request = call.request_once();
+    let tokens =
+        api.app.grant_optimistically(&local, account, &client.proof, client.wanted(proof), &request).await?;
+    tokens.map(|tokens| with_nonce(api, call, account, granted(&tokens, false))).transpose()
 }
 
 /// Sends the nonce for the next proof to a client that has sent one, if the account requires it (RFC 9449, section 8).

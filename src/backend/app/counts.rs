@@ -17,6 +17,7 @@ pub struct Counts {
     attempts: Family<Attempt, Counter>,
     tokens: Family<Generated, Counter>,
     limited: Family<Limited, Counter>,
+    optimistic: Family<Attempt, Counter>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -59,6 +60,9 @@ impl Counts {
         for r#type in [ACCESS, REFRESH, SERVICE] {
             drop(counts.tokens.get_or_create(&Generated { r#type }));
         }
+        for result in [SUCCESS, REFUSED] {
+            drop(counts.optimistic.get_or_create(&Attempt { result }));
+        }
         counts
     }
 
@@ -73,6 +77,17 @@ impl Counts {
         registry.register("tokens_generated", "Tokens issued to clients", tokens);
         let limited = self.limited.clone();
         registry.register("conclave_rate_limited", "Requests rejected by a rate limit", limited);
+        registry.register(
+            "conclave_optimistic_grants",
+            "Client credentials proposed without a linearizable read; refused ones start over with one",
+            self.optimistic.clone(),
+        );
+    }
+
+    /// Counts whether `apply` has confirmed an optimistic grant.
+    pub(super) fn count_optimistic_grant(&self, is_confirmed: bool) {
+        let result = if is_confirmed { SUCCESS } else { REFUSED };
+        self.optimistic.get_or_create(&Attempt { result }).inc();
     }
 
     /// Counts a request that the limit of that name refused.

@@ -27,6 +27,7 @@ pub mod legacy_id;
 pub mod logout;
 pub mod mapping;
 pub mod notice;
+pub mod optimistic;
 pub mod options;
 pub mod pattern;
 mod plain_http;
@@ -61,6 +62,7 @@ use device::NewDeviceRequest;
 use key::NewKey;
 use logout::{Logout, Scope};
 use notice::NoticeKey;
+use optimistic::OptimisticProgram;
 use secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use session::{Program, Redemption};
 use settings::OpenIdSetting;
@@ -210,6 +212,8 @@ pub enum OpenIdCommand {
     KeepAlive {
         session: SessionId,
     },
+    /// Like `OpenProgram`, if the rows that the node has read are still current.
+    ConfirmProgram(OptimisticProgram),
 }
 
 /// The most clients that an audit record names.
@@ -246,6 +250,9 @@ impl Rule for OpenIdCommand {
             Self::ContinueRevocation | Self::KeepAlive { .. } => {
                 Spec::new(level::CLIENT_OPTIONS, Callers::System).standalone(UNAUDITED).unaudited()
             }
+            Self::ConfirmProgram(_) => {
+                Spec::new(level::OPTIMISTIC_GRANTS, Callers::System).standalone(SESSION)
+            }
             Self::SignInBrowser { new, .. } => {
                 Spec::new(new.level().max(level::OPENID), Callers::Anyone).standalone(SESSION)
             }
@@ -261,6 +268,7 @@ impl Rule for OpenIdCommand {
             | Self::AddKeys { .. }
             | Self::RedeemCode(_)
             | Self::OpenProgram(_)
+            | Self::ConfirmProgram(_)
             | Self::VoidTokens { .. }
             | Self::ForgetNotices { .. }
             | Self::UseAssertion { .. }
@@ -309,6 +317,7 @@ impl Rule for OpenIdCommand {
             | Self::Disconnect { .. }
             | Self::RedeemCode(_)
             | Self::OpenProgram(_)
+            | Self::ConfirmProgram(_)
             | Self::VoidTokens { .. }
             | Self::ForgetNotices { .. }
             | Self::UseAssertion { .. }
@@ -340,6 +349,7 @@ impl Rule for OpenIdCommand {
             | Self::Disconnect { .. }
             | Self::RedeemCode(_)
             | Self::OpenProgram(_)
+            | Self::ConfirmProgram(_)
             | Self::VoidTokens { .. }
             | Self::ForgetNotices { .. }
             | Self::RequestDevice(_)
@@ -378,6 +388,7 @@ impl Rule for OpenIdCommand {
             Self::Withdraw { user, client } => consent::withdraw(context, *user, client),
             Self::RedeemCode(redemption) => session::redeem(context, redemption),
             Self::OpenProgram(program) => session::open_program(context, program),
+            Self::ConfirmProgram(grant) => optimistic::confirm(context, grant),
             Self::VoidTokens { session, until } => session::void(context, *session, *until),
             Self::ForgetNotices { notices } => Ok(notice::forget(context, notices)),
             Self::RequestDevice(new) => device::request(context, new),
@@ -425,7 +436,7 @@ impl Rule for OpenIdCommand {
                 let done = if is_reuse { "client.end-on-reuse" } else { "client.sign-in" };
                 (done, format!("{} {}", of_client(&redemption.client), session_of(reply)))
             }
-            Self::OpenProgram(program) => {
+            Self::OpenProgram(program) | Self::ConfirmProgram(OptimisticProgram { program, .. }) => {
                 ("client.open-session", format!("{} {}", of_client(&program.client), session_of(reply)))
             }
             Self::VoidTokens { session, .. } => ("client.void-tokens", format!("session/{session}")),

@@ -40,7 +40,7 @@ struct Toy;
 impl Machine for Toy {
     fn apply(&self, _: LogTime, revision: u64, rows: &mut Transaction<'_>, command: &[u8]) -> Verdict {
         let Ok(command) = postcard::from_bytes::<Command>(command) else {
-            return Verdict { reply: Bytes::from_static(b"what?"), keep: false };
+            return Verdict { reply: Bytes::from_static(b"what?"), keep: false, is_idempotent: false };
         };
         for op in command.ops {
             match op {
@@ -53,7 +53,11 @@ impl Machine for Toy {
                 }
             }
         }
-        Verdict { reply: format!("{revision} {}", command.keep).into(), keep: command.keep }
+        Verdict {
+            reply: format!("{revision} {}", command.keep).into(),
+            keep: command.keep,
+            is_idempotent: false,
+        }
     }
 
     fn group<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {

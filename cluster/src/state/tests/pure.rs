@@ -414,3 +414,26 @@ fn any_damaged_byte_of_a_snapshot_is_refused() {
     good.push(0);
     assert!(snapshot::verify(&good[..]).is_err());
 }
+
+#[test]
+fn of_an_idempotent_command_only_a_refusal_is_remembered() {
+    struct Idempotent;
+
+    impl Machine for Idempotent {
+        fn apply(&self, at: LogTime, revision: u64, rows: &mut Transaction<'_>, command: &[u8]) -> Verdict {
+            Verdict { is_idempotent: true, ..Toy.apply(at, revision, rows, command) }
+        }
+
+        fn group<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {
+            Toy.group(key)
+        }
+    }
+
+    let mut state = State::empty(huge_limits());
+    let refused = proposal(2, &Command { ops: Vec::new(), keep: false });
+    state.apply_entry(&Idempotent, at_index(1), LogTime(1), &[put(1, "key", b"value"), refused]);
+
+    let view = state.view();
+    assert!(view.get(b"key").is_some());
+    assert_eq!([1, 2].map(|number| view.decided_at(request(number))), [None, Some(2)]);
+}

@@ -8,14 +8,15 @@ use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::clients::KnownClient;
+use super::clients::{KnownClient, Validity};
 use super::jose::{self, milliseconds};
+use super::programs::session_of_assertion;
 use super::seen::id_of;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::domain::openid::client::ClientKeys;
 use crate::domain::openid::{OpenIdCommand, assertion};
-use crate::domain::{AccountId, Action, Lifetime, Rejection, Timestamp, level};
+use crate::domain::{AccountId, Action, Lifetime, Rejection, Timestamp, level, session};
 
 #[derive(Deserialize)]
 struct Assertion {
@@ -67,8 +68,88 @@ impl App {
         token: &str,
         request: &Request,
     ) -> Result<Option<[u8; 16]>, Failure> {
-        let Some(place) = self.openid_place(view, account)? else { return Ok(None) };
         // The claims are checked first, so that an invalid token never causes a request for the client's keys.
+        let Some((jti, until)) = self.check_assertion_claims(view, account, client, token)? else {
+            return Ok(None);
+        };
+        let is_signed = match &client.row.keys {
+            ClientKeys::None => false,
+            ClientKeys::Inline(keys) => is_signed_with(token, keys),
+            ClientKeys::At(uri) => {
+                let known = self.keys_at(account, uri.as_str(), false).await;
+                known.is_some_and(|keys| is_signed_with(token, &keys))
+                    // The client may have new keys.
+                    || self.keys_at(account, uri.as_str(), true).await.is_some_and(|keys| is_signed_with(token, &keys))
+            }
+        };
+        if !is_signed {
+            return Ok(None);
+        }
+        if client.row.repeats_assertions {
+            // A random value distinguishes each use.
+            return Ok(Some(*Mint::random().session_id()?.as_bytes()));
+        }
+        let now = self.now(view);
+        let parts = [account.as_str(), &client.name, &jti];
+        let id = id_of(&parts);
+        if level::of(view)? < level::CLIENT_SESSIONS {
+            return Ok(self.openid.assertions.is_new(account, &parts, until, now).then_some(id));
+        }
+        // A replay that this node can see needs no log entry.
+        if assertion::is_used(view, account, &id, now)? {
+            return Ok(None);
+        }
+        let action = Action::OpenId(OpenIdCommand::UseAssertion { id, expires_at: until });
+        // A separate request, because the original request may run a command of its own.
+        let request = Request::once(request.deadline, request.origin.clone());
+        match self.execute_as_system_for(account, action, &request).await {
+            Ok(_) => Ok(Some(id)),
+            Err(Failure::Rejected(Rejection::BadCredentials)) => Ok(None),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// The same without side effects: it fetches no keys, and leaves it to the caller's command to consume the assertion.
+    pub(super) fn check_assertion_locally(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        token: &str,
+    ) -> Result<Option<Validity>, Failure> {
+        let Some((jti, until)) = self.check_assertion_claims(view, account, client, token)? else {
+            return Ok(None);
+        };
+        let is_signed = match &client.row.keys {
+            ClientKeys::None => false,
+            ClientKeys::Inline(keys) => is_signed_with(token, keys),
+            ClientKeys::At(uri) => {
+                self.cached_keys_at(account, uri.as_str()).is_some_and(|keys| is_signed_with(token, &keys))
+            }
+        };
+        if !is_signed {
+            return Ok(None);
+        }
+        if client.row.repeats_assertions {
+            return Ok(Some(Validity { expires_at: Some(until), assertion: None }));
+        }
+
+        let id = id_of(&[account.as_str(), &client.name, &jti]);
+        // Of a use just before an upgrade to `CLIENT_SESSIONS`, the rows have only its session.
+        let is_used = assertion::is_used(view, account, &id, self.now(view))?
+            || session::find(view, account, session_of_assertion(id))?.is_some();
+        Ok((!is_used).then_some(Validity { expires_at: Some(until), assertion: Some((id, until)) }))
+    }
+
+    /// The `jti` and the expiry of an assertion whose claims are valid. Does not verify the signature.
+    fn check_assertion_claims(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        token: &str,
+    ) -> Result<Option<(String, Timestamp)>, Failure> {
+        let Some(place) = self.openid_place(view, account)? else { return Ok(None) };
         let Some(said) = claims_of(token) else { return Ok(None) };
         let now = self.now(view);
         let is_for = |audience: &str| {
@@ -88,40 +169,7 @@ impl App {
         if !is_for_us || !is_in_time || said.iss != client.name || said.sub != client.name {
             return Ok(None);
         }
-        let is_signed = match &client.row.keys {
-            ClientKeys::None => false,
-            ClientKeys::Inline(keys) => is_signed_with(token, keys),
-            ClientKeys::At(uri) => {
-                let known = self.keys_at(account, uri.as_str(), false).await;
-                known.is_some_and(|keys| is_signed_with(token, &keys))
-                    // The client may have new keys.
-                    || self.keys_at(account, uri.as_str(), true).await.is_some_and(|keys| is_signed_with(token, &keys))
-            }
-        };
-        if !is_signed {
-            return Ok(None);
-        }
-        if client.row.repeats_assertions {
-            // A random value distinguishes each use.
-            return Ok(Some(*Mint::random().session_id()?.as_bytes()));
-        }
-        let parts = [account.as_str(), &client.name, &said.jti];
-        let id = id_of(&parts);
-        if level::of(view)? < level::CLIENT_SESSIONS {
-            return Ok(self.openid.assertions.is_new(account, &parts, until, now).then_some(id));
-        }
-        // A replay that this node can see needs no log entry.
-        if assertion::is_used(view, account, &id, now)? {
-            return Ok(None);
-        }
-        let action = Action::OpenId(OpenIdCommand::UseAssertion { id, expires_at: until });
-        // A separate request, because the original request may run a command of its own.
-        let request = Request::once(request.deadline, request.origin.clone());
-        match self.execute_as_system_for(account, action, &request).await {
-            Ok(_) => Ok(Some(id)),
-            Err(Failure::Rejected(Rejection::BadCredentials)) => Ok(None),
-            Err(failure) => Err(failure),
-        }
+        Ok(Some((said.jti, until)))
     }
 }
 

@@ -3,16 +3,20 @@
 use conclave_cluster::state::View;
 
 use super::request::{Fault, SCOPES};
+use super::weak_secret::has_weak_secret;
 use crate::app::users::unused_api_key;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::token;
+use crate::domain::openid::assertion::AssertionId;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting, ClientType, NewClient};
 use crate::domain::openid::prefix::{self, Prefixes};
 use crate::domain::openid::redirect::RedirectUri;
-use crate::domain::openid::secret::{self, ClientSecretId, NewClientSecret, SecretTerms};
+use crate::domain::openid::secret::{self, ClientSecret, ClientSecretId, NewClientSecret, SecretTerms};
 use crate::domain::openid::{OpenIdCommand, keycloak, options};
 use crate::domain::service::NewServiceAccount;
-use crate::domain::{AccountId, Action, Label, Permission, Rejection, RoleName, ServiceId, UserName};
+use crate::domain::{
+    AccountId, Action, Label, Permission, Rejection, RoleName, ServiceId, Timestamp, UserName,
+};
 use crate::secret::Secret;
 
 /// A secret that is shown once.
@@ -76,6 +80,22 @@ pub struct ClientProof {
     pub undecoded_secret: Option<Secret<String>>,
     /// A signed assertion in place of a secret.
     pub assertion: Option<Secret<String>>,
+}
+
+impl ClientProof {
+    /// The one of `secrets` that was presented.
+    fn find_secret<'s>(&self, secrets: &'s [ClientSecret]) -> Option<&'s ClientSecret> {
+        let spellings = std::iter::once(self.secret.as_ref()?).chain(&self.undecoded_secret);
+        let hashes: Vec<_> = spellings.map(|secret| token::hash(secret.expose())).collect();
+        secrets.iter().find(|known| hashes.iter().any(|hash| token::is_same(&known.hash, hash)))
+    }
+}
+
+/// The limits of a client's proof that `apply` must enforce, beside the rows that were read.
+pub(super) struct Validity {
+    pub(super) expires_at: Option<Timestamp>,
+    /// A single-use assertion, with its expiry.
+    pub(super) assertion: Option<(AssertionId, Timestamp)>,
 }
 
 impl App {
@@ -222,13 +242,8 @@ impl App {
             (ClientType::Public, None) => true,
             (ClientType::Confidential, None) => false,
             (client_type, Some(shown)) => {
-                let spellings = std::iter::once(shown).chain(&proof.undecoded_secret);
-                let hashes: Vec<_> = spellings.map(|secret| token::hash(secret.expose())).collect();
-                let now = self.now(view);
-                let mut secrets = secret::list(view, account, &client.row.id)?;
-                secrets.retain(|known| known.is_good(now));
-                let is_right =
-                    secrets.iter().any(|known| hashes.iter().any(|hash| token::is_same(&known.hash, hash)));
+                let secrets = self.list_valid_secrets(view, account, &client)?;
+                let is_right = proof.find_secret(&secrets).is_some();
                 self.limit_guesses(view, account, (&client, secrets.as_slice()), is_right, request).await?;
                 is_right
                     || (client_type == ClientType::Confidential
@@ -236,6 +251,43 @@ impl App {
             }
         };
         if is_proven { Ok(client) } else { Err(Rejection::BadCredentials.into()) }
+    }
+
+    /// Like [`App::prove_client`] for a confidential client, but without side effects, so `view` may be stale. `None` is no
+    /// rejection: only `prove_client` can tell then.
+    pub(super) fn prove_client_locally(
+        &self,
+        view: &View,
+        account: AccountId,
+        proof: &ClientProof,
+    ) -> Result<Option<(KnownClient, Validity)>, Failure> {
+        let client = self.find_client(view, account, &proof.id)?;
+        let Some(client) = client.filter(|client| client.row.client_type == ClientType::Confidential) else {
+            return Ok(None);
+        };
+
+        let validity = if let (Some(assertion), None) = (&proof.assertion, &proof.secret) {
+            self.check_assertion_locally(view, account, &client, assertion.expose())?
+        } else {
+            let secrets = self.list_valid_secrets(view, account, &client)?;
+            // A right guess must not overtake the wrong ones that make its source suspect.
+            let is_guessable = has_weak_secret(view, account, &client, &secrets)?;
+            let secret = proof.find_secret(&secrets).filter(|_| !is_guessable);
+            secret.map(|secret| Validity { expires_at: secret.expires_at, assertion: None })
+        };
+        Ok(validity.map(|validity| (client, validity)))
+    }
+
+    fn list_valid_secrets(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+    ) -> Result<Vec<ClientSecret>, Rejection> {
+        let now = self.now(view);
+        let mut secrets = secret::list(view, account, &client.row.id)?;
+        secrets.retain(|known| known.is_good(now));
+        Ok(secrets)
     }
 }
 

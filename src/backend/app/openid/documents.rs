@@ -323,6 +323,11 @@ impl App {
         }))
     }
 
+    /// The key set at that address, if it need not be fetched.
+    pub(super) fn cached_keys_at(&self, account: AccountId, url: &str) -> Option<String> {
+        self.openid.key_sets.get(&(account, url.to_owned()))
+    }
+
     /// The key set at an address that an administrator has entered; `anew` reads it again, but at most once a minute.
     pub(super) async fn keys_at(&self, account: AccountId, url: &str, anew: bool) -> Option<String> {
         let (sets, place) = (&self.openid.key_sets, (account, url.to_owned()));

@@ -20,6 +20,7 @@ pub mod keys;
 pub mod lists;
 pub(super) mod mapped;
 mod notices;
+mod optimistic;
 pub mod preview;
 mod programs;
 pub mod proof;

@@ -25,6 +25,13 @@ use crate::domain::{
 /// far as they fit into a token.
 const MAX_OWN_SCOPES: usize = 100;
 
+/// The session that a token request will open.
+pub(super) struct ProgramPlan {
+    pub(super) program: Program,
+    /// Whether it lacks scopes of its owner, because they do not fit into a token.
+    pub(super) scopes_omitted: bool,
+}
+
 impl App {
     /// Issues a token for the client itself, with the permissions of the service account that an administrator has assigned.
     pub(super) async fn open_program(
@@ -35,6 +42,20 @@ impl App {
         sought: Sought<'_>,
         request: &Request,
     ) -> Outcome {
+        match self.plan_program(view, account, client, &sought)? {
+            Ok(plan) => self.run_program(view, account, client, plan, request).await,
+            Err(error) => Ok(Err(error)),
+        }
+    }
+
+    /// Chooses the scopes and the audience of such a token. It has no side effects, so `view` may be stale.
+    pub(super) fn plan_program(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        sought: &Sought<'_>,
+    ) -> Result<Result<ProgramPlan, OAuthError>, Failure> {
         let Some(service) = client.row.acts_as else {
             let description = "This client cannot use client credentials: an administrator must link a service account to it.";
             return Ok(Err(OAuthError("unauthorized_client", description)));
@@ -93,7 +114,7 @@ impl App {
             resources,
             access: client.row.access.unwrap_or(ACCESS_LIFETIME),
         };
-        self.run_program(view, account, client, program, scopes_omitted, request).await
+        Ok(Ok(ProgramPlan { program, scopes_omitted }))
     }
 
     async fn run_program(
@@ -101,8 +122,7 @@ impl App {
         view: &View,
         account: AccountId,
         client: &KnownClient,
-        program: Program,
-        scopes_omitted: bool,
+        ProgramPlan { program, scopes_omitted }: ProgramPlan,
         request: &Request,
     ) -> Outcome {
         if let Some(error) = self.program_denial(view, account, client, &program, request)? {
@@ -116,15 +136,7 @@ impl App {
             done => done?,
         };
         let session = opened(&done, account)?;
-        let given = TokenInput {
-            client,
-            session: &session,
-            nonce: None,
-            refresh: None,
-            narrower: None,
-            scopes_omitted,
-            key,
-        };
+        let given = TokenInput::of_program(client, &session, key, scopes_omitted);
         self.openid_tokens(&done.view, account, given, done.at).map(Ok)
     }
 
@@ -200,14 +212,18 @@ impl App {
             resources,
             access: Lifetime::from_secs(left).min(client.row.access.unwrap_or(ACCESS_LIFETIME)),
         };
-        self.run_program(view, account, client, program, scopes_omitted, request).await
+        self.run_program(view, account, client, ProgramPlan { program, scopes_omitted }, request).await
     }
 }
 
 /// The session that a client opens for itself. An assertion opens only one, whichever nodes receive it.
 fn program_session(client: &KnownClient) -> Result<SessionId, Failure> {
-    Ok(SessionId::new(match client.assertion {
-        Some(digest) => uuid::Builder::from_custom_bytes(digest).into_uuid(),
-        None => Mint::random().session_id()?,
-    }))
+    Ok(match client.assertion {
+        Some(digest) => session_of_assertion(digest),
+        None => SessionId::new(Mint::random().session_id()?),
+    })
+}
+
+pub(super) fn session_of_assertion(digest: [u8; 16]) -> SessionId {
+    SessionId::new(uuid::Builder::from_custom_bytes(digest).into_uuid())
 }

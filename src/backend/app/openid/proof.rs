@@ -27,6 +27,15 @@ struct Proof {
     nonce: Option<String>,
 }
 
+/// A valid proof, which may have been used before.
+pub(super) struct VerifiedProof {
+    /// The thumbprint of its key.
+    pub(super) key: Label,
+    jti: String,
+    /// Its use must be remembered until then.
+    until: Timestamp,
+}
+
 /// The signature algorithms of these keys.
 pub const PROVEN_WITH: [&str; 2] = ["ES256", "EdDSA"];
 
@@ -59,9 +68,24 @@ impl App {
         view: &View,
         account: AccountId,
         proof: &str,
-        (method, endpoint): (&str, &str),
+        target: (&str, &str),
         token: Option<&str>,
     ) -> Result<Result<Label, OAuthError>, Failure> {
+        let verified = self.verify_proof(view, account, proof, target, token)?;
+        Ok(verified.and_then(|proof| {
+            if self.consume_proof(account, &proof, self.now(view)) { Ok(proof.key) } else { Err(BAD_PROOF) }
+        }))
+    }
+
+    /// Checks everything about a proof except that it is unused.
+    pub(super) fn verify_proof(
+        &self,
+        view: &View,
+        account: AccountId,
+        proof: &str,
+        (method, endpoint): (&str, &str),
+        token: Option<&str>,
+    ) -> Result<Result<VerifiedProof, OAuthError>, Failure> {
         let Some(place) = self.openid_place(view, account)? else { return Ok(Err(BAD_PROOF)) };
         let Some((said, key)) = opened(proof) else { return Ok(Err(BAD_PROOF)) };
         let now = self.now(view);
@@ -83,11 +107,20 @@ impl App {
             }
         }
         let until = made.plus(Lifetime(2 * WITHIN_MS));
-        let is_good = is_good && self.openid.proofs.is_new(account, &[&key, &said.jti], until, now);
         match Label::parse(&key) {
-            Ok(key) if is_good => Ok(Ok(key)),
+            Ok(key) if is_good => Ok(Ok(VerifiedProof { key, jti: said.jti, until })),
             Ok(_) | Err(_) => Ok(Err(BAD_PROOF)),
         }
+    }
+
+    /// Marks a proof as used. Returns whether this is its first use.
+    pub(super) fn consume_proof(&self, account: AccountId, proof: &VerifiedProof, now: Timestamp) -> bool {
+        self.openid.proofs.is_new(account, &[proof.key.as_str(), &proof.jti], proof.until, now)
+    }
+
+    /// Undoes [`App::consume_proof`], for a request that has issued nothing and starts over.
+    pub(super) fn release_proof(&self, account: AccountId, proof: &VerifiedProof) {
+        self.openid.proofs.forget(account, &[proof.key.as_str(), &proof.jti]);
     }
 
     /// The nonce for the next proof, if the account requires one.

@@ -65,6 +65,15 @@ impl Seen {
         true
     }
 
+    /// Makes a value unused again.
+    pub(super) fn forget(&self, account: AccountId, parts: &[&str]) {
+        let id = id_of(parts);
+        let mut accounts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(own) = accounts.all.get_mut(&account) {
+            own.until.remove(&id);
+        }
+    }
+
     /// Whether the value is remembered, or might not be for lack of room.
     pub(super) fn may_have(&self, account: AccountId, parts: &[&str], now: Timestamp) -> bool {
         let id = id_of(parts);

@@ -159,6 +159,18 @@ pub(super) struct TokenInput<'g> {
     pub(super) scopes_omitted: bool,
 }
 
+impl<'g> TokenInput<'g> {
+    /// For client credentials and token exchanges, which get only an access token.
+    pub(super) const fn of_program(
+        client: &'g KnownClient,
+        session: &'g Session,
+        key: Option<Label>,
+        scopes_omitted: bool,
+    ) -> Self {
+        Self { client, session, nonce: None, refresh: None, key, narrower: None, scopes_omitted }
+    }
+}
+
 /// The claims of an access token before it is signed, and what the ID token beside it is made of.
 pub(super) struct Draft {
     pub(super) access: AccessClaims,

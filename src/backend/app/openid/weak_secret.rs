@@ -29,8 +29,7 @@ impl App {
         is_right: bool,
         request: &Request,
     ) -> Result<(), Failure> {
-        let weak = imported::weak_secret(view, account, &client.row.id)?;
-        let is_weak = secrets.iter().any(|secret| Some(secret.id) == weak);
+        let is_weak = has_weak_secret(view, account, client, secrets)?;
         let Some(source) = request.source().filter(|_| is_weak) else { return Ok(()) };
         let (source, now) = (source_of(source).to_string(), self.now(view));
         let parts = [client.name.as_str(), source.as_str()];
@@ -41,4 +40,15 @@ impl App {
         }
         self.admit(Gate::Service, Some(Tried { account: Some(account), login: &client.name }), request).await
     }
+}
+
+/// Whether one of these `secrets` of the client is weak.
+pub(super) fn has_weak_secret(
+    view: &View,
+    account: AccountId,
+    client: &KnownClient,
+    secrets: &[ClientSecret],
+) -> Result<bool, Failure> {
+    let weak = imported::weak_secret(view, account, &client.row.id)?;
+    Ok(secrets.iter().any(|secret| Some(secret.id) == weak))
 }

@@ -13,13 +13,17 @@ use crate::openid::device::{DeviceAnswer, DeviceRequest, NewDeviceRequest};
 use crate::openid::key::{Algorithm, Key, NewKey};
 use crate::openid::logout::{Logout, Scope, Sweep, Target, TargetKey};
 use crate::openid::notice::NoticeKey;
+use crate::openid::optimistic::OptimisticProgram;
 use crate::openid::redirect::RedirectUri;
 use crate::openid::resource::ResourceOwner;
 use crate::openid::secret::{ClientSecret, ClientSecretId, NewClientSecret, SecretTerms};
 use crate::openid::session::{ClientSession, Factor, Program, Redemption, SessionProof};
 use crate::openid::settings::{OpenIdSetting, OpenIdSettings};
 use crate::openid::{Base, OpenIdCommand, revocation};
+use crate::rows::prefix_of;
+use crate::rows::read_set::ReadSet;
 use crate::session::{NewRefresh, RefreshHash, Succession};
+use crate::testing::MemoryRows;
 use crate::{Lifetime, Permission, ServiceId, SessionId};
 
 pub(super) fn client_id() -> ClientId {
@@ -139,7 +143,23 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
         OpenIdCommand::SettleLogouts { logouts: vec![Logout { revision: 300, target: target_key() }] },
         OpenIdCommand::ContinueRevocation,
         OpenIdCommand::KeepAlive { session: browser() },
+        OpenIdCommand::ConfirmProgram(optimistic_program()),
     ]
+}
+
+fn optimistic_program() -> OptimisticProgram {
+    let program = Program {
+        session: session(),
+        client: client_id(),
+        subject: None,
+        key: Some(label()),
+        scopes: vec![label()],
+        resources: vec![label(), label()],
+        access: Lifetime(300),
+    };
+    let prefix = [prefix_of(account()).as_slice(), b"prefix"].concat();
+    let reads = ReadSet::new(&MemoryRows::default(), 300, account(), [b"key".to_vec()], [prefix]).unwrap();
+    OptimisticProgram { program, reads, expires_at: at(), assertion: Some(([7; 16], at())) }
 }
 
 pub(super) fn settings() -> Vec<ClientSetting> {

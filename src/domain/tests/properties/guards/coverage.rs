@@ -13,7 +13,7 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 5] = [
+const REASONS: [(&str, &[&str]); 6] = [
     (
         "It runs `CreateProvider` or `UpdateProvider`, and stores settings that no rule reads.",
         &["Federation CreateProviderWithOptions", "Federation UpdateProviderWithOptions"],
@@ -54,6 +54,7 @@ const REASONS: [(&str, &[&str]); 5] = [
         "It is a part of a restore in steps. `stepped_restores` tests that this ends like the restore of these histories.",
         &["Restore", "AbandonRestore"],
     ),
+    ("It runs `OpenProgram` and `UseAssertion`, after checks that only reject.", &["OpenId ConfirmProgram"]),
     ("It moves audit records to files, which no guard reads. `files` tests it.", &["Trail"]),
 ];
 
