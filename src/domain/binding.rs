@@ -6,6 +6,7 @@
 //! [`crate::authority::holds`] knows no time, and tokens carry these roles.
 
 mod list;
+mod roles;
 mod target;
 
 use std::fmt;
@@ -22,6 +23,7 @@ use crate::{
     Timestamp, directory, group, level, purge, role,
 };
 pub use list::{Filter, bound, list};
+pub(crate) use roles::roles_anywhere;
 pub use target::Target;
 
 /// Who gets a role. New variants go at the end.

@@ -31,6 +31,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::{Caller, Me, permission};
 use crate::leader_work::{self, Work};
 use crate::openid::api_access::{self, ApiSession};
+use crate::purge::Purge;
 use crate::rows::tables;
 use crate::rule::{Callers, Effect, Rule, Spec};
 use crate::{
@@ -359,7 +360,8 @@ fn start(context: &mut Context<'_>, id: ImportId, plan: &Plan) -> Result<Reply, 
     let Caller::SignedIn { principal, session, .. } = *context.caller else {
         return Err(Rejection::Misplaced("an import has an author".to_owned()));
     };
-    if find(context.rows, account, id)?.is_some() {
+    let has_old_report = Purge::ImportReport(id).pending_since(context.rows, account)?.is_some();
+    if has_old_report || find(context.rows, account, id)?.is_some() {
         return Err(Rejection::IdTaken);
     }
     if plan.mode.invites && !mail::is_configured(context.rows)? {

@@ -35,6 +35,7 @@ pub mod language;
 pub mod ldap;
 pub mod leader_work;
 pub mod level;
+mod live_keys;
 pub mod lockout;
 pub mod mail;
 pub mod membership;

@@ -6,17 +6,25 @@
 //! | obsolete rows | why they no longer count | entry point |
 //! |---|---|---|
 //! | members and bindings of a group or role | [`void`](crate::rows::void) hides them from every reader | [`hide_if_large`] |
-//! | others | their readers ask for the owner first, see [`Purge`] | [`begin`] |
+//! | others | their readers ask for the owner first, or for [`Purge::pending_since`] | [`begin`] |
 
 mod grants;
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, system_only};
+use crate::ldap::app_password;
 use crate::leader_work::{self, Work};
-use crate::rows::{encode, tables};
+use crate::mail::invitation;
+use crate::openid::client::ClientId;
+use crate::openid::logout;
+use crate::rows::{Page, Table, encode, tables};
 use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
-use crate::{AccountId, Context, Read, Rejection, Reply, level};
+use crate::session::Selection;
+use crate::{
+    AccountId, Context, ImportId, Read, Rejection, Reply, RoleName, ServiceId, UserId, import, level, service,
+};
 pub(crate) use grants::{hide, hide_if_large};
 
 /// New variants go at the end.
@@ -28,12 +36,26 @@ pub enum PurgeCommand {
 
 /// Rows that no reader counts any more. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Purge {}
+pub(crate) enum Purge {
+    /// Those for a client that is deleted, or no longer uses LDAP.
+    AppPasswords(ClientId),
+    /// Sessions are only marked as ended. They are deleted when they expire.
+    Sessions(UserId, Selection),
+    /// The logout targets of a user's browsers whose sessions are gone.
+    OrphanedTargets(UserId),
+    /// The ended keys of a deleted service account.
+    ApiKeys(ServiceId),
+    /// A deleted role, in invitations.
+    InvitedRole(RoleName),
+    ImportReport(ImportId),
+}
 
 /// A purge that has begun.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Task {
     pub(crate) purge: Purge,
+    /// That of the command that began it.
+    pub(crate) revision: u64,
     /// The last key that was handled.
     pub(crate) after: Vec<u8>,
 }
@@ -41,12 +63,52 @@ pub(crate) struct Task {
 /// The most objects, each of a few rows, that one command deletes. That takes about 10 ms.
 const PAGE: usize = 500;
 
+/// The part of a purge that one command handles.
+#[derive(Clone, Copy)]
+pub(crate) struct Step<'s> {
+    /// That of the command that began the purge. Later objects are not obsolete.
+    pub(crate) revision: u64,
+    after: Option<&'s [u8]>,
+    limit: usize,
+}
+
+/// The key after which a purge continues; `None` at its end.
+pub(crate) type Position = Option<Vec<u8>>;
+
 impl Purge {
-    /// Handles at most [`page_size`] objects that follow `after`. Returns the last key if there may be more.
-    ///
     /// A restore keeps the task, and may bring the owner of the rows back.
-    fn delete_page(&self, _: &mut Context<'_>, _after: Option<&[u8]>) -> Result<Option<Vec<u8>>, Rejection> {
-        match *self {}
+    fn delete_page(&self, context: &mut Context<'_>, step: Step<'_>) -> Result<Position, Rejection> {
+        match self {
+            Self::AppPasswords(client) => app_password::purge_client(context, client, step),
+            Self::Sessions(user, selection) => selection.end_page(context, *user, step),
+            Self::OrphanedTargets(user) => logout::purge_orphans(context, *user, step),
+            Self::ApiKeys(id) => service::purge_keys(context, *id, step),
+            Self::InvitedRole(role) => invitation::deleted_roles::purge_role(context, role, step),
+            Self::ImportReport(id) => import::report::purge_lines(context, *id, step),
+        }
+    }
+
+    /// The revision of the command that began this purge, until it has finished.
+    pub(crate) fn pending_since(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+    ) -> Result<Option<u64>, Rejection> {
+        Ok(tables::PURGE.get(rows, account, &encode(self)?)?.map(|row| row.value.revision))
+    }
+}
+
+impl Step<'_> {
+    /// The rows with this prefix that the step handles.
+    pub(crate) fn read<V: Serialize + DeserializeOwned>(
+        self,
+        context: &Context<'_>,
+        table: &Table<V>,
+        prefix: &[u8],
+    ) -> Result<(Page<V>, Position), Rejection> {
+        let page = table.scan(context.rows, context.account, prefix, self.after, self.limit)?;
+        let position = page.last().filter(|_| page.len() == self.limit).map(|(key, _)| key.clone());
+        Ok((page, position))
     }
 }
 
@@ -85,12 +147,22 @@ impl Rule for PurgeCommand {
 
 /// Whether the account has obsolete rows.
 pub fn is_pending(rows: &dyn Read, account: AccountId) -> bool {
-    tables::VOID.count(rows, account, &[], 1) + tables::PURGE.count(rows, account, &[], 1) > 0
+    tables::VOID.count(rows, account, &[], 1) > 0 || has_tasks(rows, account)
 }
 
-/// Deletes the first page now, and leaves the rest to the leader. Needs [`level::PURGES`].
+/// Whether any [`Purge`] is pending. Frequent readers ask this first, because it is quicker than to ask for several.
+pub(crate) fn has_tasks(rows: &dyn Read, account: AccountId) -> bool {
+    tables::PURGE.count(rows, account, &[], 1) > 0
+}
+
+/// Deletes the first page now, and leaves the rest to the leader. Below [`level::PURGES`], it deletes everything now.
 pub(crate) fn begin(context: &mut Context<'_>, purge: Purge) -> Result<(), Rejection> {
-    advance(context, purge, None)?;
+    let step = Step { revision: context.revision, after: None, limit: page_size() };
+    if context.level < level::PURGES {
+        return purge.delete_page(context, Step { limit: usize::MAX, ..step }).map(drop);
+    }
+
+    advance(context, purge, step)?;
     note_work(context)
 }
 
@@ -134,12 +206,13 @@ fn resume_task(context: &mut Context<'_>) -> Result<bool, Rejection> {
     let Some((_, row)) = tables::PURGE.scan(context.rows, context.account, &[], None, 1)?.pop() else {
         return Ok(false);
     };
-    advance(context, row.value.purge, Some(&row.value.after))?;
+    let Task { purge, revision, after } = row.value;
+    advance(context, purge, Step { revision, after: Some(&after), limit: page_size() })?;
     Ok(true)
 }
 
-fn advance(context: &mut Context<'_>, purge: Purge, after: Option<&[u8]>) -> Result<(), Rejection> {
+fn advance(context: &mut Context<'_>, purge: Purge, step: Step<'_>) -> Result<(), Rejection> {
     let key = encode(&purge)?;
-    let rest = purge.delete_page(context, after)?.map(|after| Task { purge, after });
+    let rest = purge.delete_page(context, step)?.map(|after| Task { purge, revision: step.revision, after });
     tables::PURGE.set(context.rows, context.account, &key, rest.as_ref())
 }

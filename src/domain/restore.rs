@@ -47,7 +47,7 @@
 //!   restored, so that a trail keeps its beginning.
 //! - **One account arrives in parts and changes in one command.** The parts are staged under the account's id, outside its
 //!   tables, until all have arrived. The keys in them do not contain the account, so a part cannot change another account.
-//!   An account with more than [`MAX_ROWS`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
+//!   An account with more than [`ROWS_AT_ONCE`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
 
 mod merge;
 mod pending;
@@ -76,6 +76,7 @@ use crate::key::SigningKey;
 use crate::ldap::posix;
 use crate::leader_work::{self, Work};
 use crate::level::{self, LEVEL};
+use crate::purge::Position;
 use crate::rows::{Page, RestoreRule, check_available, from_bytes, is_row, next_account, prefix_of, tables};
 use crate::subject::Subject;
 use crate::user::deletion;
@@ -161,8 +162,11 @@ pub struct Dropped {
     pub recovery_secrets: u64,
 }
 
-/// The most rows that one command restores. Larger accounts are restored in steps.
+/// The most rows that one command can restore.
 pub const MAX_ROWS: u64 = 1_000_000;
+
+/// Nodes restore larger accounts in steps, because all other accounts wait for one command.
+pub const ROWS_AT_ONCE: u64 = 20_000;
 /// After this time, an unfinished restore is deleted.
 pub const KEPT_UNFINISHED: Lifetime = Lifetime::from_secs(3_600);
 
@@ -429,16 +433,26 @@ fn merge_at_once(
     plan.prepare(context.rows, account)?;
 
     merge::all_pages(context.rows, at, account, backup, &plan.mode)?;
+    let mut after = None;
+    while let Some(last) = review_page(context, &plan.mode, after.as_deref())? {
+        after = Some(last);
+    }
+
     conclude(context, &plan.mode)?;
     Ok(plan.mode)
 }
 
-/// Gives the leader its work in the account, after all rows are merged.
+/// Revokes what the restored rights of some users put at risk. Returns the last user if there may be more.
+fn review_page(context: &mut Context<'_>, mode: &Mode, after: Option<&[u8]>) -> Result<Position, Rejection> {
+    let Some(terms) = &mode.terms else { return Ok(None) };
+    remove_stale_operators(context, terms)?;
+    guard::run(context, &Grantor::of(Source::System), |context| promotion::review_restored(context, after))
+}
+
+/// Gives the leader its work in the account, after all rows are merged and reviewed.
 fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     let is_known = mode.is_known;
     if let Some(terms) = &mode.terms {
-        remove_stale_operators(context, terms)?;
-        guard::run(context, &Grantor::of(Source::System), promotion::review_restored)?;
         if terms.is_foreign {
             skip_own_events(context)?;
         }
@@ -510,7 +524,8 @@ fn begun(context: &Context<'_>, id: RestoreId) -> Result<Restore, Rejection> {
 /// Deletes the staged data of a restore. If there are too many parts for one command, the leader deletes them in steps.
 fn forget(rows: &mut dyn Rows, account: AccountId, restore: &Restore) -> Result<(), Rejection> {
     tables::RESTORE.delete(rows, account.as_bytes());
-    if restore.rows > MAX_ROWS {
+    let most = if level::of(rows)? >= level::PURGES { ROWS_AT_ONCE } else { MAX_ROWS };
+    if restore.rows > most {
         return leader_work::set(rows, account, Work::Restore, true);
     }
     for number in 0..restore.parts {

@@ -8,10 +8,11 @@ use crate::authority::permission;
 use crate::binding;
 use crate::configuration::{self, Object};
 use crate::openid::{options, source_role};
+use crate::purge::{self, Purge};
 use crate::rows::{joined, tables};
 use crate::{
     AccountId, Context, Label, Noun, Permission, Read, Rejection, Reply, RoleName, Stored, Timestamp,
-    delegation, level, mail, membership, settings,
+    delegation, level, membership, settings,
 };
 
 /// A named set of permissions.
@@ -191,7 +192,7 @@ pub(super) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply
     source_role::forget(context, name)?;
     if context.level >= level::INVITATIONS {
         settings::remove_role(context, name)?;
-        mail::invitation::remove_role(context, name)?;
+        purge::begin(context, Purge::InvitedRole(name.clone()))?;
     }
     save(context, role, &BTreeSet::new(), &permissions)?;
     tables::ROLE.delete(context.rows, context.account, name.as_str().as_bytes());

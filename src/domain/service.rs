@@ -3,10 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use crate::configuration::{self, Object};
+use crate::purge::{self, Position, Purge, Step};
 use crate::rows::tables;
 use crate::{
     AccountId, ApiKeyId, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, RoleName,
-    SecretHash, ServiceId, Stored, Timestamp, UserName, directory, membership, session, user,
+    SecretHash, ServiceId, Stored, Timestamp, UserName, directory, live_keys, membership, session, user,
 };
 
 /// A program that acts in an account. Its name may equal the name of a user.
@@ -165,7 +166,8 @@ pub(crate) fn create_without_key(
     }
     // If the id of a deleted service account were used again, its old sessions would become valid.
     let has_old_sessions = session::has_any(context.rows, context.account, &Principal::Service(id))?;
-    if has_old_sessions || find(context.rows, context.account, id)?.is_some() {
+    let has_old_keys = Purge::ApiKeys(id).pending_since(context.rows, context.account)?.is_some();
+    if has_old_sessions || has_old_keys || find(context.rows, context.account, id)?.is_some() {
         return Err(Rejection::IdTaken);
     }
     user::check_new_name(context, Some(name))?;
@@ -188,16 +190,41 @@ pub(crate) fn create_without_key(
 
 pub(super) fn delete(context: &mut Context<'_>, id: ServiceId) -> Result<Reply, Rejection> {
     let service = existing(context, id)?;
-    for key in list_keys(context.rows, context.account, id)? {
-        tables::API_KEY_HASH.delete(context.rows, context.account, key.value.hash.as_bytes());
-        tables::API_KEY.delete(context.rows, context.account, &key_path(id, key.value.id));
+    // A restore could bring a valid key back, so these do not wait for the purge.
+    for key in live_keys::read_candidates(&tables::API_KEY, context.rows, context.account, id.uuid())? {
+        delete_key(context, id, &key);
     }
+    live_keys::forget(context, id.uuid())?;
+
     membership::remove_all(context, &Principal::Service(id))?;
     release_name(context, &service)?;
     tables::SERVICE.delete(context.rows, context.account, id.uuid().as_bytes());
     configuration::forget(context, &Object::ServiceAccount(id))?;
     directory::forget(context, id)?;
+    purge::begin(context, Purge::ApiKeys(id))?;
     Ok(Reply::Done)
+}
+
+/// If a restore has brought the service account back, its ended keys stay as long as any others.
+pub(crate) fn purge_keys(
+    context: &mut Context<'_>,
+    id: ServiceId,
+    step: Step<'_>,
+) -> Result<Position, Rejection> {
+    if find(context.rows, context.account, id)?.is_some() {
+        return Ok(None);
+    }
+
+    let (page, position) = step.read(context, &tables::API_KEY, id.uuid().as_bytes())?;
+    for (_, key) in page {
+        delete_key(context, id, &key.value);
+    }
+    Ok(position)
+}
+
+fn delete_key(context: &mut Context<'_>, id: ServiceId, key: &ApiKey) {
+    tables::API_KEY_HASH.delete(context.rows, context.account, key.hash.as_bytes());
+    tables::API_KEY.delete(context.rows, context.account, &key_path(id, key.id));
 }
 
 pub(super) fn rename(context: &mut Context<'_>, id: ServiceId, name: &UserName) -> Result<(), Rejection> {
@@ -255,15 +282,16 @@ pub(super) fn set_active(
 
 pub(super) fn add_key(context: &mut Context<'_>, id: ServiceId, new: &NewApiKey) -> Result<Reply, Rejection> {
     existing(context, id)?;
-    let keys = list_keys(context.rows, context.account, id)?;
-    if keys.iter().filter(|key| key.value.is_good(context.at)).count() >= MAX_LIVE_KEYS {
+    let keys = live_keys::read_candidates(&tables::API_KEY, context.rows, context.account, id.uuid())?;
+    let mut live: Vec<_> = keys.iter().filter(|key| key.is_good(context.at)).map(|key| key.id).collect();
+    if live.len() >= MAX_LIVE_KEYS {
         return Err(Rejection::LimitReached {
             what: "live API keys".to_owned(),
             limit: MAX_LIVE_KEYS as u64,
         });
     }
     let is_taken = tables::API_KEY_HASH.has(context.rows, context.account, new.hash.as_bytes());
-    if is_taken || keys.iter().any(|key| key.value.id == new.id) {
+    if is_taken || tables::API_KEY.has(context.rows, context.account, &key_path(id, new.id)) {
         return Err(Rejection::IdTaken);
     }
     let key = ApiKey {
@@ -276,6 +304,9 @@ pub(super) fn add_key(context: &mut Context<'_>, id: ServiceId, new: &NewApiKey)
     };
     tables::API_KEY.put(context.rows, context.account, &key_path(id, new.id), &key)?;
     tables::API_KEY_HASH.put(context.rows, context.account, new.hash.as_bytes(), &(id, new.id))?;
+
+    live.push(new.id);
+    live_keys::note_added(&tables::API_KEY, context, id.uuid(), live)?;
     Ok(Reply::Done)
 }
 

@@ -6,6 +6,7 @@
 pub mod limits;
 mod opening;
 mod refresh;
+mod selection;
 
 use serde::{Deserialize, Serialize};
 
@@ -15,6 +16,7 @@ pub use refresh::{
     pointer,
 };
 pub(super) use refresh::{is_first_again, rotate, succeed};
+pub(crate) use selection::{Selection, count_page, end_if_many};
 
 use crate::credential::{self, Bounds, Cause, Revocation};
 use crate::credential::{Basis, Lapse};
@@ -388,7 +390,8 @@ pub(crate) fn judge(
     let is_open = session.ended_at.is_none()
         && now < limits::expiry_of(rows, account, session)?
         && session.epoch == standing.epoch
-        && open.was_open_since(session.opened_at);
+        && open.was_open_since(session.opened_at)
+        && !selection::is_being_purged(rows, account, session)?;
     let lapse = if !is_open {
         Some(Lapse::Ended)
     } else if session.grant.profile == TokenProfile::OpenId {

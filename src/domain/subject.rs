@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 use crate::rows::tables;
 use crate::{
     AccountId, Context, Noun, Principal, Read, Rejection, Reply, RoleName, SubjectId, Timestamp, UserName,
-    membership, role, settings, subject_key,
+    live_keys, membership, role, settings, subject_key,
 };
 
 /// A named subject.
@@ -98,6 +98,7 @@ pub(super) fn tidy(context: &mut Context<'_>, id: SubjectId) -> Result<(), Rejec
     let has_role = membership::has_any(context.rows, context.account, &Principal::Subject(id))?;
     if !has_role && !subject_key::has_any(context.rows, context.account, id)? {
         tables::SUBJECT.delete(context.rows, context.account, id.uuid().as_bytes());
+        live_keys::forget(context, id.uuid())?;
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::rows::tables;
 use crate::{
     AccountId, ApiKeyId, Context, Label, Lifetime, Noun, Read, Rejection, Reply, SecretHash, SubjectId,
-    Timestamp, UserName, subject,
+    Timestamp, UserName, live_keys, subject,
 };
 
 /// A key of a subject.
@@ -102,7 +102,8 @@ pub fn has_live(
     subject: SubjectId,
     now: Timestamp,
 ) -> Result<bool, Rejection> {
-    Ok(list(rows, account, subject)?.iter().any(|key| key.fault(now).is_none()))
+    let keys = live_keys::read_candidates(&tables::SUBJECT_KEY, rows, account, subject.uuid())?;
+    Ok(keys.iter().any(|key| key.fault(now).is_none()))
 }
 
 pub(super) fn has_any(rows: &dyn Read, account: AccountId, subject: SubjectId) -> Result<bool, Rejection> {
@@ -118,15 +119,18 @@ pub(super) fn add(
         check_end(end, context.at)?;
     }
     let subject = subject::id_of(name);
-    let keys = list(context.rows, context.account, subject)?;
-    if keys.iter().filter(|key| key.fault(context.at).is_none()).count() >= MAX_LIVE_KEYS {
+    let keys =
+        live_keys::read_candidates(&tables::SUBJECT_KEY, context.rows, context.account, subject.uuid())?;
+    let mut live: Vec<_> =
+        keys.iter().filter(|key| key.fault(context.at).is_none()).map(|key| key.id).collect();
+    if live.len() >= MAX_LIVE_KEYS {
         return Err(Rejection::LimitReached {
             what: "live keys of a user".to_owned(),
             limit: MAX_LIVE_KEYS as u64,
         });
     }
     let is_taken = tables::SUBJECT_KEY_HASH.has(context.rows, context.account, new.hash.as_bytes());
-    if is_taken || keys.iter().any(|key| key.id == new.id) {
+    if is_taken || tables::SUBJECT_KEY.has(context.rows, context.account, &path(subject, new.id)) {
         return Err(Rejection::IdTaken);
     }
     subject::ensure(context, name)?;
@@ -142,6 +146,9 @@ pub(super) fn add(
     };
     save(context, subject, &key)?;
     tables::SUBJECT_KEY_HASH.put(context.rows, context.account, new.hash.as_bytes(), &(subject, new.id))?;
+
+    live.push(new.id);
+    live_keys::note_added(&tables::SUBJECT_KEY, context, subject.uuid(), live)?;
     Ok(Reply::Done)
 }
 

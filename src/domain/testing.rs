@@ -52,7 +52,7 @@ impl Read for MemoryRows {
         after: Option<&[u8]>,
         visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
     ) {
-        for (key, row) in self.rows.range(prefix.to_vec()..) {
+        for (key, row) in self.rows.range(after.unwrap_or(prefix).max(prefix).to_vec()..) {
             let is_after = after.is_none_or(|after| key.as_slice() > after);
             if !key.starts_with(prefix) || (is_after && visit(key, row.raw()).is_break()) {
                 break;

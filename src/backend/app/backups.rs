@@ -74,7 +74,7 @@ pub struct RestoreLimits {
 
 impl Default for RestoreLimits {
     fn default() -> Self {
-        Self { rows_at_once: restore::MAX_ROWS, rows_per_step: 2_000 }
+        Self { rows_at_once: restore::ROWS_AT_ONCE, rows_per_step: 2_000 }
     }
 }
 

@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 
 use super::{Me, permission};
-use crate::binding::{self, Filter, Grantee};
+use crate::binding::{self, Grantee};
 use crate::delegation::{self, Manages};
 use crate::group::{self, nested};
 use crate::openid::api_access;
@@ -214,9 +214,7 @@ impl Me<'_> {
     fn bound_roles(&self, grantees: impl Iterator<Item = Grantee>) -> Result<BTreeSet<RoleName>, Rejection> {
         let mut roles = BTreeSet::new();
         for grantee in grantees {
-            let found =
-                binding::list(self.rows, self.account, &Filter::of_grantee(grantee), None, usize::MAX)?;
-            roles.extend(found.into_iter().map(|binding| binding.key.role));
+            roles.extend(binding::roles_anywhere(self.rows, self.account, grantee)?);
         }
         Ok(roles)
     }

@@ -18,6 +18,7 @@ use crate::authority::{Caller, Me};
 use crate::federation::{groups, identity};
 use crate::guard::Diff;
 use crate::mail::outbox::{Notice, notify};
+use crate::purge::Position;
 use crate::rows::tables;
 use crate::user::{self, User};
 use crate::{
@@ -31,6 +32,8 @@ pub(crate) struct Promotion {
     groups: Vec<GroupId>,
     roles: Vec<RoleName>,
 }
+
+const RESTORED_AT_ONCE: usize = 500;
 
 /// The promotions of users with authors, unless an administrator has sent the command.
 pub(crate) fn find(diff: &Diff<'_>, caller: &Caller) -> Result<BTreeMap<UserId, Promotion>, Rejection> {
@@ -90,10 +93,17 @@ pub(crate) fn review(
     Ok(())
 }
 
-/// A restore keeps the current factors and identities, and brings back rights that their authors may lack.
-pub(crate) fn review_restored(context: &mut Context<'_>) -> Result<(), Rejection> {
+/// A restore keeps the current factors and identities, and brings back rights that their authors may lack. This reviews the page
+/// of users that follows `after`.
+pub(crate) fn review_restored(
+    context: &mut Context<'_>,
+    after: Option<&[u8]>,
+) -> Result<Position, Rejection> {
     let account = context.account;
-    for (key, row) in tables::CREDENTIAL_AUTHORS.scan(context.rows, account, &[], None, usize::MAX)? {
+    let page = tables::CREDENTIAL_AUTHORS.scan(context.rows, account, &[], after, RESTORED_AT_ONCE)?;
+    let position = page.last().filter(|_| page.len() == RESTORED_AT_ONCE).map(|(key, _)| key.clone());
+
+    for (key, row) in page {
         if !row.value.is_newer_than_backup {
             continue;
         }
@@ -107,7 +117,7 @@ pub(crate) fn review_restored(context: &mut Context<'_>) -> Result<(), Rejection
             revoke(context, user, authors, None)?;
         }
     }
-    Ok(())
+    Ok(position)
 }
 
 impl Promotion {

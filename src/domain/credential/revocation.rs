@@ -6,7 +6,7 @@ use super::origin;
 use super::table::{Cause, Kind, Share};
 use crate::federation::exclusive;
 use crate::federation::identity::{self, Identity};
-use crate::federation::sessions::{self as provider_sessions, Via};
+use crate::federation::sessions::{self as provider_sessions, Lost, Via};
 use crate::ldap::app_password::{self, AppPassword};
 use crate::openid::assurance::Assurance;
 use crate::openid::consent;
@@ -24,13 +24,13 @@ pub(crate) struct Revocation {
 
 /// The facts of an event to which a [`Share`] refers. Without them, the share covers all.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Bounds<'b> {
+pub(crate) struct Bounds {
     /// For [`Share::Others`].
     pub(crate) own_session: Option<SessionId>,
     /// Sessions and devices stay. Only for a first factor that the cluster itself adds.
     pub(crate) keeps_sessions: bool,
     /// For [`Share::Via`].
-    pub(crate) is_lost: Option<&'b dyn Fn(Via) -> bool>,
+    pub(crate) lost: Option<Lost>,
     /// For [`Share::Recent`] and [`Share::Leavable`].
     pub(crate) since: Option<Timestamp>,
     /// The identity that [`Share::Recent`] leaves.
@@ -64,7 +64,7 @@ pub(crate) fn revoke_within(
     context: &mut Context<'_>,
     user: UserId,
     cause: Cause,
-    bounds: Bounds<'_>,
+    bounds: Bounds,
 ) -> Result<(), Rejection> {
     let revocation = Revocation { user, cause };
     for (kind, share) in Kind::ALL.into_iter().zip(cause.shares()) {
@@ -94,9 +94,9 @@ impl Revocation {
         context: &mut Context<'_>,
         kind: Kind,
         share: Share,
-        bounds: Bounds<'_>,
+        bounds: Bounds,
     ) -> Result<(), Rejection> {
-        let is_lost = |via: Via| bounds.is_lost.is_none_or(|is_lost| is_lost(via));
+        let is_lost = |via: Via| bounds.lost.is_none_or(|lost| lost.covers(via));
         match (kind, share) {
             (Kind::Password, Share::Migrated) if self.is_of_operator(context)? => Ok(()),
             (Kind::Password, _) => {
@@ -104,7 +104,10 @@ impl Revocation {
                 Ok(())
             }
             (Kind::Sessions | Kind::Devices, _) if bounds.keeps_sessions => Ok(()),
-            (Kind::Sessions, Share::Via) => provider_sessions::revoke(context, self, &is_lost),
+            (Kind::Sessions, Share::Via) => match bounds.lost {
+                Some(lost) => provider_sessions::revoke(context, self, lost),
+                None => session::revoke_all(context, self, None),
+            },
             (Kind::Sessions, Share::Others) => session::revoke_all(context, self, bounds.own_session),
             (Kind::Sessions, _) => session::revoke_all(context, self, None),
             (Kind::Devices, _) => factor::revoke_devices(context, self),
@@ -140,7 +143,7 @@ impl Revocation {
         &self,
         context: &mut Context<'_>,
         share: Share,
-        bounds: Bounds<'_>,
+        bounds: Bounds,
     ) -> Result<(), Rejection> {
         let (rows, account) = (&*context.rows, context.account);
         let is_recent = |one: &Identity| bounds.since.is_some_and(|since| since <= one.created_at);
@@ -163,14 +166,10 @@ impl Revocation {
         identity::revoke_those(context, self, &meant)?;
 
         // Other causes have ended all sessions by now.
-        if self.cause == Cause::Repaired && !meant.is_empty() {
-            let is_lost = |via: Via| meant.iter().any(|one| one.id == via.identity);
-            revoke_within(
-                context,
-                self.user,
-                Cause::ProviderLost,
-                Bounds { is_lost: Some(&is_lost), ..bounds },
-            )?;
+        if self.cause == Cause::Repaired {
+            for one in &meant {
+                provider_sessions::end_those(context, self.user, Lost::Identity(one.id))?;
+            }
         }
         Ok(())
     }

@@ -19,7 +19,7 @@ use crate::effective::{Grantor, Source};
 use crate::rows::{encode, from_bytes, prefix_of, tables, void};
 use crate::user::deletion::{self, Deletion};
 use crate::user::{self, User, UserStatus};
-use crate::{AccountId, Context, Read, Rejection, ServiceId, Timestamp, UserId, guard};
+use crate::{AccountId, Context, Read, Rejection, ServiceId, Timestamp, UserId, guard, level};
 
 /// The encoded value of a row, if it exists.
 type Value = Option<Vec<u8>>;
@@ -131,8 +131,9 @@ impl Sides<'_> {
 
 /// The last step of a restore.
 pub(crate) fn conclude(context: &mut Context<'_>) -> Result<(), Rejection> {
+    let limit = if context.level >= level::PURGES { DELETED_AT_ONCE } else { usize::MAX };
     let mut deleted = Vec::<UserId>::new();
-    for id in deletion::due(context.rows, context.account, context.at)? {
+    for id in deletion::due_among_first(context.rows, context.account, context.at, limit)? {
         if deleted.len() < DELETED_AT_ONCE && leavers::was_deleted(context.rows, context.account, id)? {
             deleted.push(id);
         }

@@ -5,9 +5,10 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::connect::MayConnect;
+use super::exclusive;
 use super::groups;
 use super::provider::{self, Provider, ProviderId};
-use super::{exclusive, sessions};
+use super::sessions::{self, Lost};
 use crate::authority::Caller;
 use crate::credential::{Cause, Revocation};
 use crate::level;
@@ -182,7 +183,7 @@ pub(super) fn remove(
         }
     }
     delete(context, id, identity.provider, identity.id)?;
-    sessions::end_those(context, id, &|via| via.identity == identity.id)?;
+    sessions::end_those(context, id, Lost::Identity(identity.id))?;
     Ok(Reply::Done)
 }
 
@@ -222,7 +223,7 @@ pub(crate) fn unlink(
             delete(context, user, provider, identity.id)?;
         }
     }
-    sessions::end_those(context, user, &|via| via.provider == provider)
+    sessions::end_those(context, user, Lost::Provider { uid: provider, kept_epoch: None })
 }
 
 /// The target of an audit record. It omits the subject, which is personal data.

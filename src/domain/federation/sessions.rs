@@ -4,8 +4,6 @@
 //! Disabling or deleting a provider invalidates its sessions at once, by changing one row. But applications must get logout
 //! tokens, and identities must be deleted. The command does that for the first users, and the leader for the rest.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -14,10 +12,10 @@ use super::{identity, provider};
 use crate::credential::{self, Bounds, Cause, Revocation};
 use crate::leader_work::{self, Work};
 use crate::level;
-use crate::openid::logout::{self, Scope, TargetKey};
 use crate::openid::session::Factor;
+use crate::purge::{self, Purge};
 use crate::rows::tables;
-use crate::session::{self, Method};
+use crate::session::{self, Method, Selection};
 use crate::{
     AccountId, Context, IdentityId, Principal, ProviderUid, Read, Rejection, Reply, SessionId, UserId,
 };
@@ -38,8 +36,26 @@ pub struct Sweep {
     pub after: Vec<u8>,
 }
 
+/// The sign-ins of a user that no longer count.
+#[derive(Clone, Copy)]
+pub(crate) enum Lost {
+    Identity(IdentityId),
+    Provider { uid: ProviderUid, kept_epoch: Option<u64> },
+}
+
 /// The identities that one command handles.
 const PAGE: usize = 200;
+/// It stops earlier when their users have this many sessions.
+const MAX_SESSIONS: usize = 1_000;
+
+impl Lost {
+    pub(crate) fn covers(self, via: Via) -> bool {
+        match self {
+            Self::Identity(id) => via.identity == id,
+            Self::Provider { uid, kept_epoch } => via.provider == uid && Some(via.epoch) != kept_epoch,
+        }
+    }
+}
 
 /// The provider that opened this session, or the session from which it is derived.
 pub fn via(rows: &dyn Read, account: AccountId, session: SessionId) -> Result<Option<Via>, Rejection> {
@@ -119,57 +135,53 @@ pub(super) fn sweep(
     let (account, key) = (context.account, uid.uuid().as_bytes());
     let epoch = provider::state(context.rows, account, uid)?.map(|state| state.epoch);
     let page = tables::IDENTITY_OWNER.scan(context.rows, account, key, after, PAGE)?;
+
+    let mut next = page.last().filter(|_| page.len() == PAGE).map(|(path, _)| Sweep { after: path.clone() });
+    let mut sessions = 0;
     for (path, row) in &page {
-        end_those(context, row.value, &|via| via.provider == uid && Some(via.epoch) != epoch)?;
+        end_those(context, row.value, Lost::Provider { uid, kept_epoch: epoch })?;
         if epoch.is_none() {
             identity::delete(context, row.value, uid, identity::id_in(path)?)?;
         }
+
+        sessions += session::count_page(context, row.value);
+        if sessions >= MAX_SESSIONS && context.level >= level::PURGES {
+            next = Some(Sweep { after: path.clone() });
+            break;
+        }
     }
-    let next = page.last().filter(|_| page.len() == PAGE).map(|(path, _)| Sweep { after: path.clone() });
+
     tables::PROVIDER_SWEEP.set(context.rows, account, key, next.as_ref())?;
     let has_work = tables::PROVIDER_SWEEP.count(context.rows, account, &[], 1) > 0;
     leader_work::set(context.rows, account, Work::Providers, has_work)
 }
 
 /// Revokes what some sign-ins of the user through a provider have created.
-pub(crate) fn end_those(
-    context: &mut Context<'_>,
-    user: UserId,
-    is_lost: &dyn Fn(Via) -> bool,
-) -> Result<(), Rejection> {
-    credential::revoke_within(
-        context,
-        user,
-        Cause::ProviderLost,
-        Bounds { is_lost: Some(is_lost), ..Bounds::default() },
-    )
+pub(crate) fn end_those(context: &mut Context<'_>, user: UserId, lost: Lost) -> Result<(), Rejection> {
+    let bounds = Bounds { lost: Some(lost), ..Bounds::default() };
+    credential::revoke_within(context, user, Cause::ProviderLost, bounds)
 }
 
 /// Ends these sessions, and queues their logout tokens.
 pub(crate) fn revoke(
     context: &mut Context<'_>,
     revocation: &Revocation,
-    is_meant: &dyn Fn(Via) -> bool,
+    lost: Lost,
 ) -> Result<(), Rejection> {
     let user = revocation.user();
-    let account = context.account;
-    for one in session::stored(context.rows, account, &Principal::User(user))? {
-        if one.method.via().is_some_and(is_meant) {
-            session::end_and_notify(context, one.id)?;
+    let selection = match lost {
+        Lost::Identity(id) => Selection::Identity(id),
+        // That includes the sessions since the provider was enabled again, if the sweep was slower.
+        Lost::Provider { uid, .. } => Selection::Provider(uid),
+    };
+    if !session::end_if_many(context, user, selection)? {
+        for one in session::stored(context.rows, context.account, &Principal::User(user))? {
+            if one.method.via().is_some_and(|via| lost.covers(via)) {
+                session::end_and_notify(context, one.id)?;
+            }
         }
     }
 
     // An application's own session outlives ours. How these began is no longer known, so they end too.
-    let mut expired = BTreeSet::new();
-    for (key, _) in
-        tables::LOGOUT_TARGET.scan(context.rows, account, user.uuid().as_bytes(), None, usize::MAX)?
-    {
-        let browser = TargetKey::from_bytes(&key).ok_or(Rejection::Damaged)?.browser;
-        if !tables::SESSION.has(context.rows, account, browser.uuid().as_bytes()) {
-            expired.insert(browser);
-        }
-    }
-    expired
-        .into_iter()
-        .try_for_each(|browser| logout::notify(context, Scope::Browser(user, browser)).map(drop))
+    purge::begin(context, Purge::OrphanedTargets(user))
 }

@@ -10,7 +10,7 @@ use super::report::{Part, Reason};
 use super::step::{Attempt, Step, recoverable};
 use super::{Source, is_role_deleted, marks};
 use crate::authority::permission;
-use crate::binding::{self, Filter, Grantee};
+use crate::binding::{self, Grantee};
 use crate::group::nested;
 use crate::role::{self};
 use crate::{AccountId, GroupId, Label, Noun, Read, Rejection, RoleName, UserId, directory, user};
@@ -127,9 +127,8 @@ impl Step<'_> {
             return Ok(Err(rejected(Rejection::ManagedElsewhere)));
         }
         for outer in nested::above(rows, account, id)?.ids() {
-            let filter = Filter::of_grantee(Grantee::Group(outer));
-            for binding in binding::list(rows, account, &filter, None, usize::MAX)? {
-                if !may_copy_role(rows, account, &self.plan.source, &binding.key.role)? {
+            for bound in binding::roles_anywhere(rows, account, Grantee::Group(outer))? {
+                if !may_copy_role(rows, account, &self.plan.source, &bound)? {
                     return Ok(Err(Reason::Administrative(name.to_string())));
                 }
             }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Import;
+use crate::purge::{self, Purge, Step};
 use crate::rows::tables;
 use crate::{AccountId, Context, ImportId, Read, Rejection, level};
 
@@ -278,12 +279,21 @@ pub(super) fn add(
 }
 
 pub(super) fn delete(context: &mut Context<'_>, import: ImportId) -> Result<(), Rejection> {
-    for (order, ..) in page(context.rows, context.account, import, None, usize::MAX)? {
-        let key = key(import, order);
+    purge::begin(context, Purge::ImportReport(import))?;
+    tables::IMPORT_DISABLED.set(context.rows, context.account, import.uuid().as_bytes(), None)
+}
+
+pub(crate) fn purge_lines(
+    context: &mut Context<'_>,
+    import: ImportId,
+    step: Step<'_>,
+) -> Result<purge::Position, Rejection> {
+    let (lines, position) = step.read(context, &tables::IMPORT_LINE, import.uuid().as_bytes())?;
+    for (key, _) in lines {
         tables::IMPORT_LINE.delete(context.rows, context.account, &key);
         tables::IMPORT_LINE_ROW.set(context.rows, context.account, &key, None)?;
     }
-    tables::IMPORT_DISABLED.set(context.rows, context.account, import.uuid().as_bytes(), None)
+    Ok(position)
 }
 
 fn key(import: ImportId, order: u128) -> Vec<u8> {

@@ -17,6 +17,7 @@ use crate::openid::access::{self, Denial};
 use crate::openid::assurance::Assurance;
 use crate::openid::client::{self, Client, ClientId};
 use crate::openid::session::factors;
+use crate::purge::{Position, Purge, Step};
 use crate::rows::tables;
 use crate::session::Method;
 use crate::{
@@ -92,8 +93,12 @@ impl AppPassword {
         Ok(if is_lost { Assurance::Password } else { self.assurance })
     }
 
-    /// A disabled or deleted provider invalidates it at once, before the provider's sweep deletes it.
-    fn has_lost_provider(&self, rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+    /// The loss of its client or its provider invalidates it at once, before the leader deletes it.
+    fn is_obsolete(&self, rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+        if is_being_purged(rows, account, &self.client)? {
+            return Ok(true);
+        }
+
         let Some(via) = self.via else { return Ok(false) };
         Ok(!sessions::is_valid(rows, account, Method::Provider(via))?)
     }
@@ -103,7 +108,7 @@ impl AppPassword {
 pub fn list(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<AppPassword>, Rejection> {
     let mut passwords = Vec::new();
     for password in stored(rows, account, user)? {
-        if !password.has_lost_provider(rows, account)? {
+        if !password.is_obsolete(rows, account)? {
             passwords.push(password);
         }
     }
@@ -118,7 +123,7 @@ pub fn find(
     id: AppPasswordId,
 ) -> Result<Option<AppPassword>, Rejection> {
     let Some(row) = tables::APP_PASSWORD.get(rows, account, &key(user, id))? else { return Ok(None) };
-    Ok((!row.value.has_lost_provider(rows, account)?).then_some(row.value))
+    Ok((!row.value.is_obsolete(rows, account)?).then_some(row.value))
 }
 
 /// The enabled LDAP applications that admit the user, ordered by name.
@@ -158,7 +163,7 @@ pub fn count_without_mfa(
         let id = UserId::new(uuid::Uuid::from_bytes(*key.first_chunk().ok_or(Rejection::Damaged)?));
         let Some(owner) = user::find(rows, account, id)? else { continue };
         let assurance = row.value.current_assurance(rows, account, id)?;
-        if assurance != Assurance::Password || row.value.has_lost_provider(rows, account)? {
+        if assurance != Assurance::Password || row.value.is_obsolete(rows, account)? {
             continue;
         }
 
@@ -178,6 +183,10 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<
     let unknown = || Rejection::invalid("client", "must be an LDAP application that you may use");
     if !is_enabled || super::of(rows, account, &client)?.is_none() {
         return Err(unknown());
+    }
+    // The purge would delete the new one too.
+    if is_being_purged(rows, account, &client)? {
+        return Err(Rejection::RevocationPending);
     }
     let session = context.caller.session().ok_or(Rejection::Unauthenticated)?;
     let shown = factors(rows, account, session)?;
@@ -246,13 +255,22 @@ pub(crate) fn revoke_those(
     Ok(())
 }
 
-pub(super) fn forget_client(context: &mut Context<'_>, client: &ClientId) -> Result<(), Rejection> {
-    for (key, row) in tables::APP_PASSWORD.scan(context.rows, context.account, &[], None, usize::MAX)? {
+pub(crate) fn purge_client(
+    context: &mut Context<'_>,
+    client: &ClientId,
+    step: Step<'_>,
+) -> Result<Position, Rejection> {
+    let (page, position) = step.read(context, &tables::APP_PASSWORD, &[])?;
+    for (key, row) in page {
         if row.value.client == *client {
             tables::APP_PASSWORD.delete(context.rows, context.account, &key);
         }
     }
-    Ok(())
+    Ok(position)
+}
+
+fn is_being_purged(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<bool, Rejection> {
+    Ok(Purge::AppPasswords(client.clone()).pending_since(rows, account)?.is_some())
 }
 
 pub(super) fn target(user: UserId, client: &ClientId, id: AppPasswordId) -> String {

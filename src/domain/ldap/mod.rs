@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission, system_only};
 use crate::openid::client::ClientId;
+use crate::purge::{self, Purge};
 use crate::rows::tables;
 use crate::rule::{Callers, Effect, Rule, SESSION, Spec, UNAUDITED};
 use crate::user::User;
@@ -165,7 +166,7 @@ pub(crate) fn store(
         }
         Some(Ldap { has_posix: true }) => posix::enable(context)?,
         Some(_) => {}
-        None => app_password::forget_client(context, client)?,
+        None => purge::begin(context, Purge::AppPasswords(client.clone()))?,
     }
     tables::CLIENT_LDAP.set(context.rows, context.account, client.as_str().as_bytes(), ldap.as_ref())
 }

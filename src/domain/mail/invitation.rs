@@ -4,6 +4,7 @@
 //! Both links prove the same thing: that the person reads the emails to this address. An existing user never gets an
 //! invitation, because a stranger may have entered the address.
 
+pub(crate) mod deleted_roles;
 pub mod expired;
 pub mod profile;
 
@@ -56,11 +57,15 @@ pub fn find(
     id: ItemId,
     now: Timestamp,
 ) -> Result<Option<Invitation>, Rejection> {
-    let found = tables::INVITATION.get(rows, account, &id.to_bytes())?.map(|row| row.value);
-    match found {
+    match find_stored(rows, account, id)? {
         Some(invitation) if is_valid(rows, account, &invitation, now)? => Ok(Some(invitation)),
         Some(_) | None => Ok(None),
     }
+}
+
+fn find_stored(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Option<Invitation>, Rejection> {
+    let found = tables::INVITATION.get(rows, account, &id.to_bytes())?;
+    found.map(|row| deleted_roles::strip(rows, account, row.value)).transpose()
 }
 
 /// The groups that the invited person joins, without those that were deleted since.
@@ -95,8 +100,9 @@ fn list_matching(
         let is_last = page.len() < limit;
         cursor = page.last().map(|(key, _)| key.clone());
         for (_, row) in page {
-            if matches(&row.value)? {
-                found.push(row.value);
+            let invitation = deleted_roles::strip(rows, account, row.value)?;
+            if matches(&invitation)? {
+                found.push(invitation);
             }
         }
         if is_last {
@@ -242,9 +248,22 @@ fn count_today(
     now: Timestamp,
     are_invited: bool,
 ) -> Result<usize, Rejection> {
-    let all = tables::INVITATION.scan(rows, account, &[], None, usize::MAX)?;
-    let alike = all.iter().map(|(_, row)| &row.value).filter(|one| one.by.is_some() == are_invited);
-    Ok(alike.filter(|one| now < one.created_at.plus(DAY)).count())
+    // Keys begin with the revision, so they are in the order of time. Those of weeks are stored: bisect for the first of today.
+    let from = |revision: u64, limit| {
+        tables::INVITATION.scan(rows, account, &[], Some(&revision.to_be_bytes()), limit)
+    };
+    let mut low = 0_u64;
+    let mut high = u64::MAX;
+    while low < high {
+        let middle = low.midpoint(high);
+        if from(middle, 1)?.iter().all(|(_, row)| now < row.value.created_at.plus(DAY)) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+
+    Ok(from(low, usize::MAX)?.iter().filter(|(_, row)| row.value.by.is_some() == are_invited).count())
 }
 
 /// Sends a registration link to an invited person who asks for a password or a sign-in code, but is no user yet. It counts as a
@@ -405,22 +424,8 @@ fn can_end(context: &Context<'_>, invitation: &Invitation) -> bool {
 
 /// The number of invitations that would assign this role, including expired ones that can be sent again.
 pub fn count_with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<usize, Rejection> {
-    Ok(with_role(rows, account, role)?.len())
-}
-
-/// Removes a deleted role from all invitations. They keep their other roles.
-pub(crate) fn remove_role(context: &mut Context<'_>, role: &RoleName) -> Result<(), Rejection> {
-    for mut invitation in with_role(context.rows, context.account, role)? {
-        invitation.roles.retain(|other| other != role);
-        tables::INVITATION.put(context.rows, context.account, &invitation.id.to_bytes(), &invitation)?;
-    }
-    Ok(())
-}
-
-fn with_role(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Vec<Invitation>, Rejection> {
-    list_matching(rows, account, None, usize::MAX, |one| {
-        Ok(expired::is_unanswered(one) && one.roles.contains(role))
-    })
+    let has_role = |one: &Invitation| Ok(expired::is_unanswered(one) && one.roles.contains(role));
+    Ok(list_matching(rows, account, None, usize::MAX, has_role)?.len())
 }
 
 pub(super) fn forget(context: &mut Context<'_>, id: ItemId) {

@@ -11,6 +11,7 @@ use crate::credential::Lapse;
 use crate::credential::Revocation;
 use crate::level;
 use crate::rows::{self, tables};
+use crate::session::Selection;
 use crate::{
     AccountId, Context, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId,
     session as sessions, user,
@@ -156,6 +157,10 @@ pub(super) fn withdraw(context: &mut Context<'_>, user: UserId, id: &ClientId) -
     let mut is_changed = tables::CONSENT.has(context.rows, context.account, &key(user, id));
     tables::CONSENT.delete(context.rows, context.account, &key(user, id));
     is_changed |= logout::notify(context, Scope::Consent(user, id.clone()))?;
+
+    if sessions::end_if_many(context, user, Selection::Client(id.clone()))? {
+        return Ok(Reply::Changed(true));
+    }
 
     // Also sessions that only a setting rejects: they could come back.
     let mut meant = Vec::new();

@@ -10,6 +10,8 @@
 //! Closing an account or disabling a client affects any number of targets. The command handles the first page, and stores a
 //! [`Sweep`] that the leader continues.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -20,6 +22,7 @@ use super::{notice, session as client_session};
 use crate::authority::Caller;
 use crate::federation::Via;
 use crate::leader_work::{self, Work};
+use crate::purge::{Position, Step};
 use crate::rows::tables;
 use crate::session::{Session, TokenProfile};
 use crate::user::User;
@@ -237,6 +240,27 @@ pub(crate) fn session_ended(context: &mut Context<'_>, session: &Session) -> Res
         TokenProfile::Native | TokenProfile::Keystone => None,
     };
     scope.map_or(Ok(()), |scope| notify(context, scope).map(drop))
+}
+
+/// Signs out those browsers of the user whose sessions are no longer stored.
+pub(crate) fn purge_orphans(
+    context: &mut Context<'_>,
+    user: UserId,
+    step: Step<'_>,
+) -> Result<Position, Rejection> {
+    let (page, position) = step.read(context, &tables::LOGOUT_TARGET, user.uuid().as_bytes())?;
+    let mut expired = BTreeSet::new();
+    for (key, _) in page {
+        let browser = TargetKey::from_bytes(&key).ok_or(Rejection::Damaged)?.browser;
+        if !tables::SESSION.has(context.rows, context.account, browser.uuid().as_bytes()) {
+            expired.insert(browser);
+        }
+    }
+
+    for browser in expired {
+        notify(context, Scope::Browser(user, browser))?;
+    }
+    Ok(position)
 }
 
 /// Handles a bounded part of the notices of earlier releases, and of the sweeps.

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::merge::{Cursor, Merge, Mode};
 use super::staged::{Staged, part_key};
 use super::terms::{RestoreOptions, Terms};
-use super::{NewPart, WholeRestore, begin, begun, complete, conclude, finish_with, stage};
+use super::{NewPart, WholeRestore, begin, begun, complete, conclude, finish_with, review_page, stage};
 use crate::authority::{Me, system_only};
 use crate::leader_work::{self, Work};
 use crate::rows::{Ungated, check_available, tables};
@@ -60,6 +60,9 @@ pub(crate) struct Progress {
     pub(crate) is_known: bool,
     pub(crate) next: Cursor,
 }
+
+/// In a [`Cursor`], in place of a table: all rows are merged, and the users are being reviewed.
+const REVIEW: u8 = 0xff;
 
 const MAX_ROWS_PER_STEP: u32 = 100_000;
 /// A part has up to 128 KiB, which are hashed for the digest when it is deleted.
@@ -209,6 +212,11 @@ pub(super) fn merge_next(context: &mut Context<'_>) -> Result<bool, Rejection> {
         return Err(Rejection::Misplaced("the restore has failed, and waits for a new one".to_owned()));
     }
 
+    if progress.next.table == REVIEW {
+        let after = progress.next.after.take();
+        return finish(context, progress, &mode, after.as_deref()).map(|()| true);
+    }
+
     let mut budget = progress.rows_per_step as usize;
     while budget > 0 {
         let page = Staged::read(context.rows, account, progress.whole.parts, |backup| {
@@ -217,7 +225,7 @@ pub(super) fn merge_next(context: &mut Context<'_>) -> Result<bool, Rejection> {
         })?;
         budget -= page.rows;
         let Some(next) = page.write(context.rows) else {
-            return finish(context, progress, &mode).map(|()| true);
+            return finish(context, progress, &mode, None).map(|()| true);
         };
         progress.next = next;
     }
@@ -225,13 +233,31 @@ pub(super) fn merge_next(context: &mut Context<'_>) -> Result<bool, Rejection> {
     Ok(true)
 }
 
-fn finish(context: &mut Context<'_>, progress: Progress, mode: &Mode) -> Result<(), Rejection> {
-    tables::RESTORE_PROGRESS.delete(context.rows, context.account.as_bytes());
-    if mode.terms.is_some() {
-        tables::RESTORE_TERMS.delete(context.rows, context.account.as_bytes());
+/// Reviews the users that follow `after`, and ends the restore if they were the last.
+fn finish(
+    context: &mut Context<'_>,
+    progress: Progress,
+    mode: &Mode,
+    after: Option<&[u8]>,
+) -> Result<(), Rejection> {
+    let account = context.account;
+    let origin = progress.origin.clone();
+    let context = &mut Context { rows: context.rows, origin: &origin, ..*context };
+
+    // The rules read only an available account. Nobody else sees it before the command ends.
+    tables::RESTORE_PROGRESS.delete(context.rows, account.as_bytes());
+    if let Some(last) = review_page(context, mode, after)? {
+        let next = Cursor { table: REVIEW, after: Some(last) };
+        return tables::RESTORE_PROGRESS.put(
+            context.rows,
+            account.as_bytes(),
+            &Progress { next, ..progress },
+        );
     }
 
-    let context = &mut Context { rows: context.rows, origin: &progress.origin, ..*context };
+    if mode.terms.is_some() {
+        tables::RESTORE_TERMS.delete(context.rows, account.as_bytes());
+    }
     conclude(context, mode)?;
     record(context, progress.whole, mode)
 }

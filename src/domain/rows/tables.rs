@@ -184,6 +184,8 @@ tables! {
     API_KEY: ApiKey = 0x22, since FIRST, restore Merge, times shift;
     /// By the hash of the key.
     API_KEY_HASH: (ServiceId, ApiKeyId) = 0x23, since FIRST, restore Merge, times none;
+    /// By service account id or subject id: only if it has many ended keys.
+    LIVE_KEYS: Vec<ApiKeyId> = 0xab, since PURGES, restore Never, times dropped;
     /// By provider id.
     PROVIDER: Provider = 0x24, since FEDERATION, restore KeepCurrent, times shift;
     /// By provider uid.

@@ -351,6 +351,7 @@ fn access_lines(text: &mut String) {
     guards::lines(text);
     variants_of("PurgeCommand", &purges::commands(), text);
     variants_of("Purge", &purges::purges(), text);
+    variants_of("SessionSelection", &purges::selections(), text);
     variants_of("VoidRange", &purges::ranges(), text);
     variants_of("RevocationSweep", &openid::revocation_sweeps(), text);
     variants_of("Source", &access::sources(), text);
@@ -458,6 +459,7 @@ fn rows(text: &mut String) {
         VOID(b"path") = purges::void();
         VOID_KEPT(b"path") = 300;
         PURGE(b"key") = purges::task();
+        LIVE_KEYS(b"owner") = purges::live_keys();
         GROUP_MEMBER(b"key") = Membership { since: sample::at() };
         MEMBER_GROUP(b"key") = ();
         WEBHOOK(b"id") = webhooks::stored_webhook();

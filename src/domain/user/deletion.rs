@@ -140,7 +140,17 @@ pub fn find(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<
 
 /// All users of the account whose deletion is due.
 pub fn due(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Vec<UserId>, Rejection> {
-    let found = tables::DELETION.scan(rows, account, &[], None, usize::MAX)?;
+    due_among_first(rows, account, now, usize::MAX)
+}
+
+/// The same, but it reads at most `limit` scheduled deletions.
+pub(crate) fn due_among_first(
+    rows: &dyn Read,
+    account: AccountId,
+    now: Timestamp,
+    limit: usize,
+) -> Result<Vec<UserId>, Rejection> {
+    let found = tables::DELETION.scan(rows, account, &[], None, limit)?;
     let due = found.iter().filter(|(_, row)| row.value.due <= now);
     due.map(|(id, _)| user_of(id)).collect()
 }

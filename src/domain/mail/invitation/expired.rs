@@ -1,7 +1,7 @@
 //! Expired invitations: nobody accepted them in time, or the inviter can no longer assign their roles. They are kept for a while,
 //! so that an administrator can send them again.
 
-use super::{Invitation, is_valid, list_matching};
+use super::{Invitation, find_stored, is_valid, list_matching};
 use crate::mail::ItemId;
 use crate::mail::link::Purpose;
 use crate::rows::tables;
@@ -17,7 +17,7 @@ pub fn find(
     id: ItemId,
     now: Timestamp,
 ) -> Result<Option<Invitation>, Rejection> {
-    match tables::INVITATION.get(rows, account, &id.to_bytes())?.map(|row| row.value) {
+    match find_stored(rows, account, id)? {
         Some(invitation) if is_expired(rows, account, &invitation, now)? => Ok(Some(invitation)),
         Some(_) | None => Ok(None),
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use uuid::Uuid;
 
 use crate::credential::{Basis, Lapse};
-use crate::federation::sessions as provider_sessions;
+use crate::federation::sessions::{self as provider_sessions, Lost};
 use crate::ldap::app_password::{self, AppPassword};
 use crate::openid::access::{self, Denial};
 use crate::openid::assurance::Assurance;
@@ -198,7 +198,7 @@ impl Lapsed {
             app_password::save(context, user, &password)?;
         }
         for (user, identity) in self.identities {
-            provider_sessions::end_those(context, user, &|via| via.identity == identity)?;
+            provider_sessions::end_those(context, user, Lost::Identity(identity))?;
         }
         Ok(())
     }

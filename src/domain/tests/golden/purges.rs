@@ -1,20 +1,47 @@
 //! Samples of purges and hidden ranges.
 
+use uuid::Uuid;
+
 use super::samples::{group, role};
 use crate::binding::Grantee;
+use crate::openid::client::ClientId;
 use crate::purge::{Purge, PurgeCommand, Task};
 use crate::rows::void::{Range, Void};
+use crate::session::Selection;
+use crate::{ApiKeyId, IdentityId, ImportId, ProviderUid, ServiceId, UserId};
+
+const ID: Uuid = Uuid::from_bytes([7; 16]);
 
 pub(super) fn commands() -> Vec<PurgeCommand> {
     vec![PurgeCommand::Continue]
 }
 
 pub(super) fn purges() -> Vec<Purge> {
-    vec![]
+    let client = ClientId::parse("wiki").unwrap();
+    vec![
+        Purge::AppPasswords(client),
+        Purge::Sessions(UserId::new(ID), selections().remove(0)),
+        Purge::OrphanedTargets(UserId::new(ID)),
+        Purge::ApiKeys(ServiceId::new(ID)),
+        Purge::InvitedRole(role()),
+        Purge::ImportReport(ImportId::new(ID)),
+    ]
+}
+
+pub(super) fn selections() -> Vec<Selection> {
+    vec![
+        Selection::Client(ClientId::parse("wiki").unwrap()),
+        Selection::Provider(ProviderUid::new(ID)),
+        Selection::Identity(IdentityId::new(ID)),
+    ]
+}
+
+pub(super) fn live_keys() -> Vec<ApiKeyId> {
+    vec![ApiKeyId::new(ID)]
 }
 
 pub(super) fn task() -> Task {
-    Task { purge: purges().remove(0), after: b"key".to_vec() }
+    Task { purge: purges().remove(0), revision: 300, after: b"key".to_vec() }
 }
 
 pub(super) fn ranges() -> Vec<Range> {
