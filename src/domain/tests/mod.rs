@@ -2,5 +2,6 @@
 
 pub(crate) mod decisions;
 pub(crate) mod golden;
+mod growth;
 mod properties;
 pub(crate) mod script;

@@ -15,7 +15,7 @@ mod effective;
 mod escalation;
 mod events;
 mod files;
-mod guards;
+pub(super) mod guards;
 mod guesses;
 mod holders;
 mod holding;

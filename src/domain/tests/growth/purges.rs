@@ -98,7 +98,8 @@ fn app_passwords_end_with_ldap_and_do_not_return_with_it() {
     assert_eq!(trial.run(&by, create.clone()), Err(Rejection::RevocationPending));
 
     trial.finish_purge();
-    assert_eq!(tables::APP_PASSWORD.count(&trial.rows(), account(), &[], 1), 0);
+    let left = tables::APP_PASSWORD.scan(&trial.rows(), account(), &[], None, usize::MAX).unwrap();
+    assert!(!left.is_empty() && left.iter().all(|(_, row)| row.value.client != client("mail")));
     trial.run(&by, create).unwrap();
 }
 
@@ -204,4 +205,7 @@ fn many_bindings_are_found_through_the_other_index() {
     let trial = Trial::on_stage(&WORLD.small);
     let owner = Grantee::Principal(Principal::User(WORLD.stage.employee));
     assert_eq!(binding::roles_anywhere(&trial.rows(), account(), owner), Ok(BTreeSet::from([everybody()])));
+
+    let teams = binding::groups_with(&trial.rows(), account(), &everybody()).unwrap();
+    assert!(teams.iter().map(|team| *team.uuid()).eq((0..SMALL).map(|n| id(Kind::Team, n))));
 }

@@ -13,6 +13,7 @@ mod model;
 mod moves;
 mod oracles;
 mod people;
+pub(in crate::tests) mod recording;
 mod samples;
 mod writers;
 

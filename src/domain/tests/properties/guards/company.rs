@@ -68,6 +68,8 @@ pub(super) struct Company {
     pub(super) reached: BTreeSet<String>,
     /// For the message of a failure.
     pub(super) trace: Vec<String>,
+    /// The accepted commands, each with its time and revision. Those of restores are missing.
+    pub(super) accepted: Vec<(Timestamp, u64, Command)>,
     staff_sessions: [Option<(SessionId, Timestamp)>; 2],
     saved: Option<(Vec<RestoredRow>, [Seat; SEATS])>,
     drawn: u64,
@@ -241,6 +243,7 @@ impl Company {
             revived: None,
             reached: BTreeSet::new(),
             trace: Vec::new(),
+            accepted: Vec::new(),
             staff_sessions: [None; 2],
             saved: None,
             drawn: 0,
@@ -369,6 +372,7 @@ impl Company {
         self.trace.push(format!("    {name} -> {result:?}"));
         if result.is_ok() {
             self.reached.insert(name);
+            self.accepted.push((self.world.at, self.world.rows.revision, command.clone()));
             self.deliver_links(command);
         }
         oracles::note_rejections(self);

@@ -7,7 +7,7 @@ use proptest::test_runner::TestRunner;
 
 use super::company::Company;
 use super::model::Person;
-use super::moves::{self, history};
+use super::moves::{self, Move, history};
 use super::oracles;
 use crate::Action;
 use crate::tests::golden::all_actions;
@@ -92,7 +92,7 @@ const SITUATIONS: [&str; 29] = [
 ];
 
 /// The variant, and the variants of the command enums inside it: `Console Webhooks Create`.
-pub(super) fn name_of(action: &Action) -> String {
+pub(in crate::tests) fn name_of(action: &Action) -> String {
     let shown = format!("{action:?}");
     let words: Vec<_> = shown.split(['(', ')', ' ']).take(3).collect();
     let depth = match words.as_slice() {
@@ -108,19 +108,17 @@ pub(super) fn name_of(action: &Action) -> String {
     words[..depth].join(" ")
 }
 
-pub(super) fn has_reason(name: &str) -> bool {
+pub(in crate::tests) fn has_reason(name: &str) -> bool {
     REASONS.iter().flat_map(|(_, names)| *names).any(|listed| is_named_by(name, listed))
 }
 
-fn is_named_by(name: &str, listed: &str) -> bool {
+pub(in crate::tests) fn is_named_by(name: &str, listed: &str) -> bool {
     name.strip_prefix(listed).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
 }
 
-#[test]
-fn histories_have_every_command_and_reach_every_situation() {
-    let commands = all_actions().iter().map(name_of).filter(|name| !has_reason(name)).collect::<Vec<_>>();
-    let mut missing: BTreeSet<_> = commands.into_iter().chain(SITUATIONS.map(str::to_owned)).collect();
-    let histories = [
+/// Histories of all kinds, always the same ones.
+pub(super) fn draw_histories() -> impl Iterator<Item = Vec<Move>> {
+    let biases = [
         moves::COMMANDS,
         moves::REVOCATIONS,
         moves::PROMOTIONS,
@@ -129,13 +127,19 @@ fn histories_have_every_command_and_reach_every_situation() {
         moves::MFA,
         moves::TAKEOVERS,
         moves::COMMANDS,
-    ]
-    .map(history);
-
+    ];
     let mut runner = TestRunner::deterministic();
-    for strategy in histories.iter().cycle().take(1_000) {
+    let strategies = biases.map(history).into_iter().cycle().take(1_000);
+    strategies.map(move |strategy| strategy.new_tree(&mut runner).unwrap().current())
+}
+
+#[test]
+fn histories_have_every_command_and_reach_every_situation() {
+    let commands = all_actions().iter().map(name_of).filter(|name| !has_reason(name)).collect::<Vec<_>>();
+    let mut missing: BTreeSet<_> = commands.into_iter().chain(SITUATIONS.map(str::to_owned)).collect();
+    for history in draw_histories() {
         let mut company = Company::new();
-        for one in strategy.new_tree(&mut runner).unwrap().current() {
+        for one in history {
             company.make(&one);
             // These trials are slow, so they stop when they have shown all.
             if missing.iter().any(|name| name.starts_with("help desk")) {
