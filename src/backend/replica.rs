@@ -61,6 +61,10 @@ impl Machine for Rules {
         decode_reply(reply) == Err(Rejection::Restoring)
     }
 
+    fn frees_space(&self, command: &[u8]) -> bool {
+        decode_command(command).is_ok_and(|command| command.action.frees_space())
+    }
+
     fn describe(&self, command: &[u8]) -> String {
         decode_command(command).map_or_else(
             |_| "unknown".to_owned(),

@@ -2,6 +2,7 @@
 
 mod effect;
 mod flat;
+mod space;
 
 use crate::authority::Me;
 use crate::console::ConsoleCommand;

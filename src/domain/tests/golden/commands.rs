@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use super::{all_actions, compare, samples};
 use crate::authority::{Caller, may};
+use crate::rule::Callers;
 use crate::testing::MemoryRows;
 use crate::{Action, Rejection};
 
@@ -22,6 +23,29 @@ fn each_command_keeps_its_level_callers_and_audit() {
         }
     }
     compare("commands.golden", &text);
+}
+
+#[test]
+fn deletions_and_revocations_run_on_a_nearly_full_disk() {
+    let has_verb = |kind: &str, verbs: &[&str]| {
+        verbs.iter().any(|verb| kind.rsplit('.').next().unwrap().starts_with(verb))
+    };
+    let freeing = ["Delete", "Remove", "Revoke", "End", "Forget", "Erase", "Release", "ClearUp", "Sweep"];
+    for action in all_actions() {
+        let kind = action.kind();
+        assert!(kind.chars().all(|c| c.is_ascii_alphabetic() || c == '.'), "{kind}");
+        if has_verb(&kind, &freeing) || kind == "Purge.Continue" {
+            assert!(action.frees_space(), "{kind}");
+        }
+        // Strangers must not use up the reserve.
+        if has_verb(&kind, &["Create", "Add", "Open"]) || action.spec().callers == Callers::Anyone {
+            assert!(!action.frees_space(), "{kind}");
+        }
+    }
+
+    let (freeing, others): (Vec<_>, Vec<_>) = all_actions().into_iter().partition(Action::frees_space);
+    assert!(Action::Transaction(freeing.clone()).frees_space());
+    assert!(!Action::Transaction([&freeing[..], &others[..1]].concat()).frees_space());
 }
 
 /// The variant, and the variants of the command enums inside it: `Console Webhooks Create`.

@@ -1,0 +1,481 @@
+//! Decides which commands still run when the leader's disk is nearly full: deletions, revocations, and the background steps
+//! that finish them.
+//!
+//! No match has a wildcard, so a new command does not compile without an answer. Only the leader asks, before it proposes a
+//! command, so an answer can change without a new level.
+
+use crate::Action;
+use crate::audit::TrailCommand;
+use crate::binding::BindingCommand;
+use crate::configuration::ConfigurationCommand;
+use crate::console::ConsoleCommand;
+use crate::credential::CredentialCommand;
+use crate::delegation::DelegationCommand;
+use crate::directory::ldap::LdapSourceCommand;
+use crate::directory::{DirectoryCommand, Provision};
+use crate::factor::FactorCommand;
+use crate::federation::FederationCommand;
+use crate::group::GroupCommand;
+use crate::import::ImportCommand;
+use crate::ldap::LdapCommand;
+use crate::mail::link::LinkCommand;
+use crate::mail::outbox::MailCommand;
+use crate::node::NodeCommand;
+use crate::openid::OpenIdCommand;
+use crate::operator::OperatorCommand;
+use crate::purge::PurgeCommand;
+use crate::restore::RestoreCommand;
+use crate::saml::SamlCommand;
+use crate::settings::SettingsChanges;
+use crate::setup::SetupCommand;
+use crate::sms::SmsCommand;
+use crate::status_list::StatusListCommand;
+use crate::user::deletion::DeletionCommand;
+use crate::user::{UserCommand, UserStatus};
+use crate::webhook::WebhookCommand;
+
+impl Action {
+    /// Whether the action only deletes or revokes, so that a leader with a nearly full disk accepts it.
+    pub fn frees_space(&self) -> bool {
+        match self {
+            Self::DeleteUser { .. }
+            | Self::DeleteServiceAccount { .. }
+            | Self::RevokeApiKey { .. }
+            | Self::DeleteRole { .. }
+            | Self::UnassignRole { .. }
+            | Self::EndSession { .. }
+            | Self::EndSessions { .. }
+            | Self::RemoveMember { .. }
+            | Self::RevokeSubjectKey { .. }
+            | Self::ShortenSubjectKey { .. }
+            | Self::AbandonRestore { .. }
+            | Self::RemoveLogin { .. }
+            | Self::ClearUp(_) => true,
+            Self::InstallSecrets(_)
+            | Self::CreateAccount(_)
+            | Self::CreateUser(_)
+            | Self::UpdateUser { .. }
+            | Self::SetPassword { .. }
+            | Self::RehashPassword { .. }
+            | Self::CreateServiceAccount(_)
+            | Self::AddApiKey { .. }
+            | Self::CreateRole(_)
+            | Self::AssignRole { .. }
+            | Self::OpenSession(_)
+            | Self::RefreshSession(_)
+            | Self::RotateSigningKey { .. }
+            | Self::OpenDefaultAccount(_)
+            | Self::CreateFirstAdmin(_)
+            | Self::Register(_)
+            | Self::OpenKeyAccount { .. }
+            | Self::RotateHolder { .. }
+            | Self::SetRecovery { .. }
+            | Self::Recover(_)
+            | Self::AddMember { .. }
+            | Self::AddSubjectKey { .. }
+            | Self::RefuseSignIn(_)
+            | Self::Unlock { .. }
+            | Self::SetClient { .. }
+            | Self::Observe(_)
+            | Self::ProvePassword { .. }
+            | Self::Reseal(_)
+            | Self::SetRoles { .. }
+            | Self::OfferSetup { .. }
+            | Self::BeginRestore { .. }
+            | Self::RestoreRows(_)
+            | Self::FinishRestore(_)
+            | Self::RaiseLevel { .. }
+            | Self::ReopenAccount(_)
+            | Self::ContinueSession(_)
+            | Self::ChangeSignIn(_)
+            | Self::SetLanguage { .. } => false,
+            Self::SetUserStatus { status, .. } => *status != UserStatus::Active,
+            Self::SetServiceStatus { active, .. } => !active,
+            Self::UpdateRole { changes, .. } => changes.add.is_empty() && changes.description.is_none(),
+            // A shorter retention deletes archived audit records.
+            Self::ChangeSettings(changes) => {
+                SettingsChanges { retention: None, ..changes.clone() } == SettingsChanges::default()
+            }
+            Self::Transaction(actions) => actions.iter().all(Self::frees_space),
+            Self::Hosted { action, .. } => action.frees_space(),
+            Self::Console(ConsoleCommand::Operators(command)) => command.frees_space(),
+            Self::Console(ConsoleCommand::Webhooks(command)) => command.frees_space(),
+            Self::Console(ConsoleCommand::Deletions(command)) => command.frees_space(),
+            Self::Node(command) => command.frees_space(),
+            Self::Group(command) => command.frees_space(),
+            Self::OpenId(command) => command.frees_space(),
+            Self::Trail(command) => command.frees_space(),
+            Self::Factor(command) => command.frees_space(),
+            Self::Mail(command) => command.frees_space(),
+            Self::Link(command) => command.frees_space(),
+            Self::Restore(command) => command.frees_space(),
+            Self::Setup(command) => command.frees_space(),
+            Self::Binding(command) => command.frees_space(),
+            Self::Delegation(command) => command.frees_space(),
+            Self::User(command) => command.frees_space(),
+            Self::Directory(command) => command.frees_space(),
+            Self::Federation(command) => command.frees_space(),
+            Self::Credential(command) => command.frees_space(),
+            Self::Import(command) => command.frees_space(),
+            Self::Saml(command) => command.frees_space(),
+            Self::Sms(command) => command.frees_space(),
+            Self::StatusList(command) => command.frees_space(),
+            Self::Configuration(command) => command.frees_space(),
+            Self::Ldap(command) => command.frees_space(),
+            Self::LdapSource(command) => command.frees_space(),
+            Self::Purge(command) => command.frees_space(),
+        }
+    }
+}
+
+impl BindingCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete { .. } => true,
+            Self::Create { .. } => false,
+        }
+    }
+}
+
+impl ConfigurationCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::CountGuesses { .. } => false,
+            Self::Apply(plan) => plan.actions.iter().all(Action::frees_space),
+        }
+    }
+}
+
+impl CredentialCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::DeleteSource => true,
+            Self::SetSource(_) | Self::Migrate(_) | Self::RecordError { .. } => false,
+        }
+    }
+}
+
+impl DelegationCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::SetManages { .. } | Self::SetStrict(_) => false,
+        }
+    }
+}
+
+impl DeletionCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Schedule { .. } | Self::Finish { .. } | Self::EraseLogins { .. } => true,
+            Self::KeepLogins(_) | Self::Cancel { .. } => false,
+        }
+    }
+}
+
+impl DirectoryCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete { .. } | Self::Sweep => true,
+            Self::Create(_)
+            | Self::Update { .. }
+            | Self::SetUserManager { .. }
+            | Self::SetGroupManager { .. }
+            | Self::Report { .. }
+            | Self::KeepLeaver { .. } => false,
+            Self::Provision(provision) => provision.frees_space(),
+        }
+    }
+}
+
+impl Provision {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::DeleteUser { .. } | Self::DeleteGroup { .. } => true,
+            Self::CreateUser { .. } | Self::CreateGroup { .. } | Self::UpdateGroup { .. } => false,
+            Self::UpdateUser { state, .. } => state.active == Some(false),
+        }
+    }
+}
+
+impl FactorCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Remove { .. } | Self::Reset { .. } | Self::RemoveDevices { .. } => true,
+            Self::AddTotp { .. }
+            | Self::ConfirmTotp { .. }
+            | Self::NewRecoveryCodes { .. }
+            | Self::Rename { .. }
+            | Self::Refuse { .. }
+            | Self::AddPasskey { .. }
+            | Self::RememberDevice { .. }
+            | Self::AddPhone { .. }
+            | Self::ConfirmPhone { .. } => false,
+        }
+    }
+}
+
+impl FederationCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::DeleteProvider { .. } | Self::RemoveIdentity { .. } | Self::ContinueSweep => true,
+            Self::CreateProvider(_)
+            | Self::UpdateProvider { .. }
+            | Self::AddIdentity { .. }
+            | Self::Connect { .. }
+            | Self::Confirm { .. }
+            | Self::RecordFailure { .. }
+            | Self::RecordRejection { .. }
+            | Self::RefreshCertificates { .. }
+            | Self::CreateProviderWithOptions { .. }
+            | Self::UpdateProviderWithOptions { .. } => false,
+        }
+    }
+}
+
+impl GroupCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete { .. } | Self::RemoveMember { .. } | Self::RemoveGroup { .. } => true,
+            Self::Create(_) | Self::Update { .. } | Self::AddMember { .. } | Self::AddGroup { .. } => false,
+            Self::SetMembers { members, .. } => members.is_empty(),
+        }
+    }
+}
+
+impl ImportCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Stop { .. } | Self::Upkeep => true,
+            Self::Start { .. }
+            | Self::Step { .. }
+            | Self::Report { .. }
+            | Self::Finish { .. }
+            | Self::DetailedStep { .. }
+            | Self::DetailedReport { .. } => false,
+        }
+    }
+}
+
+impl LdapCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::RevokeAppPassword { .. } => true,
+            Self::CreateAppPassword(_) | Self::Bind(_) | Self::ContinueNumbering => false,
+        }
+    }
+}
+
+impl LdapSourceCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::RequestSync { .. }
+            | Self::ScheduleSync { .. }
+            | Self::Store { .. }
+            | Self::FinishSync { .. }
+            | Self::MigratePassword { .. } => false,
+        }
+    }
+}
+
+impl LinkCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Uninvite { .. } | Self::RemoveSupport => true,
+            Self::AskNewPassword { .. }
+            | Self::SetPassword { .. }
+            | Self::AskAddress { .. }
+            | Self::ConfirmAddress { .. }
+            | Self::RefuseCode { .. }
+            | Self::UndoAddress { .. }
+            | Self::Invite { .. }
+            | Self::AskRegistration { .. }
+            | Self::AcceptInvitation { .. }
+            | Self::AskSignIn { .. }
+            | Self::AskFactorCode { .. }
+            | Self::CreatePasswordLink { .. }
+            | Self::VerifyAddress { .. }
+            | Self::AskStepUpCode { .. }
+            | Self::DemandPassword { .. }
+            | Self::AskSupport { .. }
+            | Self::ConfirmSupport { .. }
+            | Self::InviteToGroups { .. }
+            | Self::InviteWithProfile { .. } => false,
+        }
+    }
+}
+
+impl MailCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::RecordResults(_) | Self::ResetText { .. } => true,
+            Self::SetServer(_)
+            | Self::Retry { .. }
+            | Self::Test { .. }
+            | Self::SetText { .. }
+            | Self::TryText { .. }
+            | Self::SetServerWith { .. }
+            | Self::RotateToken { .. } => false,
+        }
+    }
+}
+
+impl NodeCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::RevokeToken { .. } | Self::Remove { .. } | Self::RevokeCertificates { .. } => true,
+            Self::InstallAuthority(_)
+            | Self::CreateToken { .. }
+            | Self::Admit { .. }
+            | Self::Register { .. }
+            | Self::SetRole { .. }
+            | Self::IssueCertificate { .. } => false,
+        }
+    }
+}
+
+impl OpenIdCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::DeleteClient { .. }
+            | Self::RevokeSecret { .. }
+            | Self::Disconnect { .. }
+            | Self::VoidTokens { .. }
+            | Self::ForgetNotices { .. }
+            | Self::Withdraw { .. }
+            | Self::SignOutExpired { .. }
+            | Self::ContinueLogouts
+            | Self::SettleLogouts { .. }
+            | Self::ContinueRevocation => true,
+            Self::SetBase { .. }
+            | Self::AddKeys { .. }
+            | Self::RotateKeys { .. }
+            | Self::ChangeSettings(_)
+            | Self::CreateClient(_)
+            | Self::UpdateClient { .. }
+            | Self::AddSecret { .. }
+            | Self::SignInBrowser { .. }
+            | Self::GiveConsent { .. }
+            | Self::RedeemCode(_)
+            | Self::OpenProgram(_)
+            | Self::RequestDevice(_)
+            | Self::DecideDevice { .. }
+            | Self::AddSecretOnTerms { .. }
+            | Self::UseAssertion { .. }
+            | Self::RefreshWithKey { .. }
+            | Self::KeepAlive { .. }
+            | Self::ConfirmProgram(_) => false,
+        }
+    }
+}
+
+impl OperatorCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Remove { .. } => true,
+            Self::Set { .. } => false,
+        }
+    }
+}
+
+impl PurgeCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Continue => true,
+        }
+    }
+}
+
+impl RestoreCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Stage(_)
+            | Self::Commit { .. }
+            | Self::Continue
+            | Self::Complete { .. }
+            | Self::Replace { .. } => false,
+        }
+    }
+}
+
+impl SamlCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::DeleteKey { .. } | Self::ConfirmLogout(_) => true,
+            Self::AddFirstKey { .. }
+            | Self::AddKey { .. }
+            | Self::ActivateKey { .. }
+            | Self::WarnOfExpiry { .. }
+            | Self::RefreshCertificates(_)
+            | Self::SignIn(_) => false,
+        }
+    }
+}
+
+impl SetupCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::SetUp { .. }
+            | Self::SetSignUp(_)
+            | Self::CreateAccount { .. }
+            | Self::UpdateAccount { .. } => false,
+        }
+    }
+}
+
+impl SmsCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::DeleteGateway => true,
+            Self::SetGateway(_)
+            | Self::SendTest { .. }
+            | Self::SendCode { .. }
+            | Self::RefuseCode { .. }
+            | Self::RecordError { .. }
+            | Self::RecordSent => false,
+        }
+    }
+}
+
+impl StatusListCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::SetEnabled(_) | Self::Assign { .. } => false,
+        }
+    }
+}
+
+impl TrailCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Release { .. } | Self::Forget { .. } => true,
+        }
+    }
+}
+
+impl UserCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::SetAttributes { .. }
+            | Self::CreatePasswordless(_)
+            | Self::SendFirstPassword { .. }
+            | Self::Recover { .. } => false,
+        }
+    }
+}
+
+impl WebhookCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete { .. } => true,
+            Self::Create(_)
+            | Self::Update { .. }
+            | Self::Pause { .. }
+            | Self::Resume { .. }
+            | Self::ReplaceSecret { .. }
+            | Self::Replay { .. }
+            | Self::Test { .. }
+            | Self::Settle(_)
+            | Self::SetHeader { .. } => false,
+        }
+    }
+}
