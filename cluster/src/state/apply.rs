@@ -9,6 +9,7 @@ use crate::clock::LogTime;
 use crate::machine::{Applied, Machine, Proposal};
 
 use super::image::{Group, Limits, State};
+use super::key::Key;
 use super::meta::LogPosition;
 use super::record::{Record, Space};
 use super::requests::Remembered;
@@ -79,9 +80,8 @@ impl State {
     #[cfg(any(test, feature = "testing"))]
     pub(super) fn forget_rows(&mut self, machine: &dyn Machine, prefix: &[u8]) {
         let rows: Vec<Row> = scan(&self.rows, prefix, None).map(RowRef::to_row).collect();
-        for row in rows {
-            // The old row is not kept as history.
-            drop(self.write_row(machine, row.key(), None));
+        for row in self.rows.delete_all(rows.iter().map(Row::key)) {
+            self.count_row(machine, &row, false);
         }
     }
 
@@ -127,30 +127,26 @@ impl State {
     }
 
     /// Applies the writes of the command of this revision, and returns how many rows it has put into the history.
-    fn write(&mut self, machine: &dyn Machine, writes: &BTreeMap<Vec<u8>, Write>) -> usize {
-        let (mut replaced, mut forgotten) = (Vec::new(), Vec::new());
+    fn write(&mut self, machine: &dyn Machine, writes: &BTreeMap<Key, Write>) -> usize {
+        let (mut changes, mut forgotten) = (Vec::with_capacity(writes.len()), Vec::new());
         for (key, write) in writes {
             match write {
-                Write::Put(_) | Write::Delete => replaced.extend(self.write_row(machine, key, write.row())),
-                Write::Forget => forgotten.push(&key[..]),
+                Write::Put(_) | Write::Delete => changes.push((&**key, write.row())),
+                Write::Forget => forgotten.push(&**key),
             }
         }
-        for row in self.rows.delete_all(forgotten.into_iter()) {
-            self.count_row(machine, &row, false);
-        }
-        let ended = replaced.len();
-        self.keep_history(&replaced);
-        ended
-    }
 
-    /// Writes or deletes a row, and returns the old one.
-    fn write_row(&mut self, machine: &dyn Machine, key: &[u8], written: Option<&Row>) -> Option<Row> {
-        if let Some(row) = written {
+        for row in writes.values().filter_map(Write::row) {
             self.count_row(machine, row, true);
         }
-        let before = self.rows.put(key, written)?;
-        self.count_row(machine, &before, false);
-        Some(before)
+        let replaced = self.rows.put_all(&changes);
+        let forgotten = self.rows.delete_all(forgotten.into_iter());
+        for row in replaced.iter().chain(&forgotten) {
+            self.count_row(machine, row, false);
+        }
+
+        self.keep_history(&replaced);
+        replaced.len()
     }
 
     /// Adds a row to the digests of the state and of its group, or removes it.

@@ -13,6 +13,9 @@ use super::row::RowRef;
 #[derive(Clone, Default)]
 pub(super) struct Leaf(Arc<[u8]>, u64);
 
+/// The numbers of some rows, and the row that replaces them, if any.
+pub(super) type Edit<'r> = (Range<usize>, Option<&'r [u8]>);
+
 impl Leaf {
     fn new(bytes: Arc<[u8]>) -> Self {
         // The empty default has the ID 0.
@@ -38,24 +41,40 @@ impl Leaf {
         (!starts.is_empty()).then(|| Self::new(bytes.into()))
     }
 
-    /// A copy in which `row`, or nothing, replaces the rows with these numbers. It must not exceed 64 KiB.
-    pub(super) fn with(&self, numbers: Range<usize>, row: Option<&[u8]>) -> Self {
+    /// A copy with these edits, which are in ascending order. It must not exceed 64 KiB.
+    pub(super) fn with(&self, edits: &[Edit<'_>]) -> Self {
         let (rows, starts) = self.parts();
         let at = |number| starts.get(number).map_or(rows.len(), |start| to_usize(*start));
-        let (begin, end) = (at(numbers.start), at(numbers.end));
-        let row_bytes = row.map_or(0, <[u8]>::len);
-        let before = starts.iter().copied().take(numbers.start).chain(row.map(|_| to_u16(begin)));
-        let behind =
-            starts.iter().skip(numbers.end).map(|start| to_u16(to_usize(*start) + row_bytes + begin - end));
-        let starts: Vec<[u8; 2]> = before.chain(behind).collect();
-        let (head, tail) = (rows.get(..begin).unwrap_or_default(), rows.get(end..).unwrap_or_default());
-        Self::new(joined(&[&[
-            head,
-            row.unwrap_or_default(),
-            tail,
-            starts.as_flattened(),
-            &to_u16(starts.len()),
-        ]]))
+        let mut parts = Vec::with_capacity(2 * edits.len() + 1);
+        let mut new_starts = Vec::with_capacity(starts.len() + edits.len());
+
+        let mut bytes = 0;
+        for (kept, row) in self.kept_between(edits) {
+            let (begin, end) = (at(kept.start), at(kept.end));
+            let moved = |start: &[u8; 2]| to_u16(to_usize(*start) - begin + bytes);
+            new_starts.extend(starts.get(kept).unwrap_or_default().iter().map(moved));
+            parts.push(rows.get(begin..end).unwrap_or_default());
+            bytes += end - begin;
+
+            if let Some(row) = row {
+                new_starts.push(to_u16(bytes));
+                parts.push(row);
+                bytes += row.len();
+            }
+        }
+        Self::new(joined(&[&parts, &[new_starts.as_flattened(), &to_u16(new_starts.len())]]))
+    }
+
+    /// The rows of [`Leaf::with`], for a result that is too long for one leaf.
+    pub(super) fn rows_with<'r>(&'r self, edits: &'r [Edit<'r>]) -> impl Iterator<Item = &'r [u8]> {
+        self.kept_between(edits).flat_map(|(kept, row)| self.rows(kept).map(RowRef::bytes).chain(row))
+    }
+
+    /// Each run of rows that the edits leave, with the new row after it.
+    fn kept_between<'r>(&self, edits: &'r [Edit<'r>]) -> impl Iterator<Item = Edit<'r>> + use<'r> {
+        let mut next = 0;
+        let all = edits.iter().cloned().chain([(self.len()..self.len(), None)]);
+        all.map(move |(numbers, row)| (std::mem::replace(&mut next, numbers.end)..numbers.start, row))
     }
 
     /// No other leaf of this process has it. It is stored beside the pointer, so reading it causes no cache miss.

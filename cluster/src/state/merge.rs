@@ -58,8 +58,8 @@ fn split_off(leaves: &mut Vec<Leaf>, key: &[u8]) -> Vec<Leaf> {
     if let Some(last) = leaves.last_mut() {
         let (Ok(number) | Err(number)) = last.find(key);
         if number < last.len() {
-            upper.insert(0, last.with(0..number, None));
-            *last = last.with(number..last.len(), None);
+            upper.insert(0, last.with(&[(0..number, None)]));
+            *last = last.with(&[(number..last.len(), None)]);
         }
     }
     upper

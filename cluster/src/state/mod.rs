@@ -29,6 +29,7 @@ mod files;
 mod folder;
 mod history;
 mod image;
+mod key;
 mod key_set;
 mod leaf;
 mod loader;

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::ops::Bound;
 
+use super::key::Key;
 use super::pair::{Pair, split};
 use super::rows::Rows;
 
@@ -146,6 +147,6 @@ pub(super) fn scan<'s>(
     prefix: &[u8],
     after: Option<&[u8]>,
 ) -> impl Iterator<Item = RowRef<'s>> + use<'s> {
-    let prefix_end = prefix.to_vec();
+    let prefix_end = Key::from(prefix);
     rows.range(scan_start(prefix, after)).take_while(move |row| row.key().starts_with(&prefix_end))
 }

@@ -3,12 +3,12 @@
 use std::cmp::Ordering;
 use std::iter::{from_fn, once_with};
 use std::ops::Bound;
-use std::sync::Arc;
 
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
-use super::leaf::{LEAF_BYTES, Leaf, LeafWriter};
+use super::key::Key;
+use super::leaf::{Edit, LEAF_BYTES, Leaf, LeafWriter};
 use super::row::{Row, RowRef};
 
 /// One row for each key. A clone is cheap, and shares the data that does not change.
@@ -20,10 +20,13 @@ use super::row::{Row, RowRef};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rows {
     // The key of a leaf is higher than all keys in the leaf before, and not higher than those in its own.
-    leaves: OrdMap<Arc<[u8]>, Leaf>,
+    leaves: OrdMap<Key, Leaf>,
     len: usize,
     bytes: usize,
 }
+
+/// A key, and its new row or `None`.
+pub(super) type Change<'c> = (&'c [u8], Option<&'c Row>);
 
 impl Rows {
     /// Makes rows from the bytes of their pairs, which are sorted by key and have each key once.
@@ -65,68 +68,89 @@ impl Rows {
     }
 
     pub(super) fn get(&self, key: &[u8]) -> Option<RowRef<'_>> {
-        let (_, leaf) = self.leaves.get_prev(key)?;
+        let (_, leaf) = self.leaves.get_prev(&Key::from(key))?;
         leaf.get(leaf.find(key).ok()?)
     }
 
     /// Replaces the row with this key by `row`, or deletes it. Returns the old row.
     pub(super) fn put(&mut self, key: &[u8], row: Option<&Row>) -> Option<Row> {
-        let leaf = self.leaves.get_prev(key).map(|(from, leaf)| (Arc::clone(from), leaf.clone()));
-        let (from, leaf) = leaf.unwrap_or_default();
-        let place = leaf.find(key);
-        let (Ok(number) | Err(number)) = place;
-        let before = place.ok().and_then(|number| leaf.get(number)).map(RowRef::to_row);
-        let behind = number + usize::from(before.is_some());
+        self.put_all(&[(key, row)]).pop()
+    }
 
-        let row_bytes = row.map(AsRef::as_ref);
-        let bytes = leaf.bytes() + row_bytes.map_or(0, <[u8]>::len)
-            - before.as_ref().map_or(0, |row| row.as_ref().len());
+    /// The same for distinct keys in ascending order. Each leaf is written once. Returns the old rows.
+    pub(super) fn put_all(&mut self, mut changes: &[Change<'_>]) -> Vec<Row> {
+        let mut replaced = Vec::new();
+        while let Some((key, _)) = changes.first() {
+            let key = Key::from(*key);
+            let found = self.leaves.get_prev(&key).map(|(from, leaf)| (from.clone(), leaf.clone()));
+            let (from, leaf) = found.unwrap_or_default();
+
+            let end = (changes.len() > 1).then(|| self.find_next_leaf(&key)).flatten();
+            let count = changes.iter().take_while(|(key, _)| end.is_none_or(|end| *key < end)).count();
+            let (inside, rest) = changes.split_at(count);
+
+            self.rewrite(from, &leaf, inside, &mut replaced);
+            changes = rest;
+        }
+        replaced
+    }
+
+    /// Deletes the rows with these keys, and returns them by key.
+    pub(super) fn delete_all<'k>(&mut self, keys: impl Iterator<Item = &'k [u8]>) -> Vec<Row> {
+        let mut changes: Vec<Change<'_>> = keys.map(|key| (key, None)).collect();
+        changes.sort_unstable();
+        changes.dedup();
+        self.put_all(&changes)
+    }
+
+    /// The key of the first leaf that begins above `key`.
+    fn find_next_leaf(&self, key: &Key) -> Option<&[u8]> {
+        let (from, _) = self.leaves.range::<_, Key>((Bound::Excluded(key), Bound::Unbounded)).next()?;
+        Some(from)
+    }
+
+    fn rewrite(&mut self, from: Key, leaf: &Leaf, changes: &[Change<'_>], replaced: &mut Vec<Row>) {
+        let mut edits = Vec::with_capacity(changes.len());
+        let mut bytes = leaf.bytes();
+        for (key, row) in changes {
+            let place = leaf.find(key);
+            let (Ok(number) | Err(number)) = place;
+            let before = place.ok().and_then(|number| leaf.get(number));
+            let row = row.map(Row::as_ref);
+
+            bytes = bytes + row.map_or(0, <[u8]>::len) - before.map_or(0, |row| row.bytes().len());
+            self.len = self.len + usize::from(row.is_some()) - usize::from(before.is_some());
+            edits.push((number..number + usize::from(before.is_some()), row));
+            replaced.extend(before.map(RowRef::to_row));
+        }
         self.bytes = self.bytes + bytes - leaf.bytes();
+
         if bytes == 0 {
             self.leaves.remove(&from);
         } else if bytes <= LEAF_BYTES {
-            self.leaves.insert(from, leaf.with(number..behind, row_bytes));
+            self.leaves.insert(from, leaf.with(&edits));
         } else {
-            let most_bytes = if number == leaf.len() {
-                // Keys that are added in ascending order leave full leaves.
-                LEAF_BYTES
-            } else {
-                // A little more than half, so that no small rest needs a third leaf.
-                (bytes / 2 + LEAF_BYTES / 8).min(LEAF_BYTES)
-            };
-            let rows = leaf.rows(0..number).map(RowRef::bytes).chain(row_bytes);
-            let mut rows = rows.chain(leaf.rows(behind..leaf.len()).map(RowRef::bytes)).peekable();
-            if let Some(first) = Leaf::of_next(&mut rows, most_bytes) {
-                self.leaves.insert(from, first);
-            }
-            while let Some(next) = Leaf::of_next(&mut rows, most_bytes) {
-                self.add(next);
-            }
+            self.split(from, leaf, &edits, bytes);
         }
-        self.len = self.len + usize::from(row.is_some()) - usize::from(before.is_some());
-        before
     }
 
-    /// Deletes the rows with these keys, and returns them. If the keys are sorted, neighbours leave their leaf together.
-    pub(super) fn delete_all<'k>(&mut self, keys: impl Iterator<Item = &'k [u8]>) -> Vec<Row> {
-        let (mut keys, mut deleted) = (keys.peekable(), Vec::new());
-        while let Some(key) = keys.next() {
-            let Some((from, leaf)) = self.leaves.get_prev(key) else { continue };
-            let Ok(first) = leaf.find(key) else { continue };
-            let behind = leaf.rows(first + 1..leaf.len());
-            let neighbours = behind.take_while(|row| keys.next_if(|key| *key == row.key()).is_some()).count();
-            let numbers = first..first + 1 + neighbours;
-            deleted.extend(leaf.rows(numbers.clone()).map(RowRef::to_row));
-            let (from, rest) = (Arc::clone(from), leaf.with(numbers, None));
-            if rest.len() == 0 {
-                self.leaves.remove(&from);
-            } else {
-                self.leaves.insert(from, rest);
-            }
+    /// Replaces a leaf by several, because its rows take `bytes` after the edits.
+    fn split(&mut self, from: Key, leaf: &Leaf, edits: &[Edit<'_>], bytes: usize) {
+        let most_bytes = if edits.first().is_some_and(|(numbers, _)| numbers.start == leaf.len()) {
+            // Keys that are added in ascending order leave full leaves.
+            LEAF_BYTES
+        } else {
+            // A little more than an equal share, so that no small rest needs another leaf.
+            (bytes / bytes.div_ceil(LEAF_BYTES) + LEAF_BYTES / 8).min(LEAF_BYTES)
+        };
+
+        let mut rows = leaf.rows_with(edits).peekable();
+        if let Some(first) = Leaf::of_next(&mut rows, most_bytes) {
+            self.leaves.insert(from, first);
         }
-        self.len -= deleted.len();
-        self.bytes -= deleted.iter().map(|row| row.as_ref().len()).sum::<usize>();
-        deleted
+        while let Some(next) = Leaf::of_next(&mut rows, most_bytes) {
+            self.add(next);
+        }
     }
 
     /// All rows, by key.
@@ -140,7 +164,7 @@ impl Rows {
             Bound::Included(key) | Bound::Excluded(key) => key,
             Bound::Unbounded => &[],
         };
-        let first = self.leaves.get_prev(key);
+        let first = self.leaves.get_prev(&Key::from(key));
         let number = first.map_or(0, |(_, leaf)| match leaf.find(key) {
             Ok(number) => number + usize::from(start == Bound::Excluded(key)),
             Err(number) => number,
@@ -169,7 +193,7 @@ impl Rows {
 
     /// The leaves that may contain keys with this prefix.
     pub(super) fn leaves_with<'r>(&'r self, prefix: &[u8]) -> impl Iterator<Item = &'r Leaf> {
-        let first = self.leaves.get_prev(prefix).map_or(prefix, |(from, _)| from);
+        let first = self.leaves.get_prev(prefix).map_or(prefix, |(from, _)| &**from);
         // With an end, the keys of the leaves in between are not read. Each would be a cache miss.
         let end = first_after(prefix);
         let end = end.as_deref().map_or(Bound::Unbounded, Bound::Excluded);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::iter::Peekable;
 use std::ops::Bound;
 
+use super::key::Key;
 use super::row::{Row, RowRef, scan, scan_start};
 use super::rows::Rows;
 
@@ -14,7 +15,7 @@ use super::rows::Rows;
 pub struct Transaction<'a> {
     rows: &'a Rows,
     revision: u64,
-    writes: BTreeMap<Vec<u8>, Write>,
+    writes: BTreeMap<Key, Write>,
 }
 
 /// The change that a command makes to the row of a key. The last one counts.
@@ -44,7 +45,7 @@ impl<'a> Transaction<'a> {
     /// The row with this key, if there is one.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<RowRef<'_>> {
-        match self.writes.get(key) {
+        match self.writes.get(&Key::from(key)) {
             Some(written) => written.row().map(Row::get),
             None => self.rows.get(key),
         }
@@ -52,12 +53,12 @@ impl<'a> Transaction<'a> {
 
     /// Writes the row with this key, whether it exists or not.
     pub fn put(&mut self, key: &[u8], value: &[u8]) {
-        self.writes.insert(key.to_vec(), Write::Put(Row::new(self.revision, key, value)));
+        self.writes.insert(key.into(), Write::Put(Row::new(self.revision, key, value)));
     }
 
     /// Deletes the row with this key, if it exists.
     pub fn delete(&mut self, key: &[u8]) {
-        self.writes.insert(key.to_vec(), Write::Delete);
+        self.writes.insert(key.into(), Write::Delete);
     }
 
     /// Deletes the row with this key, if it exists, and does not keep it as history: a view of the past
@@ -65,22 +66,22 @@ impl<'a> Transaction<'a> {
     ///
     /// [`View::as_of`]: super::View::as_of
     pub fn forget(&mut self, key: &[u8]) {
-        self.writes.insert(key.to_vec(), Write::Forget);
+        self.writes.insert(key.into(), Write::Forget);
     }
 
     /// The rows whose keys start with `prefix` and are higher than `after` (a whole key, not a suffix), in key
     /// order.
     pub fn scan(&self, prefix: &[u8], after: Option<&[u8]>) -> impl Iterator<Item = RowRef<'_>> {
-        let end = prefix.to_vec();
+        let end = Key::from(prefix);
         let writes = self
             .writes
-            .range::<[u8], _>((scan_start(prefix, after), Bound::Unbounded))
+            .range((scan_start(prefix, after).map(Key::from), Bound::Unbounded))
             .take_while(move |(key, _)| key.starts_with(&end))
-            .map(|(key, written)| (&key[..], written.row().map(Row::get)));
+            .map(|(key, written)| (&**key, written.row().map(Row::get)));
         Overlay { below: scan(self.rows, prefix, after).peekable(), above: writes.peekable() }
     }
 
-    pub(super) fn into_writes(self) -> BTreeMap<Vec<u8>, Write> {
+    pub(super) fn into_writes(self) -> BTreeMap<Key, Write> {
         self.writes
     }
 }

@@ -76,6 +76,30 @@ proptest! {
     }
 
     #[test]
+    fn rows_that_are_written_together_are_those_that_are_written_one_by_one(
+        begun in prop::collection::btree_map(0..60_u8, 0..20_usize, 0..60),
+        rounds in prop::collection::vec(
+            prop::collection::btree_map(0..60_u8, prop::option::weighted(0.7, prop_oneof![0..8_usize, 0..70_usize]), 0..60),
+            1..4,
+        ),
+    ) {
+        let row = |revision, key: u8, bytes| Row::new(revision, &[key], &vec![key; bytes]);
+        let mut together = Rows::from_sorted(begun.iter().map(|(&key, &bytes)| row(0, key, bytes)));
+        let mut single = together.clone();
+        for (revision, writes) in (1..).zip(rounds) {
+            let writes: Vec<_> =
+                writes.into_iter().map(|(key, bytes)| ([key], bytes.map(|bytes| row(revision, key, bytes)))).collect();
+            let changes: Vec<_> = writes.iter().map(|(key, row)| (&key[..], row.as_ref())).collect();
+            let replaced: Vec<_> = changes.iter().filter_map(|(key, row)| single.put(key, *row)).collect();
+
+            prop_assert_eq!(together.put_all(&changes), replaced);
+            prop_assert_eq!((together.len(), together.bytes()), (single.len(), single.bytes()));
+            prop_assert!(together.iter().eq(single.iter()));
+            prop_assert!((0..60).all(|key| together.get(&[key]) == single.get(&[key])));
+        }
+    }
+
+    #[test]
     fn rows_that_are_deleted_together_are_those_that_are_deleted_one_by_one(
         begun in prop::collection::btree_set(0..60_u8, 0..60),
         keys in prop::collection::btree_set(0..60_u8, 0..60),
