@@ -481,10 +481,19 @@ pub(crate) fn add_member(
 
     // A hidden membership may still have its origin.
     forget_origin(context, group, member);
+    store_member(context, group, member)?;
+    Ok(Reply::Changed(true))
+}
+
+/// [`add_member`] without its checks: for an existing group, and a new user with fewer than [`MAX_GROUPS`].
+pub(crate) fn store_member(
+    context: &mut Context<'_>,
+    group: GroupId,
+    member: &Principal,
+) -> Result<(), Rejection> {
     let since = Membership { since: context.at };
     tables::GROUP_MEMBER.put(context.rows, context.account, &member_key(group, member), &since)?;
-    tables::MEMBER_GROUP.put(context.rows, context.account, &group_key(member, group), &())?;
-    Ok(Reply::Changed(true))
+    tables::MEMBER_GROUP.put(context.rows, context.account, &group_key(member, group), &())
 }
 
 fn remove_member(context: &mut Context<'_>, group: GroupId, member: &Principal) -> Result<Reply, Rejection> {

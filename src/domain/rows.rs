@@ -200,12 +200,16 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
 /// Each method of [`Table`] that decodes a row calls this, so that no code can see a half-restored account, or take a row that
 /// is not restored yet for a missing one.
 pub fn check_available(rows: &dyn Read, account: AccountId) -> Result<(), Rejection> {
-    // On the stack, because every read passes here.
+    if rows.get(&gate_of(account)).is_some() { Err(Rejection::Restoring) } else { Ok(()) }
+}
+
+/// The key of the row that makes the account unavailable. On the stack, because every read needs it.
+pub(crate) fn gate_of(account: AccountId) -> [u8; GATE.len() + AccountId::DIGITS] {
     let mut key = [0; GATE.len() + AccountId::DIGITS];
     for (to, from) in key.iter_mut().zip(GATE.iter().chain(account.as_bytes())) {
         *to = *from;
     }
-    if rows.get(&key).is_some() { Err(Rejection::Restoring) } else { Ok(()) }
+    key
 }
 
 /// The prefix of the rows that make an account unavailable.

@@ -69,6 +69,14 @@ pub(crate) enum Chosen {
     Name,
 }
 
+/// Somebody without `*` who sets a credential.
+#[derive(Clone, Copy)]
+struct Author {
+    principal: Principal,
+    /// Whether an application acts for the principal.
+    is_application: bool,
+}
+
 const MAX_AUTHORS: usize = 16;
 
 /// # Errors
@@ -117,12 +125,21 @@ pub(crate) fn record_authors(
     context: &mut Context<'_>,
     chosen: &BTreeSet<(UserId, Chosen)>,
 ) -> Result<(), Rejection> {
+    // An import sets hundreds, and has one caller.
+    let mut known = None;
     for (user, chosen) in chosen.iter().copied() {
         match *context.caller {
             _ if chosen == Chosen::Name => doubt_first_address(context, user)?,
             Caller::SignedIn { principal, session, .. } if principal != Principal::User(user) => {
-                let limit = api_access::limit_of(context.rows, context.account, session)?;
-                record(context, user, (&principal, limit), chosen)?;
+                let author = known.map_or_else(
+                    || {
+                        let limit = api_access::limit_of(context.rows, context.account, session)?;
+                        classify_author(context, principal, limit.as_ref())
+                    },
+                    Ok,
+                )?;
+                known = Some(author);
+                record(context, user, author, chosen)?;
             }
             _ if chosen != Chosen::Address => {}
             // An author may be in the user's session.
@@ -155,26 +172,39 @@ pub(crate) fn record_inviter(
         return Ok(());
     }
     let limit = author::limit_of(context.rows, context.account, link)?;
-    record(context, user, (author, limit), chosen)
+    let author = classify_author(context, *author, limit.as_ref())?;
+    record(context, user, author, chosen)
+}
+
+/// `None` for an author who is trusted with any rights.
+fn classify_author(
+    context: &Context<'_>,
+    principal: Principal,
+    limit: Option<&Limit>,
+) -> Result<Option<Author>, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let is_application = limit.is_some_and(|limit| !limit.covers(permission::EVERYTHING));
+    let holds_everything = match Me::of(rows, account, &principal) {
+        Ok(me) => !is_application && me.holds(permission::EVERYTHING)?,
+        Err(Rejection::NotFound(_)) => false,
+        Err(other) => return Err(other),
+    };
+
+    let is_trusted = holds_everything || directory::is_one(rows, account, &principal);
+    Ok((!is_trusted).then_some(Author { principal, is_application }))
 }
 
 fn record(
     context: &mut Context<'_>,
     user: UserId,
-    (author, limit): (&Principal, Option<Limit>),
+    author: Option<Author>,
     chosen: Chosen,
 ) -> Result<(), Rejection> {
-    let (rows, account) = (&*context.rows, context.account);
-    let is_application = limit.as_ref().is_some_and(|limit| !limit.covers(permission::EVERYTHING));
-    let holds_everything = match Me::of(rows, account, author) {
-        Ok(me) => !is_application && me.holds(permission::EVERYTHING)?,
-        Err(Rejection::NotFound(_)) => false,
-        Err(other) => return Err(other),
-    };
-    if holds_everything || directory::is_one(rows, account, author) {
+    let Some(Author { principal: author, is_application }) = author else {
         return if chosen == Chosen::Address { trust_address(context, user) } else { Ok(()) };
-    }
+    };
 
+    let (rows, account) = (&*context.rows, context.account);
     let mut authors = authors_of(rows, account, user)?.unwrap_or(Authors {
         principals: BTreeSet::new(),
         has_unknown: false,
@@ -188,10 +218,10 @@ fn record(
     if is_application {
         authors.has_unknown = true;
     } else {
-        authors.add(*author);
+        authors.add(author);
     }
     if let Principal::User(author) = author
-        && let Some(earlier) = authors_of(rows, account, *author)?
+        && let Some(earlier) = authors_of(rows, account, author)?
     {
         authors.has_unknown |= earlier.has_unknown;
         for principal in earlier.principals {

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::void::{self, Range};
-use crate::rows::{Table, from_bytes, tables};
+use crate::rows::{Table, from_bytes, gate_of, tables};
 use crate::{AccountId, RawRow, Read, Rejection, Rows};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
@@ -46,6 +46,8 @@ pub(super) struct Journal<'r> {
     rows: &'r mut dyn Rows,
     account: AccountId,
     overwritten: Changes,
+    /// Prefixes that have no rows. Tables look at them on most accesses, which would double the lookups of a command.
+    vacant: Vec<Vec<u8>>,
 }
 
 /// The rows of an account before and after a command.
@@ -65,7 +67,9 @@ pub(crate) struct Change<V> {
 
 impl<'r> Journal<'r> {
     pub(super) fn new(rows: &'r mut dyn Rows, account: AccountId) -> Self {
-        Self { rows, account, overwritten: Changes::default() }
+        let mut vacant = vec![gate_of(account).to_vec(), tables::VOID.key(account, &[])];
+        vacant.retain(|prefix| rows.count(prefix, 1) == 0);
+        Self { rows, account, overwritten: Changes::default(), vacant }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -73,10 +77,17 @@ impl<'r> Journal<'r> {
     }
 
     pub(super) fn diff(&self) -> Diff<'_> {
-        Diff { account: self.account, after: self.rows, overwritten: &self.overwritten }
+        Diff { account: self.account, after: self, overwritten: &self.overwritten }
+    }
+
+    /// Whole prefixes only: their length settles most comparisons.
+    fn is_vacant(&self, prefix: &[u8]) -> bool {
+        self.vacant.iter().any(|vacant| vacant == prefix)
     }
 
     fn remember(&mut self, key: &[u8]) {
+        self.vacant.retain(|prefix| !key.starts_with(prefix));
+
         let below = key.strip_prefix(b"a").and_then(|key| key.strip_prefix(self.account.as_bytes()));
         if below.and_then(<[u8]>::first).is_some_and(|tag| WATCHED.contains(tag)) {
             self.overwritten.keep_first(key, || self.rows.get(key).map(|row| row.value.to_vec()));
@@ -88,6 +99,11 @@ impl Diff<'_> {
     /// The rows with the earlier values of all watched tables.
     pub(crate) fn before(&self) -> impl Read + '_ {
         Overlay { base: self.after, changes: self.overwritten, revision: 0 }
+    }
+
+    /// Whether the command has written to the table.
+    pub(crate) fn touches<V: Serialize + DeserializeOwned>(&self, table: &Table<V>) -> bool {
+        self.overwritten.below(&table.key(self.account, &[])).next().is_some()
     }
 
     /// The ranges that the command has hidden. Their rows are not among the changed ones.
@@ -133,7 +149,7 @@ impl<V> Change<V> {
 
 impl Read for Journal<'_> {
     fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
-        self.rows.get(key)
+        if self.is_vacant(key) { None } else { self.rows.get(key) }
     }
 
     fn scan(
@@ -142,11 +158,13 @@ impl Read for Journal<'_> {
         after: Option<&[u8]>,
         visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
     ) {
-        self.rows.scan(prefix, after, visit);
+        if !self.is_vacant(prefix) {
+            self.rows.scan(prefix, after, visit);
+        }
     }
 
     fn count(&self, prefix: &[u8], most: usize) -> usize {
-        self.rows.count(prefix, most)
+        if self.is_vacant(prefix) { 0 } else { self.rows.count(prefix, most) }
     }
 }
 
@@ -164,5 +182,34 @@ impl Rows for Journal<'_> {
     fn forget(&mut self, key: &[u8]) {
         self.remember(key);
         self.rows.forget(key);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rows::check_available;
+    use crate::testing::MemoryRows;
+
+    #[test]
+    fn a_vacant_prefix_shows_the_rows_that_are_written_there() {
+        let account = AccountId::DEFAULT;
+        let voids = tables::VOID.key(account, &[]);
+        let mut rows = MemoryRows::default();
+        let mut journal = Journal::new(&mut rows, account);
+        assert_eq!((check_available(&journal, account), journal.count(&voids, 9)), (Ok(()), 0));
+
+        journal.put(&gate_of(account), &[]);
+        journal.put(&tables::VOID.key(account, b"range"), &[]);
+        assert_eq!(
+            (check_available(&journal, account), journal.count(&voids, 9)),
+            (Err(Rejection::Restoring), 1)
+        );
+
+        let journal = Journal::new(&mut rows, account);
+        assert_eq!(
+            (check_available(&journal, account), journal.count(&voids, 9)),
+            (Err(Rejection::Restoring), 1)
+        );
     }
 }

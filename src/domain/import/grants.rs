@@ -5,13 +5,14 @@
 //! exception is a role that came with its permissions from an export of this product.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use super::report::{Part, Reason};
 use super::step::{Attempt, Step, recoverable};
 use super::{Source, is_role_deleted, marks};
 use crate::authority::permission;
 use crate::binding::{self, Grantee};
-use crate::group::nested;
+use crate::group::{self, nested};
 use crate::role::{self};
 use crate::{AccountId, GroupId, Label, Noun, Read, Rejection, RoleName, UserId, directory, user};
 
@@ -22,6 +23,7 @@ pub(super) struct Grants {
     attributes: Option<Result<(), Rejection>>,
     roles: BTreeMap<RoleName, Result<(), Reason>>,
     groups: BTreeMap<Label, Result<GroupId, Reason>>,
+    group_names: BTreeMap<GroupId, String>,
 }
 
 /// Whether an import from this source may give the role, if its author may.
@@ -90,6 +92,15 @@ impl Step<'_> {
             }
         }
         Ok(allowed)
+    }
+
+    /// The name that the group has here, which may differ from that in the file.
+    pub(super) fn name_of_group(&mut self, id: GroupId) -> Result<String, Rejection> {
+        let name = match self.grants.group_names.entry(id) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(unknown) => unknown.insert(group::existing(&self.context, id)?.name.to_string()),
+        };
+        Ok(name.clone())
     }
 
     /// The report names a deleted role or group once, and not for each member.

@@ -35,21 +35,23 @@ pub(super) fn find_mark(
     plan: &Plan,
     new: &ImportedUser,
 ) -> Result<Option<(Key, UserMark)>, Rejection> {
-    if let Some(found) = marks::resolve_user(rows, account, marks::user_key(&plan.source, new))? {
+    let own_key = marks::user_key(&plan.source, new);
+    if let Some(found) = marks::resolve_user(rows, account, own_key)? {
         return Ok(Some(found));
     }
     if plan.mode.matches_email || level::of(rows)? < level::IMPORT_DETAILS {
         return Ok(None);
     }
 
-    if let Some(key) = lasting_key(plan, new)
+    if let Some(key) = lasting_key(plan, new).filter(|key| *key != own_key)
         && let Some(found) = marks::resolve_user(rows, account, key)?
     {
         return Ok(Some(found));
     }
 
     let logins = [new.name.as_ref().map(UserName::folded), new.email.as_ref().map(Email::folded)];
-    for key in logins.iter().flatten().map(|login| marks::login_key(&plan.source, login)) {
+    let keys = logins.iter().flatten().map(|login| marks::login_key(&plan.source, login));
+    for key in keys.filter(|key| *key != own_key) {
         if let Some(mark) = marks::find_user(rows, account, &key)?.filter(|mark| is_corroborated(mark, new)) {
             return Ok(Some((key, mark)));
         }

@@ -85,6 +85,11 @@ impl Step<'_> {
             }
         }
         for group in self.allowed_groups(login, &new.groups)? {
+            if groups.len() < group::MAX_GROUPS {
+                group::store_member(&mut self.context, group, &member)?;
+                groups.push(group);
+                continue;
+            }
             let result = recoverable(group::add_member(&mut self.context, group, &member))?;
             groups.extend(self.or_report(login, (Part::Group, &group.to_string()), result).map(|_| group));
         }
@@ -107,12 +112,12 @@ impl Step<'_> {
     }
 
     /// The roles and groups of a new user, for its audit record.
-    fn describe_memberships(&self, mark: &UserMark) -> Result<String, Rejection> {
+    fn describe_memberships(&mut self, mark: &UserMark) -> Result<String, Rejection> {
         let roles: Vec<String> = mark.roles.iter().map(ToString::to_string).collect();
         let mut groups = Vec::new();
         if self.context.level >= crate::level::GUARDS {
             for id in &mark.groups {
-                groups.push(group::existing(&self.context, *id)?.name.to_string());
+                groups.push(self.name_of_group(*id)?);
             }
         }
 

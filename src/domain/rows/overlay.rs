@@ -25,9 +25,7 @@ impl Changes {
 
     /// Stores a value, unless the key has one.
     pub(crate) fn keep_first(&mut self, key: &[u8], value: impl FnOnce() -> Option<Vec<u8>>) {
-        if !self.0.contains_key(key) {
-            self.0.insert(key.to_vec(), value());
-        }
+        self.0.entry(key.to_vec()).or_insert_with(value);
     }
 
     pub(crate) fn is_empty(&self) -> bool {
