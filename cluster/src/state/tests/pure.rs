@@ -33,6 +33,33 @@ fn reloaded(state: &State) -> Option<State> {
 
 proptest! {
     #[test]
+    fn the_changed_keys_are_those_of_a_comparison_of_all_rows(
+        keys in prop::collection::vec("[a-d]{1,3}", 1..120),
+        prefixes in prop::collection::btree_set("[a-d]{2}".prop_map(String::into_bytes), 0..4),
+        split in any::<prop::sample::Index>(),
+    ) {
+        let mut state = State::default();
+        let mut views = Vec::new();
+        for (number, key) in (1..).zip(&keys) {
+            let proposal = if number % 3 == 0 {
+                proposal(number, &Command { ops: vec![Op::Delete(key.clone().into_bytes())], keep: true })
+            } else {
+                put(number, key, b"value")
+            };
+            state.apply_entry(&Toy, at_index(number), LogTime(1), &[proposal]);
+            views.push(state.view());
+        }
+
+        let (earlier, later) = (split.get(&views), state.view());
+        let mut expected: Vec<&[u8]> = keys.iter().map(String::as_bytes).collect();
+        expected.retain(|key| earlier.get(key) != later.get(key) && prefixes.iter().any(|prefix| key.starts_with(prefix)));
+        expected.sort_unstable();
+        expected.dedup();
+        prop_assert_eq!(&later.changed_keys(earlier, &prefixes), &expected);
+        prop_assert_eq!(&earlier.changed_keys(&later, &prefixes), &expected);
+    }
+
+    #[test]
     fn rows_in_leaves_are_those_of_a_plain_map(
         begun in prop::collection::btree_map(any::<u8>(), 0..100_usize, 0..60),
         writes in prop::collection::vec((any::<u8>(), prop::option::weighted(0.6, 0..100_usize)), 1..150),
