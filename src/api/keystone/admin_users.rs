@@ -72,8 +72,7 @@ pub(super) fn operations() -> Vec<Operation> {
 async fn list(api: &Api, call: &Call, Scoped { signed, .. }: &Scoped<AdminUsers>) -> Answer {
     let permit = signed.caller.authorize::<ReadUsers>(&signed.now, &signed.rows)?;
     let listing = call.query::<UserQuery>()?.parse()?;
-    let now = api.app.now(&signed.rows);
-    let page = api.app.scans.run(permit.account(), move || listing.run(&permit, now)).await??;
+    let page = listing.run(&api.app, &permit).await?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 

@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::user_view::ManagedView;
-use crate::app::Permit;
 use crate::app::permit::ReadUsers;
 use crate::app::user_list::{Listing, Order, Wanted};
+use crate::app::{App, Permit};
 use crate::domain::search::Search;
-use crate::domain::{Rejection, RoleName, Timestamp};
+use crate::domain::{Rejection, RoleName};
 use crate::http::problem::Problem;
 
 /// Which users, in which order.
@@ -137,9 +137,10 @@ impl UserQuery {
 }
 
 impl GoodQuery {
-    /// The page. Blocks while it reads every user of the account.
-    pub(super) fn run(&self, permit: &Permit<ReadUsers>, now: Timestamp) -> Result<UserPage, Problem> {
-        let (users, total) = self.listing.run(permit, now)?;
+    /// Reads the page.
+    pub(super) async fn run(self, app: &App, permit: &Permit<ReadUsers>) -> Result<UserPage, Problem> {
+        let now = app.now(permit.rows());
+        let (users, total) = app.list_users_by_number(permit, self.listing).await?;
         let view = |row| ManagedView::new(permit.rows(), permit.account(), row, now);
         let content = users.iter().map(|row| view(&row.value)).collect::<Result<_, _>>()?;
         Ok(UserPage { content, pageable: self.place.of(total) })

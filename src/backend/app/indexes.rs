@@ -1,8 +1,9 @@
-//! Keeps the indexes that a node builds for itself: the positions of SCIM lists, and the names for the user search.
+//! Keeps the indexes that a node builds for itself: the positions of SCIM lists, and the names and ages of users.
 //!
 //! An account's index is built by the first read that needs it, brought up to date by each further one
 //! ([`crate::domain::summaries`]), and dropped when it is no longer used. Use them only within a scan ([`super::scans`]).
 
+mod ages;
 mod names;
 #[cfg(test)]
 mod tests;
@@ -17,6 +18,7 @@ use super::scans::start_unqueued;
 use crate::domain::directory::listing::{Counts, Listed};
 use crate::domain::summaries::Summaries;
 use crate::domain::{AccountId, Read, Rejection};
+use ages::AgeIndex;
 pub(super) use names::{NameIndex, SortKey};
 
 /// The indexes of all accounts that use one.
@@ -25,6 +27,7 @@ pub struct Indexes {
     users: PerAccount<usize>,
     groups: PerAccount<usize>,
     names: PerAccount<Arc<names::Names>>,
+    ages: PerAccount<ages::Ages>,
 }
 
 /// An index is dropped if it was not used for a whole period.
@@ -53,7 +56,13 @@ impl Indexes {
         blocks.map(NameIndex)
     }
 
+    /// The ages of the users in `rows`.
+    pub(super) fn ages(&self, rows: &dyn Read, account: AccountId) -> Result<AgeIndex, Rejection> {
+        self.ages.update(account, |earlier| earlier.update_users(rows, account, ages::Ages::of)).map(AgeIndex)
+    }
+
     fn drop_idle(&self) {
+        self.ages.drop_idle();
         self.users.drop_idle();
         self.groups.drop_idle();
         self.names.drop_idle();

@@ -16,6 +16,7 @@
 mod tests;
 
 use std::collections::BTreeMap;
+use std::iter::from_fn;
 use std::sync::Arc;
 
 use super::indexes::{Indexes, SortKey};
@@ -101,6 +102,9 @@ pub struct Listing {
     pub size: usize,
 }
 
+/// The users of a page, and the number of users on all pages.
+pub type NumberedPage = (Vec<Stored<User>>, usize);
+
 /// The order of users.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
@@ -143,29 +147,88 @@ impl App {
         let list = move || wanted.part_in((&rows, account), &indexes, after, size, now);
         Ok(self.scans.run(account, list).await??)
     }
+
+    /// As [`Listing::run`], for an account of any size.
+    pub async fn list_users_by_number(
+        &self,
+        permit: &Permit<ReadUsers>,
+        listing: Listing,
+    ) -> Result<NumberedPage, Failure> {
+        let (rows, account) = (permit.rows().clone(), permit.account());
+        let now = self.now(&rows);
+        let indexes = Arc::clone(&self.indexes);
+
+        let list = move || {
+            if is_long(&rows, account) {
+                listing.read_indexed((&rows, account), &indexes, now)
+            } else {
+                listing.read_all((&rows, account), now)
+            }
+        };
+        Ok(self.scans.run(account, list).await??)
+    }
 }
 
 impl Listing {
     /// The users of the page, and the number of users on all pages. Blocks until every user of the account was read.
-    pub fn run(
+    pub fn run(&self, permit: &Permit<ReadUsers>, now: Timestamp) -> Result<NumberedPage, Rejection> {
+        self.read_all((permit.rows(), permit.account()), now)
+    }
+
+    fn read_all(
         &self,
-        permit: &Permit<ReadUsers>,
+        (rows, account): (&dyn Read, AccountId),
         now: Timestamp,
-    ) -> Result<(Vec<Stored<User>>, usize), Rejection> {
-        let (rows, account) = (permit.rows(), permit.account());
-        let mut found: Vec<(Key, UserId)> = Vec::new();
+    ) -> Result<NumberedPage, Rejection> {
         let mut after = None;
-        loop {
-            let chunk = user::list(rows, account, after, CHUNK)?;
-            for Stored { value: user, .. } in &chunk {
-                if self.wanted.has(rows, account, user, now)? {
-                    found.push((self.key(rows, account, user)?, user.id));
+        let chunks = from_fn(|| {
+            let chunk = user::list(rows, account, after, CHUNK);
+            if let Ok(users) = &chunk {
+                after = Some(users.last()?.value.id);
+            }
+            Some(chunk)
+        });
+        self.select((rows, account), chunks, now)
+    }
+
+    /// The same as [`Self::read_all`], from fewer users if an index can rule out the others.
+    fn read_indexed(
+        &self,
+        (rows, account): (&dyn Read, AccountId),
+        indexes: &Indexes,
+        now: Timestamp,
+    ) -> Result<NumberedPage, Rejection> {
+        if let Some(text) = &self.wanted.search {
+            let names = indexes.names(rows, account)?;
+            let found =
+                names.search(text, None).map(|hit| user::find(rows, account, hit.id).map(Vec::from_iter));
+            return self.select((rows, account), found, now);
+        }
+        if !self.wanted.is_empty() || self.order != Order::CreatedAt {
+            return self.read_all((rows, account), now);
+        }
+
+        let ages = indexes.ages(rows, account)?;
+        let blocks = ages.first_blocks(self.skipped.saturating_add(self.size), self.is_descending);
+        let chunks = blocks.iter().map(|block| user::list(rows, account, block.after, block.count));
+        let (users, _) = self.select((rows, account), chunks, now)?;
+        Ok((users, ages.total()))
+    }
+
+    /// The page among these users.
+    fn select(
+        &self,
+        (rows, account): (&dyn Read, AccountId),
+        chunks: impl Iterator<Item = Result<Vec<Stored<User>>, Rejection>>,
+        now: Timestamp,
+    ) -> Result<NumberedPage, Rejection> {
+        let mut found: Vec<(Key, UserId)> = Vec::new();
+        for chunk in chunks {
+            for Stored { value: user, .. } in chunk? {
+                if self.wanted.has(rows, account, &user, now)? {
+                    found.push((self.key(rows, account, &user)?, user.id));
                 }
             }
-            after = match chunk.last() {
-                Some(last) if chunk.len() == CHUNK => Some(last.value.id),
-                Some(_) | None => break,
-            };
         }
 
         // Only the users up to the end of the page are sorted.

@@ -102,6 +102,35 @@ fn all_parts_together_have_each_user_who_is_wanted_once() {
 }
 
 #[test]
+fn an_index_gives_the_same_numbered_pages_as_reading_all_users() {
+    let (mut rows, indexes) = (rows(), Indexes::default());
+    for number in 10..400_u64 {
+        let user = new(u128::from(number), Some(&format!("user{number}")), None);
+        let (account, by, origin) = (account(), Actor::System, Origin::default());
+        let command = Command { account, by, origin, expect: Vec::new(), action: Action::CreateUser(user) };
+        rows.apply(Timestamp(NOW.0 + number * 151 % 211), &command).unwrap();
+    }
+    for number in (10..400).step_by(7) {
+        apply(&mut rows, Action::DeleteUser { user: UserId::new(uuid::Uuid::from_u128(number)) });
+    }
+
+    let place: (&dyn Read, AccountId) = (&rows, account());
+    for search in [None, Some(Search::new("user1"))] {
+        for is_descending in [false, true] {
+            let wanted = Wanted { search: search.clone(), ..Wanted::default() };
+            let whole = Listing { wanted, order: Order::CreatedAt, is_descending, skipped: 0, size: 400 };
+            let (all, total) = whole.read_all(place, NOW).unwrap();
+
+            for (skipped, size) in [(0, 1), (0, 3), (2, 2), (100, 20), (330, 20), (usize::MAX, 20)] {
+                let expected = all.iter().skip(skipped).take(size).cloned().collect();
+                let page = Listing { skipped, size, ..whole.clone() }.read_indexed(place, &indexes, NOW);
+                assert_eq!(page, Ok((expected, total)), "{size} from {skipped}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_deletion_is_a_change_and_tells_who_was_disabled_before() {
     let mut rows = rows();
     let listed = |rows: &MemoryRows, state| {
