@@ -29,6 +29,7 @@
 # that clock, BIN must be linked dynamically, as `cargo build --release --features jemalloc` does.
 #
 # groups also compares checks of a user without groups with those of an earlier release, if OLD=FILE is its binary.
+# import_rate does the same for an import of USERS (1000000).
 # bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
 #
 # access lists the users of applications, groups and roles among USERS (300000), and exports them as CSV.

@@ -95,6 +95,12 @@ FIGURES = {
         "first page through 10,000 nested groups": ("first page: application for 10,000 nested teams", VALUE),
         "CSV of 300,000 users": ("CSV, all 300,000 rows", VALUE),
         "memory that exports add": ("memory that the exports add at their peak", VALUE)},
+    "import_rate": {
+        "1,000,000 users with two groups and a role each": ("users a second", "{ratio}/s"),
+        "the last tenth of them": ("the last tenth against the first", "{ratio} × the rate of the first"),
+        "100,000 with UUIDs in the file": ("a tenth as many, with UUIDs in the file", "{ratio}/s"),
+        "memory per user": ("memory per user", VALUE),
+        "peak memory": ("peak memory", VALUE)},
     "console": {
         "search among 1,000,000 users": ("slowest search: p99", "p99 " + VALUE),
         "memory per event feed": ("memory of each feed, with its connection", VALUE)},

@@ -83,6 +83,7 @@ RUNS = {
     "burst": (burst.burst, "memory and disk after CHANGES (470000) of one role, and two days later"),
     "history": (history.history, "memory, start, snapshot and reads with RECORDS (1000000,10000000) in an audit log"),
     "import": (imports.imports, "imports of USERS (1000000) users and of a tenth; the requests of others meanwhile"),
+    "import_rate": (imports.import_rate, "USERS (1000000) with two groups and a role each, on one node; also OLD=FILE"),
     "storm": (storm.storm, "checks of others while 500 clients sign in"),
     "mails": (mails.mails, "checks of others while 10000 mails are sent"),
     "console": (console.console, "pages of the console with USERS (1000000) against 1000; FEEDS (10000) event feeds"),
