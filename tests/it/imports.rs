@@ -5,6 +5,7 @@ mod leavers;
 mod meetings;
 mod products;
 mod samples;
+mod tenants;
 mod update;
 
 use std::fmt::Write as _;
@@ -81,7 +82,7 @@ impl<'u> Upload<'u> {
         self
     }
 
-    /// The response. Waits while another test has the node's slot.
+    /// The response. Waits while the account's last import still has its slot.
     pub(crate) async fn start(&self) -> Reply {
         let body = [&self.body, format!("--{BOUNDARY}--\r\n").as_bytes()].concat();
         let request =

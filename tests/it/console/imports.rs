@@ -38,7 +38,6 @@ fn link(page: &Page, after: &str) -> String {
     unescape(before.rsplit_once("href=\"").unwrap().1.split('"').next().unwrap())
 }
 
-/// A node runs one import at a time, so this test has its own.
 #[tokio::test]
 async fn a_file_is_reviewed_imported_and_exported() {
     let cluster = Own::start(1, "").await;
