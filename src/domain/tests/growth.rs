@@ -16,6 +16,7 @@ use super::golden::all_actions;
 use super::properties::guards::recording::{is_left_out, is_named_by, name_of, record_histories};
 use ballast::{LARGE, SMALL, WORLD};
 use trial::Trial;
+pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
 const REASONS: [(&str, &[&str]); 6] = [

@@ -50,7 +50,7 @@ pub(super) fn command(by: &Actor, action: Action) -> Command {
 }
 
 /// The result of a command, and the rows that it has touched.
-pub(super) fn count_rows(
+pub(crate) fn count_rows(
     rows: &mut dyn Rows,
     at: Timestamp,
     revision: u64,
