@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use conclave_cluster::LogTime;
 use conclave_cluster::state::View;
 
 use super::api_scope::{NO_DPOP, ScopeRequest};
@@ -12,13 +13,14 @@ use super::token::{ACCESS_LIFETIME, TokenInput};
 use crate::app::terms::scopes_as_given;
 use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
+use crate::auth::claims::dated_id;
 use crate::auth::mint::Mint;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::resource::{self, resource_key};
 use crate::domain::openid::session::{OFFLINE_ACCESS, Program};
 use crate::domain::openid::{api_access, keycloak, settings};
 use crate::domain::{
-    AccountId, Action, Label, Lifetime, Permission, Principal, Rejection, SessionId, authority,
+    AccountId, Action, Label, Lifetime, Permission, Principal, Rejection, SessionId, Timestamp, authority,
 };
 
 /// The maximum number of scopes that a program may request. If it requests none, it gets this many of its service account, as
@@ -106,7 +108,7 @@ impl App {
             return Ok(Err(TOO_LONG));
         }
         let program = Program {
-            session: program_session(client)?,
+            session: program_session(client, self.now(view))?,
             client: client.row.id.clone(),
             subject: None,
             key: sought.key.clone(),
@@ -204,7 +206,7 @@ impl App {
         let scopes_omitted = good.claims.scopes_omitted && sought.scope.is_none();
         let left = good.claims.left_at(self.now(view));
         let program = Program {
-            session: program_session(client)?,
+            session: program_session(client, self.now(view))?,
             client: client.row.id.clone(),
             subject: Some(good.claims.sid),
             key: sought.key.clone(),
@@ -217,10 +219,13 @@ impl App {
 }
 
 /// The session that a client opens for itself. An assertion opens only one, whichever nodes receive it.
-fn program_session(client: &KnownClient) -> Result<SessionId, Failure> {
+///
+/// A random ID begins with the time, so that the rows of new sessions are neighbours. Scattered ones would each make a node copy
+/// another leaf of rows, and keep the old one until the state database is written.
+fn program_session(client: &KnownClient, now: Timestamp) -> Result<SessionId, Failure> {
     Ok(match client.assertion {
         Some(digest) => session_of_assertion(digest),
-        None => SessionId::new(Mint::random().session_id()?),
+        None => SessionId::new(dated_id(Mint::random().session_id()?, LogTime(now.0))),
     })
 }
 
