@@ -67,7 +67,7 @@ impl Recent {
 /// The approximate memory of an entry and its commands, without their bytes.
 const OVERHEAD_BYTES: usize = 256;
 /// A follower that lacks more than this is served from the device.
-const MAX_BYTES: usize = 8 << 20;
+const MAX_BYTES: usize = 2 << 20;
 
 #[cfg(test)]
 mod tests {

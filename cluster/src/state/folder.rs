@@ -40,9 +40,9 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// A folder with a cache of 16 MiB.
+    /// A folder with a cache of 4 MiB.
     pub fn new(path: impl Into<PathBuf>, vault: Arc<Vault>) -> Self {
-        Self { path: path.into(), cache_bytes: 16 << 20, vault }
+        Self { path: path.into(), cache_bytes: 4 << 20, vault }
     }
 }
 
