@@ -206,7 +206,8 @@ impl State {
     /// All records, by space and key.
     pub(super) fn records(&self) -> impl Iterator<Item = Record> + '_ {
         let rows = self.rows.iter().map(|row| Record::row(&row.to_row()));
-        let history = self.history.ended_after(0).map(|(ended, at, row)| Record::past(ended, at, row));
+        let history =
+            self.history.ended_after(0).map(|one| Record::past(one.ended, one.ended_at, one.row.get()));
         let requests = self.all_requests().into_iter().flat_map(|(space, requests)| {
             requests.iter().map(move |(id, remembered)| Record::request(space, id, remembered))
         });
@@ -219,7 +220,8 @@ impl State {
         let rows =
             rows.map(|(key, row)| row.map_or_else(|| Record::gone(key), |row| Record::row(&row.to_row())));
         let known = earlier.revision();
-        let history = self.history.ended_after(known).map(|(ended, at, row)| Record::past(ended, at, row));
+        let history =
+            self.history.ended_after(known).map(|one| Record::past(one.ended, one.ended_at, one.row.get()));
         let requests = self.all_requests().into_iter().flat_map(move |(space, requests)| {
             requests.after(known).map(move |(id, remembered)| Record::request(space, id, remembered))
         });

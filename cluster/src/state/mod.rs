@@ -48,6 +48,7 @@ mod requests;
 mod row;
 mod rows;
 mod schedule;
+mod segment;
 pub(crate) mod snapshot;
 mod store;
 mod tally;

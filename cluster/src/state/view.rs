@@ -247,8 +247,8 @@ impl<'v> Iterator for PastScan<'v> {
         loop {
             let state = &self.view.state;
             let start = self.start.as_ref().map(|key| &**key);
-            let standing = state.rows.range(start).next().map(RowRef::key);
-            let key = match (standing, state.history.next_key(start)) {
+            let standing = state.rows.range(start).next().map(|row| Cow::Borrowed(row.key()));
+            let key = match (standing, state.history.next_key(start).map(Cow::Owned)) {
                 (Some(a), Some(b)) => a.min(b),
                 (Some(key), None) | (None, Some(key)) => key,
                 (None, None) => return None,
@@ -256,9 +256,10 @@ impl<'v> Iterator for PastScan<'v> {
             if !key.starts_with(&self.prefix) {
                 return None;
             }
-            self.start = Bound::Excluded(Cow::Borrowed(key));
-            if let Some(row) = self.view.past_row(key, self.revision) {
-                return Some(row);
+            let row = self.view.past_row(&key, self.revision);
+            self.start = Bound::Excluded(key);
+            if row.is_some() {
+                return row;
             }
         }
     }
