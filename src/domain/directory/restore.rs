@@ -16,7 +16,7 @@ use uuid::Uuid;
 use super::index::{self, last_id};
 use super::{exists, leavers, users};
 use crate::effective::{Grantor, Source};
-use crate::rows::{encode, from_bytes, prefix_of, tables, void};
+use crate::rows::{encode, from_bytes, tables};
 use crate::user::deletion::{self, Deletion};
 use crate::user::{self, User, UserStatus};
 use crate::{AccountId, Context, Read, Rejection, ServiceId, Timestamp, UserId, guard, level};
@@ -57,10 +57,6 @@ impl Sides<'_> {
         let is_now = |id| exists(self.now, self.account, id);
         let was_saved = |id| exists(self.backup, self.account, id);
         let kept = || current.map(<[u8]>::to_vec);
-        let is_missing = || {
-            let key = [prefix_of(self.account).as_slice(), &[table], rest].concat();
-            current.is_none() || void::is_hidden(self.now, self.account, &key)
-        };
         Ok(match table {
             SERVICE | API_KEY if is_now(ServiceId::new(first_id(rest)?)) => kept(),
             SERVICE if was_saved(ServiceId::new(first_id(rest)?)) => None,
@@ -76,8 +72,8 @@ impl Sides<'_> {
                 }
                 None => None,
             },
-            GROUP_MEMBER if is_missing() && self.is_managed_group(first_id(rest)?)? => None,
-            MEMBER_GROUP if is_missing() && self.is_managed_group(last_id(rest)?)? => None,
+            GROUP_MEMBER if current.is_none() && self.is_managed_group(first_id(rest)?)? => None,
+            MEMBER_GROUP if current.is_none() && self.is_managed_group(last_id(rest)?)? => None,
             _ => merged,
         })
     }

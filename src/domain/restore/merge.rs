@@ -25,7 +25,7 @@ use crate::ldap::app_password::AppPassword;
 use crate::level::{self, GUARDS, HISTORY};
 use crate::openid::client::Client;
 use crate::openid::secret::ClientSecret;
-use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables};
+use crate::rows::{Kind, RestoreRule, encode, from_bytes, tables, void};
 use crate::saml::application::Saml;
 use crate::service::{ApiKey, ServiceAccount};
 use crate::session::{self, RefreshPointer, Session, TokenProfile};
@@ -271,7 +271,9 @@ impl Merge<'_> {
                 writes.push((tables::MAIL_DUE.key(&mail::due_key(self.account, &mail)), None));
             }
             let rest = key.get(prefix.len()..).unwrap_or_default();
-            let ignored = row.current.take_if(|_| mode.ignores_current(table.tag));
+            // For every rule, a hidden row is a deleted one.
+            let is_ignored = mode.ignores_current(table.tag) || void::is_hidden(self.now, self.account, &key);
+            let ignored = row.current.take_if(|_| is_ignored);
 
             let mut value = self.value(table, (is_known, keeps_current), rest, &row)?;
             if let Some(sides) = &directories {

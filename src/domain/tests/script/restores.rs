@@ -17,7 +17,7 @@ use crate::tests::properties::restores::backup;
 use crate::user::{self, UserCommand};
 use crate::{
     Action, Actor, Command, Email, Label, Lifetime, Origin, PasswordHash, Principal, Rejection, Reply,
-    RestoreId, Rows, audit, leader_work, level,
+    RestoreId, Rows, audit, leader_work, level, purge,
 };
 
 const START: &str = "
@@ -445,6 +445,28 @@ fn origins_follow_the_rows_that_they_describe() {
     assert!(tables::OWN_IDENTITY.has(&runner.rows, account, &own));
     let authors = origin::authors_of(&runner.rows, account, cyd).unwrap().unwrap();
     assert_eq!(authors.principals, [helen, hank].map(Principal::User).into());
+}
+
+#[test]
+fn a_hidden_membership_does_not_return_without_its_identity() {
+    let mut runner = Runner::start(
+        "[root r1] create-group eng -> Done
+        [root r1] create-provider corp map=dev:eng -> Done
+        [root r1] create-user ann -> Done
+        [root r1] add-identity ann corp sub-ann -> Changed
+        via a1 corp sub-ann groups=dev -> SessionOpened",
+    );
+    let saved = runner.save();
+
+    purge::lower_limits(0);
+    runner.play("[root r1] delete-group eng -> Done");
+    purge::lower_limits(usize::MAX);
+    assert!(purge::is_pending(&runner.rows, runner.account));
+    runner.play("[root r1] remove-identity ann corp sub-ann -> Done");
+
+    runner.restore(&saved);
+
+    runner.play("group-members eng -> none\ngroups-of ann -> none");
 }
 
 #[test]
