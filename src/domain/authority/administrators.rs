@@ -29,6 +29,7 @@ fn are_at_stake(diff: &Diff<'_>) -> Result<bool, Rejection> {
         || diff.of(&tables::SERVICE)?.iter().any(|one| !one.is_added())
         || diff.of(&tables::DELETION)?.iter().any(Change::is_added)
         || diff.of(&tables::MEMBERSHIP)?.iter().any(Change::is_removed)
+        || diff.touches(&tables::VOID)
         || diff.of(&tables::PERMISSION_ROLE)?.iter().any(Change::is_removed))
 }
 

@@ -27,6 +27,7 @@ mod federation_verbs;
 mod group_verbs;
 mod hosted_verbs;
 mod mail_verbs;
+mod purges;
 mod restores;
 mod runner;
 mod sms_verbs;

@@ -34,7 +34,7 @@ impl Runner {
     }
 
     #[track_caller]
-    fn play(&mut self, script: &str) {
+    pub(super) fn play(&mut self, script: &str) {
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty()) {
             let (command, expected) =
                 line.split_once(" -> ").map_or((line, None), |(left, right)| (left, Some(right)));
