@@ -197,7 +197,8 @@ pub(crate) fn lower_limits(to: usize) {
 
 /// Returns whether there was anything to do.
 fn resume(context: &mut Context<'_>) -> Result<bool, Rejection> {
-    let is_changed = grants::delete_page(context)? || resume_task(context)?;
+    // Nobody waits for hidden rows, but logout tokens and new app passwords wait for tasks.
+    let is_changed = resume_task(context)? || grants::delete_page(context)?;
     note_work(context)?;
     Ok(is_changed)
 }

@@ -145,6 +145,18 @@ fn many_sessions_of_a_user_end_at_once_but_not_the_next_one() {
 }
 
 #[test]
+fn logouts_do_not_wait_for_hidden_rows() {
+    let mut trial = Trial::on_stage(&WORLD.small);
+    trial.administer(Action::DeleteRole { role: everybody() });
+    trial.administer(remove_identity());
+
+    while purge::has_tasks(&trial.rows(), account()) {
+        trial.run(&Actor::System, Action::Purge(purge::PurgeCommand::Continue)).unwrap();
+    }
+    assert!(purge::is_pending(&trial.rows(), account()));
+}
+
+#[test]
 fn a_deleted_service_account_loses_its_valid_keys_first() {
     let mut trial = Trial::on_stage(&WORLD.small);
     let add_key = |n| Action::AddApiKey { service: ROBOT, key: ballast::new_api_key(id(Kind::New, n)) };
