@@ -17,9 +17,17 @@
 #   FEEDS     event feeds for console (10000)             MEMBERS of the large group, for scim (100000)
 #   RECORDS   of the audit log, for history (1000000,10000000); these alone take a quarter of an hour to write, or more
 #
-# mixed is the headline figure. It counts every unexpected response as an error, and then fails.
+# mixed is the headline figure: the highest arrival rate with a p99 of 250 ms for sign-ins and 20 ms for the rest. The
+# rate must hold for ROUNDS times SPAN. A wrong response fails the run. With OLD=FILE, that binary takes turns with ours.
 #
-# scale_users and scale_accounts (both: scale) put that load on a large and a small cluster. They print each figure at once.
+# company fills two accounts of one node with SIZES (30000,300000) users. It times LDAP searches, SCIM pages and user
+# searches; then every GET route and page, and prints those that grow; then another account's writes while the group
+# and the role that everybody has are deleted. With OLD=FILE, it repeats all but the routes for that binary.
+#
+# join fills a node with USERS (3000000) and restarts it. Then a second node joins, under RATE (300) requests a second.
+# With OLD=FILE, that binary fills and restarts first. FILLED=DIRECTORY keeps the data, so that later runs do not fill.
+#
+# scale_users and scale_accounts (both: scale) put the mixed load, saturated, on a large and a small cluster.
 #
 #   USERS     on one node (10000000), which needs 10 GB   ACCOUNTS  on three nodes (100000); 1 in 100 has OpenID keys
 #   FILL_S    go on with what exists after so long        IDLE_S    seconds in which idle CPU time is measured (30)

@@ -1,24 +1,23 @@
 """Effective access in a large account: the first page of each kind of list, and exports as CSV."""
 
-import json
 import os
 import statistics
 import time
 import urllib.request
 from typing import Any
 
+import fill
 import seed
 from figures import Figures
 from load import bearer
-from processes import Failed, forget_peaks, peak_mb, rss_mb, until
+from processes import Failed, forget_peaks, peak_mb, rss_mb
 
 from cluster import Cluster, expect
 
 USERS = int(os.environ.get("USERS", "300000"))
-TEAM_SIZE = 20
 # An account may nest at most 10,000 groups.
-NESTED_TEAMS = min(USERS // TEAM_SIZE, 10_000)
-NESTED_USERS = NESTED_TEAMS * TEAM_SIZE
+NESTED_TEAMS = min(USERS // fill.TEAM_SIZE, 10_000)
+NESTED_USERS = NESTED_TEAMS * fill.TEAM_SIZE
 PAGE, TIMES, AIM_MS = 50, 9, 100
 
 # label, path, and the number of its users. The root user and `dev` belong to everyone.
@@ -40,7 +39,7 @@ class Company:
         self.url, self.account = url, seed.account(url)
         for role in ("employee", "reader"):
             self.send(201, "POST", "/roles", {"name": role})
-        self.import_users()
+        fill.employees(url, self.account, USERS)
         self.nest_teams()
         self.send(201, "POST", "/bindings", {"principal": "groups/company", "role": "reader", "on": "*"})
         for name, rule in (("open", {"everyone": True}), ("flat", {"groups": ["all"]}), ("nested", {"groups": ["company"]})):
@@ -49,18 +48,6 @@ class Company:
 
     def send(self, status: int, method: str, path: str, body: Any = None) -> Any:
         return expect(status, self.url, method, self.account.base + path, self.account.root, body)
-
-    def open(self, path: str, body: bytes | None = None) -> Any:
-        headers = bearer(self.account.root, content_type="text/csv")
-        return urllib.request.urlopen(urllib.request.Request(self.url + self.account.base + path, body, headers), timeout=300)
-
-    def import_users(self) -> None:
-        rows = (f"u{n}@example.com,First{n},Last{n},all;team-{n // TEAM_SIZE},employee\n" for n in range(USERS))
-        with self.open("/imports", ("email,first_name,last_name,groups,roles\n" + "".join(rows)).encode()) as response:
-            path = f"/imports/{json.load(response)['id']}"
-        until("the end of the import", lambda: self.send(200, "GET", path)["state"] != "running", 850, 0.1)
-        if (state := self.send(200, "GET", path))["created"] < USERS:
-            raise Failed(f"the import has ended with {state}")
 
     def nest_teams(self) -> None:
         self.send(201, "POST", "/groups", {"name": "company"})
@@ -83,7 +70,8 @@ class Company:
     def export(self, path: str, count: int) -> tuple[float, float]:
         """The seconds until the first user of the file, and until its end."""
         begun = time.monotonic()
-        with self.open(f"{path}?format=csv") as file:
+        request = urllib.request.Request(f"{self.url}{self.account.base}{path}?format=csv", None, bearer(self.account.root))
+        with urllib.request.urlopen(request, timeout=300) as file:
             _header, _first_user = next(file), next(file)
             first_s = time.monotonic() - begun
             rows = 1 + sum(1 for _ in file)

@@ -12,8 +12,9 @@ from typing import Any
 
 import checks
 import seed
+from earlier import find_earlier
 from load import Ask, Saw, bearer, ratio, rounds, together, wrk
-from processes import Failed, rss_mb, say
+from processes import rss_mb, say
 from table import Table, version
 
 from cluster import Cluster, expect
@@ -69,8 +70,8 @@ def groups(bench: Any) -> None:
                            "nested": partial(ours.load, checks.asking(nested, mode))})
             table.add(f"direct, {mode}", seen["direct"])
             table.add(f"{DEPTH} groups, {mode}", seen["nested"], ratio(seen["nested"], seen["direct"]), at_least=0.7)
-        if old := os.environ.get("OLD"):
-            against_old(dataclasses.replace(bench, binary=Path(old).resolve()), ours, table)
+        if earlier := find_earlier(bench):
+            against_old(earlier, ours, table)
         else:
             say("  OLD names no earlier release to compare with")
     table.finish()
@@ -78,8 +79,6 @@ def groups(bench: Any) -> None:
 
 def against_old(bench: Any, ours: Side, table: Table) -> None:
     """A denial is the expensive case without groups: only then are the user's groups looked up."""
-    if not os.access(bench.binary, os.X_OK):
-        raise Failed("OLD must name the binary of an earlier release")
     with Cluster(bench, bench.port + 10) as cluster:
         sides = {"old": Side(cluster), "ours": ours}
         for what, permission, allowed in (("allowed", seed.PERMISSION, True), ("denied", "orders:read", False)):

@@ -24,11 +24,31 @@ def scale(what):
 # benchmark: {what the page calls a figure: (the label of its row in the benchmark, how it is shown)}
 FIGURES = {
     "mixed": {
-        "all requests": ("all", RATE),
+        "highest rate within the limits": ("all", "{throughput}/s"),
+        "saturated": ("saturated, 32 connections", RATE),
         "checks": ("check", RATE),
         "introspections": ("introspection", RATE),
         "refreshes": ("refresh", RATE),
         "sign-ins": ("sign-in", RATE)},
+    "company": {
+        "users of the large account": ("users", "{ratio}"),
+        "requests that grow with it": ("requests that grow", VALUE),
+        "LDAP login filter": ("LDAP login filter", VALUE),
+        "LDAP prefix search": ("LDAP prefix search", VALUE),
+        "last SCIM page, right after a write": ("SCIM, last page after a write", VALUE),
+        "user search without a hit, API": ("user search, API, no hit", VALUE),
+        "the same in the console": ("user search, console, no hit", VALUE),
+        "longest check of others during LDAP scans": ("longest check of others: LDAP search for a part of a name", VALUE),
+        "longest write of others while the group of all is deleted": ("delete the group of all: others wait", VALUE),
+        "the same for the role of all": ("delete the role of all: others wait", VALUE),
+        "until the group's rows are deleted": ("delete the group of all: until all rows are deleted", VALUE)},
+    "join": {
+        "start with 3,000,000 users": ("start", VALUE),
+        "its peak memory": ("peak over resting memory", "{ratio} × that at rest"),
+        "until a new node votes": ("join: until the node votes", VALUE),
+        "peak memory of the new node": ("join: peak memory of the new node", VALUE),
+        "longest write meanwhile": ("join: longest write", VALUE),
+        "errors meanwhile": ("join: errors", VALUE)},
     "check": {
         "bounded, leader": ("bounded, leader", BARE),
         "linearizable, leader": ("linearizable, leader", BARE),

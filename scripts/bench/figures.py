@@ -1,11 +1,14 @@
 """Figures of long benchmarks, which are printed as soon as they are known."""
 
 from pathlib import Path
-from time import monotonic
+from time import monotonic, sleep
 from typing import Any
 
-from processes import say, until
+from processes import cpu_seconds, say, until
 from table import Table, shown
+
+# A node with less than this share of a core has finished what filling left to do.
+QUIET = 0.1
 
 
 class Figures:
@@ -14,10 +17,10 @@ class Figures:
     def __init__(self, name: str, title: str) -> None:
         self.table = Table(name, title)
 
-    def add(self, label: str, value: float, unit: str, seen: Any = (), **aim: float) -> None:
+    def add(self, label: str, value: float, unit: str, seen: Any = (), note: str = "", /, **aim: float) -> None:
         self.table.add(label, seen, value, unit=unit, **aim)
         aims = "".join(f" (aim: {name.replace('_', ' ')} {shown(bound)})" for name, bound in aim.items())
-        say(f"  {label}: {shown(value)} {unit}".rstrip() + aims)
+        say(f"  {label}: {shown(value)} {unit}".rstrip() + aims + (f"; {note}" if note else ""))
 
 
 def disk_mb(path: Path) -> float:
@@ -45,3 +48,17 @@ def restart(node: Any) -> float:
     node.start()
     until(f"node {node.number} ready", node.is_ready, 600, 0.1)
     return monotonic() - begun
+
+
+def shares(pids: list[int], seconds: float) -> list[float]:
+    """The share of a core that each process uses from now on."""
+    before, begun = [cpu_seconds([pid]) for pid in pids], monotonic()
+    sleep(seconds)
+    return [(cpu_seconds([pid]) - was) / (monotonic() - begun) for pid, was in zip(pids, before, strict=True)]
+
+
+def settle(pids: list[int], limit_s: float, every_s: float = 2) -> None:
+    """Waits until the nodes are quiet, or for `limit_s`."""
+    begun = monotonic()
+    while (share := max(shares(pids, every_s))) > QUIET and monotonic() - begun < limit_s:
+        say(f"  still busy after {monotonic() - begun:.0f} s: {100 * share:.0f} % of a core")

@@ -7,19 +7,24 @@ import math
 import secrets
 import threading
 import time
+import urllib.request
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
 from urllib.parse import urlsplit
 
 import seed
-from processes import Failed, run, say
+from load import bearer
+from processes import Failed, run, say, until
+
+from cluster import expect
 
 # The most that a transaction holds.
 BATCH = 100
 CONNECTIONS = 32
 PROGRESS_S = 15
 PATIENCE_S = 120
+TEAM_SIZE = 20
 
 
 class Connection:
@@ -104,6 +109,21 @@ def users(
 
     batches = repeat(url, "users", math.ceil(count / BATCH), create, BATCH, limit_s)
     return batches * BATCH, [f"u-{batch}-{at}" for batch in range(batches) for at in range(with_role)]
+
+
+def employees(url: str, account: Any, count: int) -> str:
+    """Imports users who have the role `employee`, and are in the group `all` and in a team. Returns the import's ID."""
+    rows = (f"u{n}@example.com,First{n},Last{n},all;team-{n // TEAM_SIZE},employee\n" for n in range(count))
+    table = ("email,first_name,last_name,groups,roles\n" + "".join(rows)).encode()
+    request = urllib.request.Request(f"{url}{account.base}/imports", table, bearer(account.root, content_type="text/csv"))
+    with urllib.request.urlopen(request, timeout=300) as response:
+        path = f"{account.base}/imports/{json.load(response)['id']}"
+
+    until("the end of the import", lambda: expect(200, url, "GET", path, account.root)["state"] != "running", 850, 0.1)
+    state = expect(200, url, "GET", path, account.root)
+    if state["created"] < count:
+        raise Failed(f"the import has ended with {state}")
+    return state["id"]
 
 
 def root(number: int) -> dict[str, str]:

@@ -16,6 +16,7 @@ import bindings
 import burst
 import checks
 import cli
+import company
 import configuration
 import console
 import credentials
@@ -25,12 +26,13 @@ import faults
 import forward_auth
 import functions
 import growth
+import headline
 import history
 import idle
 import imports
+import join
 import ldap
 import mails
-import mixed
 import oauth
 import openid
 import passwords
@@ -55,7 +57,9 @@ def plot(bench):
 
 # name: what is run, and what it measures
 RUNS = {
-    "mixed": (mixed.mixed, "1 sign-in to 5 refreshes, 10 introspections and 20 checks, with default settings"),
+    "mixed": (headline.mixed, "the highest rate of sign-ins, refreshes, introspections and checks with a low p99"),
+    "company": (company.company, "which routes and pages grow with SIZES (30000,300000) users; how long others wait"),
+    "join": (join.join, "a node with USERS (3000000) starts, and a second joins it under load"),
     "check": (checks.check, "permission checks against a bare route with the same bytes"),
     "groups": (bindings.groups, "checks through 5 nested groups against direct ones; those against OLD=FILE"),
     "bindings": (bindings.bindings, "p99 of checks on a resource among BINDINGS (1000000) against 1000"),

@@ -1,4 +1,7 @@
-"""What applications ask most, all at once: sign-ins, refreshes, introspections and permission checks."""
+"""What applications ask most, all at once: sign-ins, refreshes, introspections and permission checks.
+
+Each connection waits for its response (a closed loop), so this load saturates the nodes. arrivals.py sends it at a fixed rate.
+"""
 
 import json
 import math
@@ -11,15 +14,11 @@ from typing import Any
 
 import fill
 import seed
-from load import ROUNDS, SPAN, Saw
+from load import SPAN, Saw
 from processes import Failed, cpu_seconds, forget_peaks, peak_mb, run, say
-from table import Table
-
-from cluster import Cluster
 
 CONNECTIONS = 32
 MIX = {"check": 20, "introspection": 10, "refresh": 5, "sign-in": 1}
-USERS = 1_000
 # Imported hashes must cost as much as those that a node makes by default.
 DEFAULT_COST = {"CONCLAVE_ARGON2_MEMORY_KIB": "19456", "CONCLAVE_ARGON2_ITERATIONS": "2"}
 # Of all logins, each connection gets so many for a round.
@@ -118,26 +117,3 @@ def describe(seen: dict[str, Any]) -> str:
     """One round in one line."""
     p99 = ", ".join(f"{kind} {saw.p99_ms:.1f}" for kind, saw in seen.items() if kind != "all")
     return f"{seen['all'].rate:,.0f} a second; p99 in ms: {p99}"
-
-
-def mixed(bench: Any) -> None:
-    table = Table(
-        "mixed",
-        f"1 sign-in to 5 refreshes, 10 introspections and 20 checks, of {USERS:,} users; {CONNECTIONS} connections, "
-        "spread over three nodes with default settings except rate limits",
-    )
-    with Cluster(bench, bench.port) as cluster:
-        url = cluster.leader().url
-        account = seed.account(url)
-        load = Load.of_users(cluster, account, fill.users(url, account, USERS, DEFAULT_COST, USERS)[1])
-        load.open_sessions(4 * CONNECTIONS)
-        rounds = []
-        for number in range(ROUNDS):
-            rounds.append(load.run(MIX))
-            say(f"  round {number + 1}: {describe(rounds[-1])}")
-    for kind in ("all", *MIX):
-        table.add(kind, [seen[kind] for seen in rounds])
-    table.add("errors", ratio=load.errors.total(), at_most=0, unit="")
-    table.finish()
-    if load.errors:
-        raise Failed(f"unexpected responses: {dict(load.errors)}")

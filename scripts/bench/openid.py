@@ -59,9 +59,10 @@ class Provider:
     path: str
     cookie: str = ""
 
-    def sign_in(self) -> None:
-        base = expect(200, self.url, "GET", f"{self.path}/.well-known/openid-configuration")["issuer"].removesuffix(self.path)
-        form = {"login": "dev", "password": seed.PASSWORD}
+    def sign_in(self, login: str = "dev") -> None:
+        issuer = expect(200, self.url, "GET", f"{self.path}/.well-known/openid-configuration")["issuer"]
+        base = issuer.partition("/oidc/")[0]
+        form = {"login": login, "password": seed.PASSWORD}
         head, _ = send(self.url, "POST", f"{self.path}/sign-in", form, origin=base)
         self.cookie = head["set-cookie"].partition(";")[0]
 

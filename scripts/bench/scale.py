@@ -8,10 +8,10 @@ from typing import Any
 
 import fill
 import seed
-from figures import Figures, disk_by_directory, disk_mb, restart
+from figures import Figures, disk_by_directory, disk_mb, restart, settle, shares
 from load import ratio, rounds
 from mixed import MIX, Load, describe
-from processes import Failed, cpu_seconds, peak_mb, rss_mb, say
+from processes import Failed, peak_mb, rss_mb, say
 
 from cluster import CHEAP, Cluster
 
@@ -26,8 +26,6 @@ SMALL_USERS, SMALL_ACCOUNTS = 1_000, 100
 # Users who have a role, and sign in.
 ACTIVE = 100_000
 WITH_WRITES = {**MIX, "write": 1}
-# A node with less than this share of a core has finished what filling left to do.
-QUIET = 0.1
 # After ten million users, audit records move to files for minutes, and a snapshot follows.
 SETTLE_S = 600
 
@@ -45,18 +43,9 @@ def with_accounts(cluster: Any, count: int, limit_s: float) -> tuple[int, Load]:
     return made, Load(cluster, "/v1/sign-in", [fill.root(number) for number in range(made)])
 
 
-def shares(pids: list[int], seconds: float) -> list[float]:
-    """The share of a core that each process uses from now on."""
-    before, begun = [cpu_seconds([pid]) for pid in pids], time.monotonic()
-    time.sleep(seconds)
-    return [(cpu_seconds([pid]) - was) / (time.monotonic() - begun) for pid, was in zip(pids, before, strict=True)]
-
-
 def idle(figures: Figures, small: Any, large: Any) -> None:
     """Of the busiest node, which is usually the leader."""
-    begun = time.monotonic()
-    while (share := max(shares(large.pids, IDLE_S / 6))) > QUIET and time.monotonic() - begun < SETTLE_S:
-        say(f"  still busy after {time.monotonic() - begun:.0f} s: {100 * share:.0f} % of a core")
+    settle(large.pids, SETTLE_S, IDLE_S / 6)
     used = shares(small.pids + large.pids, IDLE_S)
     figures.add("idle node, small cluster", 100 * max(used[: len(small.pids)]), "% of a core")
     figures.add("idle node", 100 * max(used[len(small.pids) :]), "% of a core", at_most=3)
