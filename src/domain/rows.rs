@@ -175,7 +175,9 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
             let _ = visit(Err(rejection));
             return;
         }
-        rows.scan(&self.key(account, &[]), None, &mut |_, row| visit(decode(row)));
+        void::read_visible(rows, account, self.tag, |rows| {
+            rows.scan(&self.key(account, &[]), None, &mut |_, row| visit(decode(row)));
+        });
     }
 
     /// The number of rows whose rest starts with `prefix`, counted up to `limit`. Does not decode them.
@@ -187,9 +189,11 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
     pub fn revisions(&self, rows: &dyn Read, account: AccountId) -> Vec<(Vec<u8>, u64)> {
         let prefix = self.key(account, &[]);
         let mut found = Vec::new();
-        rows.scan(&prefix, None, &mut |key, row| {
-            found.push((key.get(prefix.len()..).unwrap_or_default().to_vec(), row.revision));
-            ControlFlow::Continue(())
+        void::read_visible(rows, account, self.tag, |rows| {
+            rows.scan(&prefix, None, &mut |key, row| {
+                found.push((key.get(prefix.len()..).unwrap_or_default().to_vec(), row.revision));
+                ControlFlow::Continue(())
+            });
         });
         found
     }
@@ -455,6 +459,19 @@ mod tests {
         assert!(from_bytes::<Client>(&bytes(&CLIENT[..CLIENT.len() - 2])).is_err());
         assert!(from_bytes::<ClientSecret>(&bytes(&SECRET[..SECRET.len() - 2])).is_err());
         assert!(from_bytes::<ResourceOwner>(&bytes(&OWNER[..OWNER.len() - 2])).is_err());
+    }
+
+    #[test]
+    fn no_read_of_a_table_shows_a_hidden_row() {
+        let (mut rows, account) = (crate::testing::MemoryRows::default(), AccountId::DEFAULT);
+        let (table, group) = (&tables::GROUP_MEMBER, crate::GroupId::new(uuid::Uuid::nil()));
+        rows.put(&table.key(account, &[0; 33]), &[]);
+        assert_eq!(table.revisions(&rows, account).len(), 1);
+
+        void::hide(&mut rows, account, &void::Range::GroupMembers(group)).unwrap();
+        assert!(table.revisions(&rows, account).is_empty());
+        assert_eq!(table.count(&rows, account, &[], 1), 0);
+        table.visit(&rows, account, &mut |_| panic!("the row is hidden"));
     }
 
     #[test]
