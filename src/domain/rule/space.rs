@@ -11,7 +11,7 @@ use crate::configuration::ConfigurationCommand;
 use crate::console::ConsoleCommand;
 use crate::credential::CredentialCommand;
 use crate::delegation::DelegationCommand;
-use crate::directory::ldap::LdapSourceCommand;
+use crate::directory::ldap::{Change, LdapSourceCommand};
 use crate::directory::{DirectoryCommand, Provision};
 use crate::factor::FactorCommand;
 use crate::federation::FederationCommand;
@@ -22,6 +22,7 @@ use crate::mail::link::LinkCommand;
 use crate::mail::outbox::MailCommand;
 use crate::node::NodeCommand;
 use crate::openid::OpenIdCommand;
+use crate::openid::client::ClientSetting;
 use crate::operator::OperatorCommand;
 use crate::purge::PurgeCommand;
 use crate::restore::RestoreCommand;
@@ -191,7 +192,10 @@ impl Provision {
     fn frees_space(&self) -> bool {
         match self {
             Self::DeleteUser { .. } | Self::DeleteGroup { .. } => true,
-            Self::CreateUser { .. } | Self::CreateGroup { .. } | Self::UpdateGroup { .. } => false,
+            Self::CreateUser { .. } | Self::CreateGroup { .. } => false,
+            Self::UpdateGroup { changes, .. } => {
+                changes.add.is_empty() && changes.name.is_none() && changes.external_id.is_none()
+            }
             Self::UpdateUser { state, .. } => state.active == Some(false),
         }
     }
@@ -219,7 +223,6 @@ impl FederationCommand {
         match self {
             Self::DeleteProvider { .. } | Self::RemoveIdentity { .. } | Self::ContinueSweep => true,
             Self::CreateProvider(_)
-            | Self::UpdateProvider { .. }
             | Self::AddIdentity { .. }
             | Self::Connect { .. }
             | Self::Confirm { .. }
@@ -228,6 +231,7 @@ impl FederationCommand {
             | Self::RefreshCertificates { .. }
             | Self::CreateProviderWithOptions { .. }
             | Self::UpdateProviderWithOptions { .. } => false,
+            Self::UpdateProvider { changes, .. } => changes.is_enabled == Some(false),
         }
     }
 }
@@ -268,11 +272,21 @@ impl LdapCommand {
 impl LdapSourceCommand {
     fn frees_space(&self) -> bool {
         match self {
-            Self::RequestSync { .. }
-            | Self::ScheduleSync { .. }
-            | Self::Store { .. }
-            | Self::FinishSync { .. }
-            | Self::MigratePassword { .. } => false,
+            // Only a sync finds the leavers.
+            Self::ScheduleSync { .. } | Self::FinishSync { .. } => true,
+            Self::RequestSync { is_dry_run, .. } => !is_dry_run,
+            Self::Store { changes, .. } => changes.iter().all(Change::frees_space),
+            Self::MigratePassword { .. } => false,
+        }
+    }
+}
+
+impl Change {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::MissingUser(_) | Self::RemoveMembers { .. } => true,
+            Self::Group { .. } | Self::RetireGroup(_) | Self::AddMembers { .. } => false,
+            Self::User { entry, .. } => entry.is_disabled,
         }
     }
 }
@@ -351,7 +365,6 @@ impl OpenIdCommand {
             | Self::RotateKeys { .. }
             | Self::ChangeSettings(_)
             | Self::CreateClient(_)
-            | Self::UpdateClient { .. }
             | Self::AddSecret { .. }
             | Self::SignInBrowser { .. }
             | Self::GiveConsent { .. }
@@ -364,6 +377,7 @@ impl OpenIdCommand {
             | Self::RefreshWithKey { .. }
             | Self::KeepAlive { .. }
             | Self::ConfirmProgram(_) => false,
+            Self::UpdateClient { settings, .. } => settings.contains(&ClientSetting::IsEnabled(false)),
         }
     }
 }
@@ -476,6 +490,46 @@ impl WebhookCommand {
             | Self::Test { .. }
             | Self::Settle(_)
             | Self::SetHeader { .. } => false,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::directory::GroupChanges;
+    use crate::federation::{ProviderChanges, ProviderId, ProviderRef};
+    use crate::openid::client::ClientId;
+    use crate::{GroupId, ProviderUid, Timestamp, UserId};
+
+    #[test]
+    fn an_update_runs_only_if_it_removes_or_disables() {
+        let (user, group) = (UserId::new(Uuid::nil()), GroupId::new(Uuid::nil()));
+        let provider =
+            ProviderRef { id: ProviderId::parse("corp").unwrap(), uid: ProviderUid::new(Uuid::nil()) };
+
+        for grants in [false, true] {
+            let added = Vec::from_iter(grants.then_some(user));
+            let changes = GroupChanges { add: added, remove: vec![user], ..GroupChanges::default() };
+            assert_eq!(Provision::UpdateGroup { group, changes }.frees_space(), !grants);
+
+            let changes = ProviderChanges { is_enabled: Some(grants), ..ProviderChanges::default() };
+            assert_eq!(
+                FederationCommand::update_provider(provider.clone(), changes, None).frees_space(),
+                !grants
+            );
+
+            let (client, settings) =
+                (ClientId::parse("wiki").unwrap(), vec![ClientSetting::IsEnabled(grants)]);
+            assert_eq!(OpenIdCommand::UpdateClient { client, settings }.frees_space(), !grants);
+
+            let mut changes = vec![Change::MissingUser(user)];
+            changes.extend(grants.then(|| Change::AddMembers { group, users: vec![user] }));
+            let store =
+                LdapSourceCommand::Store { provider: provider.clone(), read_at: Timestamp(0), changes };
+            assert_eq!(store.frees_space(), !grants);
         }
     }
 }

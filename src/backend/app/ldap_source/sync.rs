@@ -163,11 +163,15 @@ impl Run<'_> {
         let (disabled, enabled): (Vec<_>, Vec<_>) =
             listing.people.iter().partition(|person| person.entry.is_disabled);
         let mut skipped = Vec::new();
-        for person in disabled.into_iter().chain(enabled) {
-            if self.writer.preview(&person.entry)? != Outcome::default() {
-                skipped.extend(self.writer.store_user(&person.entry).await?.map(|_| person));
+        for people in [disabled, enabled] {
+            for person in people {
+                if self.writer.preview(&person.entry)? != Outcome::default() {
+                    skipped.extend(self.writer.store_user(&person.entry).await?.map(|_| person));
+                }
+                consume_budget().await;
             }
-            consume_budget().await;
+            // A nearly full disk accepts leavers only in a batch of their own.
+            self.writer.flush().await?;
         }
         // A later entry may have freed the name.
         for person in skipped {
