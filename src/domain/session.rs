@@ -387,11 +387,10 @@ pub(crate) fn judge(
     let standing = found(session.principal.standing(rows, account))?;
     let (Some(open), Some(standing)) = (open, standing) else { return Ok(Err(Lapse::Ended)) };
 
-    let is_open = session.ended_at.is_none()
+    let is_open = !has_ended(rows, account, session)?
         && now < limits::expiry_of(rows, account, session)?
         && session.epoch == standing.epoch
-        && open.was_open_since(session.opened_at)
-        && !selection::is_being_purged(rows, account, session)?;
+        && open.was_open_since(session.opened_at);
     let lapse = if !is_open {
         Some(Lapse::Ended)
     } else if session.grant.profile == TokenProfile::OpenId {
@@ -400,6 +399,11 @@ pub(crate) fn judge(
         Basis::of_session(session).lapse(rows, account, now)?
     };
     Ok(lapse.map_or(Ok(standing), Err))
+}
+
+/// Whether the session itself was ended, even if the purge has not reached its row yet.
+pub fn has_ended(rows: &dyn Read, account: AccountId, session: &Session) -> Result<bool, Rejection> {
+    Ok(session.ended_at.is_some() || selection::is_being_purged(rows, account, session)?)
 }
 
 /// The live sessions of a principal at `now`, each with the expiry that the account's [`limits`] leave it.

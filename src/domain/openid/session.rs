@@ -329,7 +329,7 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
             return Ok(session::opened(&live.session));
         }
         let is_retry = context.at < opened.value.opened_at.plus(REUSE_GRACE);
-        if is_retry || opened.value.ended_at.is_some() {
+        if is_retry || session::has_ended(context.rows, context.account, &opened.value)? {
             return Err(Rejection::BadCredentials);
         }
         session::end(context, code.session)?;

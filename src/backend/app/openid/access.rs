@@ -217,7 +217,9 @@ impl App {
             Action::OpenId(OpenIdCommand::VoidTokens { session, until })
         } else {
             match session_of_refresh(view, account, token)? {
-                Some((own, session)) if own.client == client.row.id && session.ended_at.is_none() => {
+                Some((own, session))
+                    if own.client == client.row.id && !session::has_ended(view, account, &session)? =>
+                {
                     Action::EndSession { session: session.id }
                 }
                 Some(_) | None => return Ok(()),
@@ -241,7 +243,7 @@ impl App {
             return Ok(false);
         };
         // A token that was revoked has no power over the browser.
-        if session.ended_at.is_some() {
+        if session::has_ended(view, account, &session)? {
             return Ok(true);
         }
         if let Some(browser) = own.parent {

@@ -129,6 +129,9 @@ fn many_sessions_of_a_user_end_at_once_but_not_the_next_one() {
 
         let check = |trial: &Trial<'_>| {
             assert!((0..SMALL).all(|n| !trial.is_live(Kind::EmployeeSession, n)));
+            let last = SessionId::new(id(Kind::EmployeeSession, LAST));
+            let last = session::find(&trial.rows(), account(), last).unwrap().unwrap().value;
+            assert!(session::has_ended(&trial.rows(), account(), &last).unwrap());
             assert!(
                 trial.is_live(Kind::New, 0)
                     && trial.is_live(Kind::New, 1)
