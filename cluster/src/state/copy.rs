@@ -360,7 +360,7 @@ fn pair_of_row(record: &[u8]) -> Option<&[u8]> {
 
 /// A round reads this fraction of the rows so far, which bounds the memory of outdated records. Each round may copy all
 /// rows, so that smaller rounds take longer.
-const ROUND_SHARE: usize = 6;
+const ROUND_SHARE: usize = 4;
 const PACKS_IN_FIRST_ROUND: usize = 8 * PACKS_IN_RUN;
 /// One in tests, whose databases are small, so that the records of one row go to several runs.
 const PACKS_IN_RUN: usize = if cfg!(test) { 1 } else { 512 };
