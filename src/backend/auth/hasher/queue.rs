@@ -36,7 +36,7 @@ pub(super) struct Queue<W> {
     waiting: VecDeque<(Ticket, W)>,
     background: VecDeque<(Ticket, W)>,
     running: Vec<Ticket>,
-    /// The virtual start of the job that began last.
+    /// A little after the virtual start of the job that began last.
     clock: Duration,
     last_id: u64,
     last_hash: Duration,
@@ -120,7 +120,10 @@ impl<W> Queue<W> {
             Some(place) => self.waiting.remove(place)?,
             None => self.background.pop_front()?,
         };
-        self.clock = self.clock.max(ticket.start);
+
+        // An account without jobs starts at the clock. If that stood still, such accounts would pass a waiting job for ever.
+        let shares = u32::try_from(self.waiting.len() + 2).unwrap_or(u32::MAX);
+        self.clock = self.clock.max(ticket.start) + USUAL_TIME / shares;
         self.running.push(ticket);
         Some((ticket.id, work))
     }
@@ -255,6 +258,23 @@ mod tests {
             [5, 2, 2, 0]
         );
         assert_eq!(order(&mut queue), "AbcAbcAAA");
+    }
+
+    #[test]
+    fn accounts_with_one_job_at_a_time_do_not_starve_one_with_two() {
+        let mut queue = Queue::new(Limits { threads: 1, queue: 4 });
+        for account in ["1", "1", "2", "3"] {
+            queue.push(usual(account), account).unwrap();
+        }
+
+        for _ in 0..12 {
+            let (id, account) = queue.start().unwrap();
+            queue.finish(id, Duration::ZERO);
+            if account != "1" {
+                queue.push(usual(account), account).unwrap();
+            }
+        }
+        assert!(queue.waiting.iter().all(|(_, account)| *account != "1"));
     }
 
     #[test]
