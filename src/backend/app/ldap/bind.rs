@@ -92,6 +92,7 @@ impl App {
         let view = self.view(Consistency::Linearizable, deadline).await?;
         let parsed = dn.parse::<Dn>().unwrap_or_default();
         let (name, now) = (Name::of(&parsed), self.now(&view));
+        let named = name.as_ref().map_or(AccountId::CLUSTER, |name| name.account);
         let tree = name.as_ref().map(|name| Tree::open(view, now, name.account, &name.client));
         let tree = tree.transpose()?.flatten();
         let target =
@@ -109,7 +110,7 @@ impl App {
                     "Too many failed binds from this IP address. Try again later.",
                 ));
             }
-            None => self.try_own_password(tree.as_ref(), &target, (dn, password), &request).await?,
+            None => self.try_own_password(named, tree.as_ref(), &target, (dn, password), &request).await?,
         };
         if let Some(tree) = &tree {
             self.record_bind(tree, &target, &verdict, peer);
@@ -126,8 +127,10 @@ impl App {
         Ok(Bound { dn, account: tree.account, client: tree.client, credential })
     }
 
+    /// `named` is the account in the DN. The hash takes its turn even without a tree, or the wait would show whether there is one.
     async fn try_own_password(
         self: &Arc<Self>,
+        named: AccountId,
         tree: Option<&Tree>,
         target: &Target,
         (dn, text): (&str, &str),
@@ -148,8 +151,7 @@ impl App {
                 return verdict.or_else(|failure| reason_of(failure).map(Err));
             }
         };
-        let hasher = self.hasher.for_account(tree.map_or(AccountId::CLUSTER, |tree| tree.account));
-        hasher.verify_unknown(Password::parse(READER.to_owned())?).await?;
+        self.hasher.for_account(named).verify_unknown(Password::parse(READER.to_owned())?).await?;
         let (view, refused) = (self.cluster.view(), RefusedSignIn::new(None, dn, Why::Unknown));
         reason_of(self.refuse(&view, tree.map(|tree| tree.account), refused, request).await)
             .map(|_| Err(reason))
