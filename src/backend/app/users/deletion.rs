@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 
+use crate::app::scans::start_unqueued;
 use crate::app::{App, Failure};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::leader_work::{self, Work};
@@ -36,7 +37,10 @@ impl App {
         for account in accounts {
             let rows = self.cluster.view();
             let now = self.now(&rows);
-            match self.scans.run(account, move || deletion::due(&rows, account, now)).await? {
+
+            // A wait in this account's queue would delay the deletions of all others.
+            let scanning = start_unqueued(move || deletion::due(&rows, account, now));
+            match scanning.await.map_err(|_| Failure::Internal("a scan failed"))? {
                 Ok(users) if users.is_empty() => {}
                 Ok(users) => found.push_back((account, users)),
                 Err(rejection) => report_failure(account, &rejection),
