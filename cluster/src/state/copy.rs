@@ -38,7 +38,7 @@ use super::fault::Damage;
 use super::image::{Limits, State};
 use super::leaf::Leaf;
 use super::loader::Loader;
-use super::merge::{Run, merge_runs, sort_pairs};
+use super::merge::{Run, drop_deletions, merge_runs, sort_pairs};
 use super::meta::Meta;
 use super::packs::{self, Packer, encoded, unpack};
 use super::pair::check;
@@ -166,7 +166,7 @@ impl SledCopy {
     /// More than half of the records may be outdated. So the packs are read in rounds, each of a share of the rows so far,
     /// and merged into these before the next round.
     fn read_rows(&self) -> Result<(Vec<Leaf>, usize), Damage> {
-        let mut packs = self.read_packs(Space::Rows).fuse();
+        let mut packs = self.read_packs(Space::Rows).rev().fuse();
         let mut rows = Vec::new();
         let mut packed_rows = 0;
         loop {
@@ -174,7 +174,7 @@ impl SledCopy {
             let most_packs = (bytes / ROUND_SHARE / PIECE_BYTES).max(PACKS_IN_FIRST_ROUND);
             let runs = self.read_runs(packs.by_ref().take(most_packs))?;
             if runs.is_empty() {
-                return Ok((rows, packed_rows));
+                return Ok((drop_deletions(rows), packed_rows));
             }
 
             packed_rows += runs.iter().map(|run| run.records).sum::<usize>();
@@ -182,7 +182,7 @@ impl SledCopy {
         }
     }
 
-    /// Sorts packs into runs, the oldest first. One thread at a time reads from sled, while the others decrypt and sort.
+    /// Sorts packs into runs, both the newest first. One thread at a time reads from sled, while the others decrypt and sort.
     fn read_runs(
         &self,
         mut packs: impl Iterator<Item = Result<SealedPack, Damage>> + Send,
@@ -208,7 +208,7 @@ impl SledCopy {
     }
 
     fn open_run(&self, number: usize, batch: Vec<SealedPack>) -> Result<NumberedRun, Damage> {
-        let packs = batch.into_iter().map(|(name, head)| self.open_one(&name, &head));
+        let packs = batch.into_iter().rev().map(|(name, head)| self.open_one(&name, &head));
         let packs = packs.collect::<Result<Vec<_>, _>>()?;
         let pairs = packs.iter().flat_map(|pack| encoded(pack)).map(|record| pair_of_row(record?));
         let pairs = pairs.collect::<Option<Vec<_>>>().ok_or_else(|| Damage::new("pack"))?;
@@ -216,7 +216,7 @@ impl SledCopy {
     }
 
     /// The packs of a space, the oldest first.
-    fn read_packs(&self, space: Space) -> impl Iterator<Item = Result<SealedPack, Damage>> + Send {
+    fn read_packs(&self, space: Space) -> impl DoubleEndedIterator<Item = Result<SealedPack, Damage>> + Send {
         let count_access = |pack: sled::Result<SealedPack>| -> sled::Result<SealedPack> {
             let (name, head) = pack?;
             // sled evicts pages only after 64 accesses to one of the 256 shards of its cache, and a scan accesses each page
@@ -360,7 +360,7 @@ fn pair_of_row(record: &[u8]) -> Option<&[u8]> {
 
 /// A round reads this fraction of the rows so far, which bounds the memory of outdated records. Each round may copy all
 /// rows, so that smaller rounds take longer.
-const ROUND_SHARE: usize = 4;
+const ROUND_SHARE: usize = 5;
 const PACKS_IN_FIRST_ROUND: usize = 8 * PACKS_IN_RUN;
 /// One in tests, whose databases are small, so that the records of one row go to several runs.
 const PACKS_IN_RUN: usize = if cfg!(test) { 1 } else { 512 };

@@ -1,9 +1,12 @@
-//! Merges sorted runs of changes into the rows, while a state is loaded.
+//! Merges sorted runs of changes, from the newest to the oldest, while a state is loaded.
 //!
 //! # Why
 //!
 //! A run consists of leaves, like the rows, and a merge frees each leaf as soon as it has read it. So the result takes
 //! the memory of its inputs, and the rows never exist twice.
+//!
+//! With the oldest changes first, rows that were deleted much later would all be in memory at once, such as the audit
+//! records of a large import. This way, only their keys are.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
@@ -29,16 +32,33 @@ pub(super) fn sort_pairs(mut pairs: Vec<&[u8]>) -> Run {
     run.finish()
 }
 
-/// Applies the runs to the rows, the oldest run first. Each thread takes a range of keys.
-pub(super) fn merge_runs(mut rows: Vec<Leaf>, mut runs: Vec<Run>) -> Vec<Leaf> {
-    let mut ranges: Vec<(Vec<Leaf>, Vec<Run>)> = Vec::new();
+/// Adds the keys that `newest` lacks from older runs, of which the first one counts. Each thread takes a range of keys.
+pub(super) fn merge_runs(mut newest: Run, mut runs: Vec<Run>) -> Run {
+    let mut ranges: Vec<(Run, Vec<Run>)> = Vec::new();
     for key in choose_borders(&runs).iter().rev() {
-        ranges.push((split_off(&mut rows, key), runs.iter_mut().map(|run| split_off(run, key)).collect()));
+        ranges.push((split_off(&mut newest, key), runs.iter_mut().map(|run| split_off(run, key)).collect()));
     }
-    ranges.push((rows, runs));
+    ranges.push((newest, runs));
     ranges.reverse();
 
-    map_parts(ranges, |(rows, runs)| merge_range(rows, Changes::new(runs))).into_iter().flatten().collect()
+    map_parts(ranges, |(newest, runs)| merge_range(newest, Changes::new(runs)))
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+/// The rows of a run.
+pub(super) fn drop_deletions(run: Run) -> Vec<Leaf> {
+    let is_row = |pair: &RowRef<'_>| RowRef::of_pair(pair.bytes()).is_some();
+    let mut rows = LeafWriter::default();
+    for leaf in run {
+        if leaf.all().all(|pair| is_row(&pair)) {
+            rows.push_leaf(leaf);
+        } else {
+            leaf.all().filter(is_row).for_each(|row| rows.push(row.bytes()));
+        }
+    }
+    rows.finish()
 }
 
 /// Keys that divide the runs evenly among the threads, in ascending order.
@@ -65,25 +85,22 @@ fn split_off(leaves: &mut Vec<Leaf>, key: &[u8]) -> Vec<Leaf> {
     upper
 }
 
-fn merge_range(rows: Vec<Leaf>, mut changes: Changes) -> Vec<Leaf> {
+fn merge_range(newest: Run, mut changes: Changes) -> Run {
     let mut merged = LeafWriter::default();
-    for leaf in rows {
+    for leaf in newest {
         if changes.next_key().is_none_or(|key| key > last_key(&leaf)) {
             merged.push_leaf(leaf);
             continue;
         }
-        for row in leaf.all() {
-            let order = loop {
-                match changes.next_key().map(|key| key.cmp(row.key())) {
+        for pair in leaf.all() {
+            loop {
+                match changes.next_key().map(|key| key.cmp(pair.key())) {
                     Some(Ordering::Less) => changes.write_next(&mut merged),
-                    order @ (Some(Ordering::Equal | Ordering::Greater) | None) => break order,
+                    Some(Ordering::Equal) => changes.skip_next(),
+                    Some(Ordering::Greater) | None => break,
                 }
-            };
-            if order == Some(Ordering::Equal) {
-                changes.write_next(&mut merged);
-            } else {
-                merged.push(row.bytes());
             }
+            merged.push(pair.bytes());
         }
     }
     while changes.next_key().is_some() {
@@ -106,33 +123,37 @@ struct Changes {
     cursors: Vec<Cursor>,
     /// The key at each cursor that has not ended, with the cursor's number.
     heads: BinaryHeap<Reverse<(Vec<u8>, usize)>>,
-    /// The key that was written last.
-    written: Vec<u8>,
+    /// The key that was passed last.
+    skipped: Vec<u8>,
 }
 
 impl Changes {
     fn new(runs: Vec<Run>) -> Self {
-        let cursors: Vec<Cursor> = runs.into_iter().rev().map(Cursor::new).collect();
+        let cursors: Vec<Cursor> = runs.into_iter().map(Cursor::new).collect();
         let heads = cursors.iter().enumerate();
         let heads =
             heads.filter_map(|(number, cursor)| Some(Reverse((cursor.pair()?.key().to_vec(), number))));
-        Self { heads: heads.collect(), cursors, written: Vec::new() }
+        Self { heads: heads.collect(), cursors, skipped: Vec::new() }
     }
 
     fn next_key(&self) -> Option<&[u8]> {
         self.heads.peek().map(|Reverse((key, _))| key.as_slice())
     }
 
-    /// Writes the row of the next key, unless it was deleted, and skips its older versions.
     fn write_next(&mut self, merged: &mut LeafWriter) {
-        let Some(Reverse((key, newest))) = self.heads.peek() else { return };
-        let pair = self.cursors.get(*newest).and_then(Cursor::pair);
-        if let Some(row) = pair.and_then(|pair| RowRef::of_pair(pair.bytes())) {
-            merged.push(row.bytes());
+        let cursor = self.heads.peek().and_then(|Reverse((_, number))| self.cursors.get(*number));
+        if let Some(pair) = cursor.and_then(Cursor::pair) {
+            merged.push(pair.bytes());
         }
-        self.written.clone_from(key);
+        self.skip_next();
+    }
 
-        while let Some(mut head) = self.heads.peek_mut().filter(|head| head.0.0 == self.written) {
+    /// Passes all pairs of the next key.
+    fn skip_next(&mut self) {
+        let Some(Reverse((key, _))) = self.heads.peek() else { return };
+        self.skipped.clone_from(key);
+
+        while let Some(mut head) = self.heads.peek_mut().filter(|head| head.0.0 == self.skipped) {
             let Reverse((key, number)) = &mut *head;
             if let Some(next) = self.cursors.get_mut(*number).and_then(Cursor::advance) {
                 key.clear();
@@ -186,27 +207,31 @@ mod tests {
 
     proptest! {
         #[test]
-        fn merged_runs_equal_their_changes_in_order(
+        fn the_newest_change_of_each_key_counts(
             rounds in vec(vec(vec((0..90_u8, prop::option::weighted(0.7, 0..80_usize)), 0..30), 0..5), 1..5),
         ) {
-            let mut model = BTreeMap::new();
-            let mut rows = Vec::new();
+            let mut model: BTreeMap<u8, Option<Row>> = BTreeMap::new();
+            let mut newest = Vec::new();
             let mut revision = 0;
             for round in rounds {
                 let mut runs = Vec::new();
                 for changes in round {
                     let mut records = Vec::new();
+                    let mut last = BTreeMap::new();
                     for (key, bytes) in changes {
                         revision += 1;
                         // Some rows are longer than a leaf.
                         let row = bytes.map(|bytes| Row::new(revision, &[key], &vec![0; bytes]));
                         records.push(row.as_ref().map_or_else(|| Record::gone(&[key]), Record::row));
-                        model.insert(key, row);
+                        last.insert(key, row);
                     }
+                    last.append(&mut model);
+                    model = last;
                     runs.push(sort_pairs(records.iter().map(|record| record.pair.bytes()).collect()));
                 }
-                rows = merge_runs(rows, runs);
+                newest = merge_runs(newest, runs);
 
+                let rows = drop_deletions(newest.clone());
                 prop_assert!(rows.iter().flat_map(Leaf::all).eq(model.values().flatten().map(Row::get)));
                 prop_assert!(rows.iter().all(|leaf| leaf.len() > 0));
             }
