@@ -27,9 +27,7 @@ find_record() {
 # build FLAG...: flags of the compiler for all crates of the program.
 build() {
   local flags; flags=$(printf '%s\x1f' "$@" -C target-feature=+crt-static)
-  # One arena of the allocator a core, four are usual, and free pages go back after a second, not ten: a fifth less memory.
-  JEMALLOC_SYS_WITH_MALLOC_CONF=narenas_ratio:1,dirty_decay_ms:1000 \
-    CARGO_ENCODED_RUSTFLAGS=${flags%$'\x1f'} \
+  CARGO_ENCODED_RUSTFLAGS=${flags%$'\x1f'} \
     cargo build --profile shipped --locked -p conclave --bin conclave --features jemalloc --target "$host"
 }
 
