@@ -31,7 +31,7 @@ pub struct Indexes {
 }
 
 /// An index is dropped if it was not used for a whole period.
-const IDLE_PERIOD: Duration = Duration::from_secs(30 * 60);
+const IDLE_PERIOD: Duration = Duration::from_mins(30);
 
 impl Indexes {
     /// The positions of the users or groups in `rows`.

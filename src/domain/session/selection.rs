@@ -38,7 +38,7 @@ impl Selection {
 
             match self {
                 // Its logout tokens are queued, and another one could end a later sign-in.
-                Self::Client(_) => drop(end(context, id)?),
+                Self::Client(_) => end(context, id).map(drop)?,
                 Self::Provider(_) | Self::Identity(_) => end_and_notify(context, id)?,
             }
         }

@@ -91,7 +91,7 @@ impl Written {
     fn add_hidden(&mut self, range: Range) {
         match range {
             Range::GroupMembers(group) | Range::Bindings(Grantee::Group(group)) => {
-                self.groups.extend([group])
+                self.groups.extend([group]);
             }
             Range::Bindings(Grantee::Principal(principal)) => self.principals.extend([principal]),
             Range::RoleMembers(role) | Range::RoleBindings(role) => {

@@ -3351,7 +3351,7 @@ class AsyncClient(AsyncBaseClient):
         (one for each file), `hash_config` (Firebase), `pepper` (Devise) and `columns` (lines of the form
         `Heading=field`). The files are read before the response: if one is broken, the status is 400 with the
         code `invalid_file`, and nothing changes. Importing the same files again creates nobody twice. A node runs
-        one import at a time. Permission: `iam:imports:write`.
+        one import of an account at a time. Permission: `iam:imports:write`.
 
         `dry_run`: Only reports what the import would do.
 

@@ -1590,7 +1590,7 @@ export abstract class Operations {
    * (one for each file), `hash_config` (Firebase), `pepper` (Devise) and `columns` (lines of the form
    * `Heading=field`). The files are read before the response: if one is broken, the status is 400 with the code
    * `invalid_file`, and nothing changes. Importing the same files again creates nobody twice. A node runs one
-   * import at a time. Permission: `iam:imports:write`.
+   * import of an account at a time. Permission: `iam:imports:write`.
    */
   startImport(body: c.Upload, query?: t.StartImportQuery, options?: c.WriteOptions): c.Call<t.Import> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/imports`, query, upload: body, response: "json", keyed: true, repeatable: false }, options);
