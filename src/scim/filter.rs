@@ -199,7 +199,7 @@ fn compare(attribute: &Attribute, value: &Value, operator: Operator, operand: &O
             parse::time(actual).is_some_and(|actual| operator.accepts(actual.cmp(expected)))
         }
         (Operand::Text { compared, .. }, Value::String(actual)) => {
-            let folded = (!attribute.is_case_exact).then(|| actual.to_lowercase());
+            let folded = (!attribute.is_case_exact).then(|| operator.fold(actual));
             let actual = folded.as_ref().unwrap_or(actual);
             match operator {
                 Operator::Contains => actual.contains(compared),
@@ -217,6 +217,16 @@ fn compare(attribute: &Attribute, value: &Value, operator: Operator, operand: &O
 }
 
 impl Operator {
+    /// The lower case of a sigma depends on whether it ends a word, which a part of the word does not tell.
+    fn fold(self, text: &str) -> String {
+        let lower = text.to_lowercase();
+        if self.is_substring() { lower.replace('ς', "σ") } else { lower }
+    }
+
+    const fn is_substring(self) -> bool {
+        matches!(self, Self::Contains | Self::StartsWith | Self::EndsWith)
+    }
+
     const fn accepts(self, order: Ordering) -> bool {
         match self {
             Self::Equal => order.is_eq(),

@@ -210,13 +210,12 @@ fn operator(word: &str) -> Option<Operator> {
 }
 
 fn operand(attribute: &Attribute, operator: Operator, literal: &Value) -> Option<Operand> {
-    let is_substring = matches!(operator, Operator::Contains | Operator::StartsWith | Operator::EndsWith);
     match attribute.kind {
         Kind::Boolean if operator == Operator::Equal => value::boolean(literal).map(Operand::Boolean),
-        Kind::DateTime if !is_substring => time(literal.as_str()?).map(Operand::Time),
+        Kind::DateTime if !operator.is_substring() => time(literal.as_str()?).map(Operand::Time),
         Kind::Text | Kind::Reference(_) => {
             let sent = literal.as_str()?.to_owned();
-            let compared = if attribute.is_case_exact { sent.clone() } else { sent.to_lowercase() };
+            let compared = if attribute.is_case_exact { sent.clone() } else { operator.fold(&sent) };
             Some(Operand::Text { sent, compared })
         }
         Kind::Boolean | Kind::DateTime | Kind::Complex(_) | Kind::List(_) => None,

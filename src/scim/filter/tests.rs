@@ -8,6 +8,14 @@ fn user_filter(text: &str) -> Filter {
 }
 
 #[test]
+fn a_part_of_a_greek_name_matches_in_any_case() {
+    let user = json!({"name": {"givenName": "Οδυσσέας"}});
+    for test in [r#"sw "ΟΔΥΣ""#, r#"co "ΔΥΣ""#, r#"ew "Σ""#, r#"eq "ΟΔΥΣΣΈΑΣ""#] {
+        assert!(user_filter(&format!("name.givenName {test}")).matches(user.as_object().unwrap()), "{test}");
+    }
+}
+
+#[test]
 fn the_whole_grammar_matches_as_the_standard_says() {
     let user = json!({
         "id": "Ab", "externalId": "Ex", "userName": "Mara@Example.com", "active": true, "department": "R&D \"1\"",

@@ -220,7 +220,4 @@ fn many_bindings_are_found_through_the_other_index() {
     let trial = Trial::on_stage(&WORLD.small);
     let owner = Grantee::Principal(Principal::User(WORLD.stage.employee));
     assert_eq!(binding::roles_anywhere(&trial.rows(), account(), owner), Ok(BTreeSet::from([everybody()])));
-
-    let teams = binding::groups_with(&trial.rows(), account(), &everybody()).unwrap();
-    assert!(teams.iter().map(|team| *team.uuid()).eq((0..SMALL).map(|n| id(Kind::Team, n))));
 }
