@@ -21,11 +21,11 @@ async fn check_members(client: &Client, account: &Account, node: usize) {
     for path in ["/groups/staff/members", "/roles/reader/members"] {
         assert_eq!(account.ask(client, node, "GET", path).await.is(200).items().len(), 1, "{path}");
     }
-    for (user, roles) in [("user-7", json!(["reader"])), ("user-8", json!([]))] {
-        assert_eq!(
-            account.ask(client, node, "GET", &format!("/users/{user}")).await.is(200).json["roles"],
-            roles
-        );
+    for (user, count) in [("user-7", 1), ("user-8", 0)] {
+        for list in ["roles", "groups"] {
+            let path = format!("/users/{user}/{list}");
+            assert_eq!(account.ask(client, node, "GET", &path).await.is(200).items().len(), count, "{path}");
+        }
     }
 }
 

@@ -78,6 +78,11 @@ pub fn start_unqueued<T: Send + 'static>(scan: impl FnOnce() -> T + Send + 'stat
 
 /// While all processors are busy, the thread still gets about a tenth of one, as a password hash does.
 fn lower_priority() {
+    // An unoptimized scan would then miss its deadline.
+    if cfg!(debug_assertions) {
+        return;
+    }
+
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(Some(rustix::thread::gettid()), 10) {
         tracing::debug!(%error, "cannot lower the priority of a scan");
