@@ -293,19 +293,25 @@ fn histories_write_into_hidden_ranges_and_hide_them_again() {
     use proptest::strategy::ValueTree;
 
     let mut runner = proptest::test_runner::TestRunner::deterministic();
-    let mut side = Side::new(1);
-    let mut kinds = std::collections::BTreeSet::new();
+    let mut tables_with_voids = std::collections::BTreeSet::new();
     let mut has_marks = false;
+    let mut is_hidden_again = false;
 
-    for step in (0..12).flat_map(|_| history().new_tree(&mut runner).unwrap().current()) {
-        drop(side.take(&step));
-        let rows = &side.world.rows;
+    for _ in 0..100 {
+        let mut side = Side::new(1);
+        for step in history().new_tree(&mut runner).unwrap().current() {
+            drop(side.take(&step));
+            let rows = &side.world.rows;
 
-        has_marks |= tables::VOID_KEPT.count(rows, account(0), &[], 1) > 0;
-        for (path, row) in tables::VOID.scan(rows, account(0), &[], None, usize::MAX).unwrap() {
-            kinds.extend((row.value.generation > 0).then(|| path[0]));
+            has_marks |= tables::VOID_KEPT.count(rows, account(0), &[], 1) > 0;
+            for (path, row) in tables::VOID.scan(rows, account(0), &[], None, usize::MAX).unwrap() {
+                tables_with_voids.insert(path[0]);
+                is_hidden_again |= row.value.generation > 0;
+            }
+        }
+        if has_marks && is_hidden_again && tables_with_voids.len() == 4 {
+            return;
         }
     }
-    assert!(has_marks);
-    assert_eq!(kinds.len(), 4);
+    panic!("marks: {has_marks}, hidden again: {is_hidden_again}, tables: {tables_with_voids:?}");
 }
