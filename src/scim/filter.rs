@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::path::Path;
 use crate::schema::{Attribute, ResourceType};
-use crate::{Error, Object, value};
+use crate::{Error, Object, Spellings, value};
 
 /// A filter whose attributes are resolved for one type of resource.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,6 +58,8 @@ enum Operand {
     Text {
         sent: String,
         compared: String,
+        /// The other spellings of an address, which are equal too.
+        spellings: Vec<String>,
     },
     Boolean(bool),
     Time(SystemTime),
@@ -72,6 +74,13 @@ impl Filter {
     /// The filter in the brackets of a PATCH path, which matches single values of `attribute`.
     pub(crate) fn parse_within(attribute: &'static Attribute, text: &str) -> Result<Self, Error> {
         parse::within(attribute, text).map(Self)
+    }
+
+    /// The same filter, in which `eq` and `ne` compare an address in all its spellings.
+    #[must_use]
+    pub fn with_spellings(mut self, list_spellings: Spellings) -> Self {
+        self.0.add_spellings(list_spellings);
+        self
     }
 
     /// Whether a resource in canonical form matches.
@@ -118,6 +127,23 @@ impl Filter {
 }
 
 impl Expression {
+    fn add_spellings(&mut self, list_spellings: Spellings) {
+        match self {
+            Self::Compare(attribute, Operator::Equal, Operand::Text { sent, spellings, .. })
+                if attribute.is_address =>
+            {
+                *spellings = list_spellings(sent);
+            }
+            Self::Compare(..) | Self::Present(_) => {}
+            Self::Any(_, inner) | Self::Not(inner) => inner.add_spellings(list_spellings),
+            Self::And(terms) | Self::Or(terms) => {
+                for term in terms {
+                    term.add_spellings(list_spellings);
+                }
+            }
+        }
+    }
+
     fn matches(&self, object: &Object) -> bool {
         match self {
             Self::Present(attribute) => object.contains_key(attribute.name),
@@ -198,7 +224,7 @@ fn compare(attribute: &Attribute, value: &Value, operator: Operator, operand: &O
         (Operand::Time(expected), Value::String(actual)) => {
             parse::time(actual).is_some_and(|actual| operator.accepts(actual.cmp(expected)))
         }
-        (Operand::Text { compared, .. }, Value::String(actual)) => {
+        (Operand::Text { compared, spellings, .. }, Value::String(actual)) => {
             let folded = (!attribute.is_case_exact).then(|| operator.fold(actual));
             let actual = folded.as_ref().unwrap_or(actual);
             match operator {
@@ -209,7 +235,9 @@ fn compare(attribute: &Attribute, value: &Value, operator: Operator, operand: &O
                 | Operator::Greater
                 | Operator::GreaterOrEqual
                 | Operator::Less
-                | Operator::LessOrEqual => operator.accepts(actual.cmp(compared)),
+                | Operator::LessOrEqual => {
+                    operator.accepts(actual.cmp(compared)) || spellings.contains(actual)
+                }
             }
         }
         _ => false,

@@ -31,6 +31,9 @@ pub use selection::Selection;
 /// A JSON object.
 pub type Object = serde_json::Map<String, serde_json::Value>;
 
+/// Lists the other spellings of an email address, in lower case. The server decides which they are.
+pub type Spellings = fn(&str) -> Vec<String>;
+
 /// The media type of all responses.
 pub const MEDIA_TYPE: &str = "application/scim+json";
 

@@ -65,6 +65,8 @@ pub(crate) struct Attribute {
     /// The attribute that names a resource is required and unique.
     pub(crate) is_required: bool,
     pub(crate) is_case_exact: bool,
+    /// The value may be an email address, which has several spellings.
+    pub(crate) is_address: bool,
     pub(crate) canonical_values: &'static [&'static str],
 }
 
@@ -120,6 +122,10 @@ impl Attribute {
         Self { is_case_exact: true, ..self }
     }
 
+    const fn address(self) -> Self {
+        Self { is_address: true, ..self }
+    }
+
     const fn such_as(self, canonical_values: &'static [&'static str]) -> Self {
         Self { canonical_values, ..self }
     }
@@ -134,6 +140,7 @@ const fn attribute(name: &'static str, description: &'static str) -> Attribute {
         mutability: Mutability::ReadWrite,
         is_required: false,
         is_case_exact: false,
+        is_address: false,
         canonical_values: &[],
     }
 }
@@ -158,7 +165,7 @@ const COMMON_ATTRIBUTES: &[Attribute] = &[
 const PRIMARY: Attribute = attribute("primary", "Whether this is the preferred value.").of(Kind::Boolean);
 
 const USER_ATTRIBUTES: &[Attribute] = &[
-    attribute("userName", "The unique name of the user in the directory.").required(),
+    attribute("userName", "The unique name of the user in the directory.").required().address(),
     attribute("name", "The parts of the user's name.").of(Kind::Complex(&[
         attribute("formatted", "The full name."),
         attribute("familyName", "The last name."),
@@ -179,7 +186,7 @@ const USER_ATTRIBUTES: &[Attribute] = &[
         .case_exact(),
     attribute("emails", "Email addresses. The primary one, or else the first, is used for sign-in.").of(
         Kind::List(&[
-            attribute("value", "The email address."),
+            attribute("value", "The email address.").address(),
             attribute("type", "What it is used for.").such_as(&["work", "home", "other"]),
             PRIMARY,
         ]),

@@ -216,7 +216,7 @@ fn operand(attribute: &Attribute, operator: Operator, literal: &Value) -> Option
         Kind::Text | Kind::Reference(_) => {
             let sent = literal.as_str()?.to_owned();
             let compared = if attribute.is_case_exact { sent.clone() } else { operator.fold(&sent) };
-            Some(Operand::Text { sent, compared })
+            Some(Operand::Text { sent, compared, spellings: Vec::new() })
         }
         Kind::Boolean | Kind::DateTime | Kind::Complex(_) | Kind::List(_) => None,
     }

@@ -86,6 +86,30 @@ async fn filters_and_pages_find_each_resource_once() {
 }
 
 #[tokio::test]
+async fn an_address_is_found_in_either_spelling() {
+    let (world, account, directory) = provisioned().await;
+    let ann = json!({"userName": "ann@bücher.example", "emails": [{"value": "ann@bücher.example"}]});
+    let ann = directory.user(&ann).await;
+    let unmanaged =
+        json!({"name": "cyd", "email": "cyd@bücher.example", "password": crate::harness::PASSWORD});
+    let cyd = account.send(&world, 0, "POST", "/users", unmanaged).await.is(201).text("id");
+
+    for (name, id) in [("ann", ann.as_str()), ("cyd", cyd.as_str())] {
+        for host in ["BÜCHER.example", "xn--bcher-kva.example"] {
+            for filter in [
+                format!(r#"userName eq "{name}@{host}""#),
+                format!(r#"emails.value eq "{name}@{host}""#),
+                format!(r#"emails[value eq "{name}@{host}"]"#),
+                // No index serves this one.
+                format!(r#"not (userName ne "{name}@{host}")"#),
+            ] {
+                assert_eq!(directory.find("/Users", &filter).await, [id], "{filter}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
 async fn pages_follow_every_change_of_the_list() {
     let (world, account, directory) = provisioned().await;
     let names: Vec<String> = (0..600).map(|number| format!("many{number}")).collect();

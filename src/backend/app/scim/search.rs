@@ -42,7 +42,8 @@ impl App {
     ) -> Result<Value, ScimFailure> {
         let mut filters = Vec::new();
         for of in types {
-            filters.push((*of, query.filter(*of)?));
+            let filter = query.filter(*of)?.map(|filter| filter.with_spellings(user::other_spellings));
+            filters.push((*of, filter));
         }
         let mut reader = Reader::new(client.clone(), request.deadline);
         let indexes = Arc::clone(&self.indexes);
@@ -161,7 +162,12 @@ fn look_up(client: &ScimClient, of: ResourceType, index: Index, key: &str) -> Re
     let (users, groups) = match (of, index) {
         (_, Index::Id) => return Ok(key.parse().into_iter().collect()),
         (ResourceType::User, Index::UserName) => {
-            (users::find_by_user_name(view, account, key)?.into_iter().collect(), Vec::new())
+            // A `userName` is stored as the directory has spelled it.
+            let mut found = Vec::from_iter(users::find_by_user_name(view, account, key)?);
+            for spelling in user::other_spellings(key) {
+                found.extend(users::find_by_user_name(view, account, &spelling)?);
+            }
+            (found, Vec::new())
         }
         (ResourceType::User, Index::ExternalId) => {
             (users::with_external_id(view, account, directory, key)?, Vec::new())
