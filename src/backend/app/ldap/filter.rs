@@ -17,7 +17,7 @@ pub(super) enum Check {
     /// The attribute or matching rule is unknown, or the value does not fit it.
     Undefined,
     Present(Attribute),
-    /// With the value as it was sent, for an index.
+    /// With the value as it was sent, or an address as it is stored, for an index.
     Equal(Attribute, TextTest, String),
     Exact(Attribute, String),
     Substrings(Attribute, TextTest),
@@ -88,9 +88,17 @@ impl Check {
             return Ok(Self::IsOneOf(groups.transpose()?.unwrap_or_default()));
         }
         if attribute.syntax() != Syntax::Dn {
-            return Ok(Self::Equal(attribute, TextTest::Equal(conclave_ldap::fold(text)), text.to_owned()));
+            let text = tree.map_or_else(|| Ok(text.to_owned()), |tree| tree.respell(attribute, text))?;
+            return Ok(Self::Equal(attribute, TextTest::Equal(conclave_ldap::fold(&text)), text));
         }
-        let Ok(dn) = text.parse() else { return Ok(Self::Undefined) };
+        let Ok(dn) = text.parse::<Dn>() else { return Ok(Self::Undefined) };
+        // The DN may have an address in another spelling.
+        if let (Some(tree), Attribute::EntryDn) = (tree, attribute)
+            && let Some(key @ Key::User(_)) = tree.find(&dn)?
+            && let Some(entry) = Entry::of(tree, key)?
+        {
+            return Ok(Self::SameDn(attribute, entry.dn.parse().unwrap_or(dn)));
+        }
         let (Some(tree), Attribute::Member | Attribute::MemberOf) = (tree, attribute) else {
             return Ok(Self::SameDn(attribute, dn));
         };

@@ -221,8 +221,23 @@ impl Tree {
 
     /// The user with this `uid`.
     pub(super) fn person_named(&self, login: &str) -> Result<Option<Person>, Rejection> {
-        let Some(id) = self.user_with(login)? else { return Ok(None) };
-        Ok(self.person(id)?.filter(|person| person.login == login || fold(&person.login) == fold(login)))
+        let login = self.respell(Attribute::Uid, login)?;
+        let Some(id) = self.user_with(&login)? else { return Ok(None) };
+        Ok(self.person(id)?.filter(|person| person.login == login || fold(&person.login) == fold(&login)))
+    }
+
+    /// An address as its owner's `uid` or `mail` spells it. Any other value stays as it is.
+    pub(super) fn respell(&self, attribute: Attribute, value: &str) -> Result<String, Rejection> {
+        let spellings = user::other_spellings(value.trim_matches(' '));
+        if spellings.is_empty() || !matches!(attribute, Attribute::Uid | Attribute::Mail) {
+            return Ok(value.to_owned());
+        }
+
+        let owner = self.user_with(value)?.map_or(Ok(None), |id| self.person(id))?;
+        let stored = owner.and_then(|person| person.find_name(attribute));
+        Ok(stored
+            .filter(|stored| spellings.contains(&stored.to_lowercase()))
+            .unwrap_or_else(|| value.to_owned()))
     }
 
     /// The only user who can have this `uid` or `mail`, in the tree or not. An ID counts first, so that no name can hide it.

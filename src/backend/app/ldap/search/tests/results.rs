@@ -211,6 +211,43 @@ fn a_planned_search_equals_a_scan() {
 }
 
 #[test]
+fn an_address_is_found_in_either_spelling() {
+    let mut company = Company::new();
+    company.create_client("open", admit_everyone(), SharedGroups::All, true);
+    company.must(Action::CreateUser(new_user(0, ["", "info@bücher.example", "", ""])));
+    company
+        .must(Action::CreateUser(new_user(1, ["ann@xn--bcher-kva.example", "ann@straße.example", "", ""])));
+    company.must(create_group(0, "Team"));
+    company.must(add_member(0, 0));
+    let rows = company.state.view();
+    let open_tree = &|| open_tree(&rows, "open");
+    let run = Run { published: None, open_tree, page_size: None, step_time: AMPLE_TIME };
+    let dn = open_tree().user_dn("info@bücher.example");
+
+    for (filter, is_found) in [
+        ("(mail=info@xn--bcher-kva.example)", true),
+        ("(mail=Info@BÜCHER.example)", true),
+        ("(uid=info@bücher.example)", true),
+        ("(uid:dn:=info@bücher.example)", true),
+        ("(uid=ann@bücher.example)", true),
+        ("(mail=ann@bücher.example)", false),
+        ("(mail=ann@straße.example)", true),
+        ("(mail=ann@strasse.example)", false),
+        ("(memberUid=info@bücher.example)", true),
+        (format!("(member={dn})").as_str(), true),
+        (format!("(entryDN={dn})").as_str(), true),
+    ] {
+        let search = Search::new("", Scope::Subtree, filter.parse().unwrap(), &["1.1"]);
+        let planned = run.search(Key::Base, &search);
+        assert_eq!(planned, scan(&open_tree(), Key::Base, &search), "{filter}");
+        assert_eq!(planned.is_empty(), !is_found, "{filter}");
+    }
+
+    // Binds, compares and the base of a search find their entry this way.
+    assert_eq!(open_tree().find(&dn.parse().unwrap()), Ok(Some(Key::User(user(0)))));
+}
+
+#[test]
 fn a_verified_address_is_found_at_once() {
     let mut company = Company::new();
     let registration = Some(Registration::Open { roles: Vec::new() });
