@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use icu_normalizer::properties::CanonicalCombiningClassMapBorrowed;
 
-use crate::is_invisible;
+use crate::address::{is_invisible, shared_spelling};
 use crate::user::User;
 use crate::user::list::UserRef;
 
@@ -61,22 +61,39 @@ impl Search {
 
 /// Appends the text in which a search looks for its words. It begins with the user's login; one in ASCII is only lowercased.
 pub fn fold_user(user: &UserRef<'_>, into: &mut String) {
-    // The host is stored in its ASCII form.
-    let encoded = user.email.filter(|email| email.contains("--")).and_then(|email| email.split_once('@'));
-    let encoded = encoded.filter(|(_, host)| host.contains("--"));
-    let unicode = encoded.map(|(name, host)| format!("{name}@{}", idna::domain_to_unicode(host).0));
+    let other_name = user.name.and_then(respell_host);
+    let other_email = user.email.and_then(respell_host);
 
     // Some scripts write a full name without a space, and its two parts in either order.
     let names = user.first_name.zip(user.last_name);
     let unspaced = names.filter(|(first, last)| is_unspaced(first) && is_unspaced(last));
     let joined = unspaced.map(|(first, last)| format!("{last}{first} {first}{last}"));
 
-    let texts =
-        [user.name, user.email, unicode.as_deref(), user.first_name, user.last_name, joined.as_deref()];
+    let texts = [
+        user.name,
+        user.email,
+        other_name.as_deref(),
+        other_email.as_deref(),
+        user.first_name,
+        user.last_name,
+        joined.as_deref(),
+    ];
     for text in texts.into_iter().flatten() {
         fold(text, into);
         into.push(' ');
     }
+}
+
+/// An address with its host in the other form, Unicode or `xn--…`, if it has two.
+fn respell_host(login: &str) -> Option<String> {
+    if login.is_ascii() && !login.contains("--") {
+        return None;
+    }
+    let (name, host) = login.split_once('@')?;
+    if !host.is_ascii() {
+        return shared_spelling(login);
+    }
+    host.contains("--").then(|| format!("{name}@{}", idna::domain_to_unicode(host).0))
 }
 
 /// Whether the name has letters of Thai, Lao, Tibetan, Burmese, Khmer, Chinese, Japanese or Korean.
@@ -149,7 +166,7 @@ fn fold_letter(letter: char, into: &mut String) {
 mod tests {
     use super::*;
     use crate::user::UserStatus;
-    use crate::{Email, Label, Timestamp, UserId};
+    use crate::{Email, Label, Timestamp, UserId, UserName};
 
     fn user(first: &str, last: &str, email: &str) -> User {
         User {
@@ -203,6 +220,16 @@ mod tests {
         ] {
             assert_eq!(Search::new(text).matches_user(&ann), is_found, "{text}");
         }
+    }
+
+    #[test]
+    fn a_login_is_found_in_the_other_spelling_of_its_host() {
+        let (unicode, ascii) = ("max@bücher.example", "max@xn--bcher-kva.example");
+        let named = User { name: UserName::parse(ascii).ok(), ..user("Max", "Lee", "a@x") };
+        assert!(Search::new(unicode).matches_user(&named));
+
+        let old = User { email: Email::stored(unicode).ok(), ..user("Max", "Lee", "a@x") };
+        assert!(Search::new(ascii).matches_user(&old));
     }
 
     #[test]

@@ -13,6 +13,7 @@ use std::ops::ControlFlow;
 use serde::{Deserialize, Serialize};
 
 use super::User;
+use crate::address::keys_of;
 use crate::rows::tables;
 use crate::{AccountId, Context, Email, Read, Rejection, Reply, Timestamp, UserId, UserName, settings};
 
@@ -60,9 +61,9 @@ pub fn find(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<
 /// The deleted users who had this username or email address. Reads all kept logins: an index would be a second copy of them.
 pub fn with_login(rows: &dyn Read, account: AccountId, login: &str) -> Result<Vec<UserId>, Rejection> {
     let Some(since) = kept_since(rows, account)? else { return Ok(Vec::new()) };
-    let wanted = login.to_lowercase();
+    let wanted = keys_of(login);
     select(rows, account, &|kept| {
-        kept.deleted_at >= since && kept.logins().any(|one| one.to_lowercase() == wanted)
+        kept.deleted_at >= since && kept.logins().any(|one| wanted.contains(&one.to_lowercase()))
     })
 }
 

@@ -47,7 +47,7 @@ impl Company {
     fn hire_and_delete(&mut self, number: usize) -> UserId {
         let id = UserId::new(Uuid::from_u128(number as u128));
         let name = Some(UserName::parse(&format!("leaver{number}")).unwrap());
-        let email = Some(Email::stored(&format!("leaver{number}@example.com")).unwrap());
+        let email = Some(Email::stored(&format!("leaver{number}@xn--bcher-kva.example")).unwrap());
         let new = PasswordlessUser { id, name, email, first_name: None, last_name: None, roles: Vec::new() };
         self.run(Action::User(UserCommand::CreatePasswordless(new)));
         self.run(Action::DeleteUser { user: id });
@@ -83,8 +83,8 @@ fn a_login_is_kept_as_long_as_the_record_of_the_deletion() {
     let user = company.hire_and_delete(1);
 
     assert_eq!(company.run(DeletionCommand::EraseLogins { users: vec![user] }), Reply::Changed(false));
-    assert_eq!(find(&company.rows, ACCOUNT, user).unwrap().unwrap().login(), "leaver1@example.com");
-    for login in ["Leaver1", "LEAVER1@example.com"] {
+    assert_eq!(find(&company.rows, ACCOUNT, user).unwrap().unwrap().login(), "leaver1@xn--bcher-kva.example");
+    for login in ["Leaver1", "LEAVER1@xn--bcher-kva.example", "leaver1@bücher.example"] {
         assert_eq!(with_login(&company.rows, ACCOUNT, login).unwrap(), [user]);
     }
 
