@@ -258,7 +258,11 @@ impl App {
             Action::BeginRestore { id }
         };
         self.execute_step(account, begin, origin, TRIES).await?;
-        let rows_at_once = if replaces { 0 } else { limits.rows_at_once };
+        let rows_at_once = match (replaces, has_steps) {
+            (true, _) => 0,
+            (false, true) => limits.rows_at_once,
+            (false, false) => restore::MAX_ROWS,
+        };
         let parts = self.stage(account, id, chunks, origin, rows_at_once).await?;
         let read = reading.await.map_err(|_| Failure::Internal("reading a backup panicked"))??;
 
