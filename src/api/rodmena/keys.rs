@@ -10,7 +10,7 @@ use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, route};
 use crate::app::Failure;
 use crate::app::holders::Absent;
-use crate::app::scans::start_unqueued;
+use crate::app::scans::run_unqueued;
 use crate::auth::client_key::ClientKey;
 use crate::auth::token;
 use crate::domain::{AccountId, Action, Rejection, holder};
@@ -80,8 +80,7 @@ async fn rotate(api: &Api, _: &Call, writer: &Writer) -> Answer {
         Some(account) => {
             let rows = written.rows.clone();
             // The old key is invalid by now, so the response must not wait in a queue until it times out.
-            let counting = start_unqueued(move || holder::holdings(&rows, account));
-            let held = counting.await.map_err(|_| Failure::Internal("a scan failed"))??;
+            let held = run_unqueued(move || holder::holdings(&rows, account)).await??;
             Migrated {
                 roles: held.roles,
                 memberships: held.members,

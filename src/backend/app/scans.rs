@@ -42,11 +42,11 @@ impl Scans {
         // Nothing closes the semaphores.
         let account_turn = self.queue_of(account).acquire_owned().await;
         let node_turn = Arc::clone(&self.node).acquire_owned().await;
-        let scanning = start_unqueued(move || {
+        run_unqueued(move || {
             let _turns = (account_turn, node_turn);
             scan()
-        });
-        scanning.await.map_err(|_| Failure::Internal("a scan failed"))
+        })
+        .await
     }
 
     fn queue_of(&self, account: AccountId) -> Arc<Semaphore> {
@@ -62,9 +62,21 @@ impl Scans {
     }
 }
 
+/// Runs a scan that something else limits, and that must not wait for a turn.
+///
+/// # Errors
+/// As [`Scans::run`].
+pub async fn run_unqueued<T: Send + 'static>(
+    scan: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Failure> {
+    start_unqueued(scan).await.map_err(|_| Failure::Internal("a scan failed"))
+}
+
 /// Starts a scan that something else limits, such as a download, which would keep its turn while it waits for the client. The
 /// receiver gets an error if the scan panics or cannot start.
-pub fn start_unqueued<T: Send + 'static>(scan: impl FnOnce() -> T + Send + 'static) -> oneshot::Receiver<T> {
+pub(super) fn start_unqueued<T: Send + 'static>(
+    scan: impl FnOnce() -> T + Send + 'static,
+) -> oneshot::Receiver<T> {
     let (sender, receiver) = oneshot::channel();
     let started = thread::Builder::new().name("scan".to_owned()).spawn(move || {
         lower_priority();

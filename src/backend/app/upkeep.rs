@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::scans::start_unqueued;
+use super::scans::run_unqueued;
 use super::{App, Failure};
 use crate::domain::level::HISTORY;
 use crate::domain::upkeep;
@@ -83,7 +83,7 @@ impl App {
                 after = Some(account);
             }
         };
-        start_unqueued(look).await.map_err(|_| Failure::Internal("a scan of the accounts panicked"))
+        run_unqueued(look).await
     }
 }
 

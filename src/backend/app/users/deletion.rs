@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use crate::app::scans::start_unqueued;
+use crate::app::scans::run_unqueued;
 use crate::app::{App, Failure};
 use crate::domain::console::ConsoleCommand;
 use crate::domain::leader_work::{self, Work};
@@ -39,8 +39,7 @@ impl App {
             let now = self.now(&rows);
 
             // A wait in this account's queue would delay the deletions of all others.
-            let scanning = start_unqueued(move || deletion::due(&rows, account, now));
-            match scanning.await.map_err(|_| Failure::Internal("a scan failed"))? {
+            match run_unqueued(move || deletion::due(&rows, account, now)).await? {
                 Ok(users) if users.is_empty() => {}
                 Ok(users) => found.push_back((account, users)),
                 Err(rejection) => report_failure(account, &rejection),
