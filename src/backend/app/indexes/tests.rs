@@ -1,9 +1,6 @@
 //! Compares the indexes with plain scans of the real store, and counts the rows that they read.
 
-use std::cell::Cell;
-use std::ops::ControlFlow;
-
-use conclave_cluster::state::{State, View};
+use conclave_cluster::state::{State, View, count_rows_read};
 use proptest::prelude::*;
 use uuid::Uuid;
 
@@ -13,11 +10,10 @@ use crate::domain::directory::listing::total;
 use crate::domain::group::{self, GroupCommand, NewGroup};
 use crate::domain::key::{KeyAlgorithm, NewSigningKey};
 use crate::domain::level::LEVEL;
-use crate::domain::rows::Block;
 use crate::domain::search::Search;
 use crate::domain::user::list::Place;
 use crate::domain::user::{self, NewUser, User, UserChanges};
-use crate::domain::{Action, Email, GroupId, Label, PasswordHash, RawRow, Sealed, UserId, UserName};
+use crate::domain::{Action, Email, GroupId, Label, PasswordHash, Sealed, UserId, UserName};
 use crate::replica::testing::apply;
 
 /// Some fold to ASCII, and the last is so long that a block has few users.
@@ -181,58 +177,19 @@ proptest! {
     }
 }
 
-/// Counts the rows that are read from a view or from one of its blocks.
-struct Counting<'c, T: ?Sized>(&'c T, &'c Cell<usize>);
-
-impl Read for Counting<'_, View> {
-    fn get(&self, key: &[u8]) -> Option<RawRow<'_>> {
-        self.1.update(|rows| rows + 1);
-        Read::get(self.0, key)
-    }
-
-    fn scan(
-        &self,
-        prefix: &[u8],
-        after: Option<&[u8]>,
-        visit: &mut dyn FnMut(&[u8], RawRow<'_>) -> ControlFlow<()>,
-    ) {
-        Read::scan(self.0, prefix, after, &mut |key, row| {
-            self.1.update(|rows| rows + 1);
-            visit(key, row)
-        });
-    }
-
-    fn visit_blocks(&self, prefix: &[u8], visit: &mut dyn FnMut(&dyn Block)) -> bool {
-        self.0.visit_blocks(prefix, &mut |block| visit(&Counting(block, self.1)))
-    }
-}
-
-impl<B: Block + ?Sized> Block for Counting<'_, B> {
-    fn id(&self) -> u64 {
-        self.0.id()
-    }
-
-    fn rows(&self) -> Vec<(&[u8], RawRow<'_>)> {
-        let rows = self.0.rows();
-        self.1.update(|count| count + rows.len());
-        rows
-    }
-}
-
 #[test]
 fn a_page_and_a_search_after_a_change_read_few_rows_at_any_size() {
     for size in [500, 3_000] {
         let (mut state, indexes) = (company(size), Indexes::default());
-        let count_rows = |view: &View| {
-            let count = Cell::new(0);
-            let rows = Counting(view, &count);
-            let last = usize::from(size) - 2..usize::from(size);
-            for listed in [Listed::Users, Listed::Groups] {
-                let counts = indexes.counts(&rows, account(), listed).unwrap();
-                assert_eq!(listed.ids(&rows, account(), &counts, last.clone()).unwrap().len(), 2);
-            }
-            indexes.names(&rows, account()).unwrap();
-            count.get()
+        let count_rows = |rows: &View| {
+            count_rows_read(|| {
+                let last = usize::from(size) - 2..usize::from(size);
+                for listed in [Listed::Users, Listed::Groups] {
+                    let counts = indexes.counts(rows, account(), listed).unwrap();
+                    assert_eq!(listed.ids(rows, account(), &counts, last.clone()).unwrap().len(), 2);
+                }
+                indexes.names(rows, account()).unwrap();
+            })
         };
         assert!(count_rows(&state.view()) > 3 * usize::from(size));
 
