@@ -131,13 +131,12 @@ pub(crate) fn record_authors(
         match *context.caller {
             _ if chosen == Chosen::Name => doubt_first_address(context, user)?,
             Caller::SignedIn { principal, session, .. } if principal != Principal::User(user) => {
-                let author = known.map_or_else(
-                    || {
-                        let limit = api_access::limit_of(context.rows, context.account, session)?;
-                        classify_author(context, principal, limit.as_ref())
-                    },
-                    Ok,
-                )?;
+                let author = if let Some(author) = known {
+                    author
+                } else {
+                    let limit = api_access::limit_of(context.rows, context.account, session)?;
+                    classify_author(context, principal, limit.as_ref())?
+                };
                 known = Some(author);
                 record(context, user, author, chosen)?;
             }
