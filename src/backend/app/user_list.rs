@@ -5,8 +5,9 @@
 //! Run it as a scan ([`super::scans`]). It keeps only a sort key of each user, and reads the users of the page
 //! again.
 //!
-//! For accounts with more than [`MANY`] users, this takes too long. Their lists are in the order of logins, begin at a place in
-//! that order, and read a limited number of users for each page: [`App::list_users`].
+//! For accounts with more than [`MANY`] users, this takes too long. [`App::list_users_by_number`] reads fewer for a search, and
+//! for the order of creation. Other lists are in the order of logins, begin at a place in that order, and read a limited number of
+//! users for each page: [`App::list_users`].
 //!
 //! # When a search uses the index
 //! A text in many names is soon found on the way through the list. Only a text in few names is looked up in the index of names

@@ -10,7 +10,7 @@
 //!   With 500 clients that sign in without a pause on two cores, p99 of `/health` goes from 7.3 to 5.3 ms.
 //! - An unknown login name costs a hash too; otherwise the response time would reveal which names exist.
 //! - An imported hash may take a second, and cannot be interrupted. So slow hashes have threads of their own, and an
-//!   ordinary sign-in never waits behind one. Accounts share those threads by expected time: see `hasher/queue.rs`.
+//!   ordinary sign-in never waits behind one. Accounts share the threads of each kind by expected time: see `hasher/queue.rs`.
 
 mod memory;
 mod pool;

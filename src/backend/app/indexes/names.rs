@@ -110,7 +110,7 @@ impl Names {
         hits
     }
 
-    /// The first position from `start` on at which the word begins, or one past the text.
+    /// The first position from `start` on at which the word begins, or `usize::MAX`.
     fn find_from(&self, start: usize, word: Option<&Finder<'_>>) -> usize {
         let Some(word) = word else { return start };
         let rest = self.text.get(start..).unwrap_or_default();
