@@ -72,17 +72,9 @@ impl App {
         let Some((jti, until)) = self.check_assertion_claims(view, account, client, token)? else {
             return Ok(None);
         };
-        let is_signed = match &client.row.keys {
-            ClientKeys::None => false,
-            ClientKeys::Inline(keys) => is_signed_with(token, keys),
-            ClientKeys::At(uri) => {
-                let known = self.keys_at(account, uri.as_str(), false).await;
-                known.is_some_and(|keys| is_signed_with(token, &keys))
-                    // The client may have new keys.
-                    || self.keys_at(account, uri.as_str(), true).await.is_some_and(|keys| is_signed_with(token, &keys))
-            }
-        };
-        if !is_signed {
+        if !self.is_signed_with_known_keys(account, client, token)
+            && !self.is_signed_with_new_keys(account, client, token).await
+        {
             return Ok(None);
         }
         if client.row.repeats_assertions {
@@ -120,14 +112,7 @@ impl App {
         let Some((jti, until)) = self.check_assertion_claims(view, account, client, token)? else {
             return Ok(None);
         };
-        let is_signed = match &client.row.keys {
-            ClientKeys::None => false,
-            ClientKeys::Inline(keys) => is_signed_with(token, keys),
-            ClientKeys::At(uri) => {
-                self.cached_keys_at(account, uri.as_str()).is_some_and(|keys| is_signed_with(token, &keys))
-            }
-        };
-        if !is_signed {
+        if !self.is_signed_with_known_keys(account, client, token) {
             return Ok(None);
         }
         if client.row.repeats_assertions {
@@ -139,6 +124,21 @@ impl App {
         let is_used = assertion::is_used(view, account, &id, self.now(view))?
             || session::find(view, account, session_of_assertion(id))?.is_some();
         Ok((!is_used).then_some(Validity { expires_at: Some(until), assertion: Some((id, until)) }))
+    }
+
+    fn is_signed_with_known_keys(&self, account: AccountId, client: &KnownClient, token: &str) -> bool {
+        match &client.row.keys {
+            ClientKeys::None => false,
+            ClientKeys::Inline(keys) => is_signed_with(token, keys),
+            ClientKeys::At(uri) => {
+                self.cached_keys_at(account, uri.as_str()).is_some_and(|keys| is_signed_with(token, &keys))
+            }
+        }
+    }
+
+    async fn is_signed_with_new_keys(&self, account: AccountId, client: &KnownClient, token: &str) -> bool {
+        let ClientKeys::At(uri) = &client.row.keys else { return false };
+        self.fetch_keys_at(account, uri.as_str()).await.is_some_and(|keys| is_signed_with(token, &keys))
     }
 
     /// The `jti` and the expiry of an assertion whose claims are valid. Does not verify the signature.

@@ -328,12 +328,9 @@ impl App {
         self.openid.key_sets.get(&(account, url.to_owned()))
     }
 
-    /// The key set at an address that an administrator has entered; `anew` reads it again, but at most once a minute.
-    pub(super) async fn keys_at(&self, account: AccountId, url: &str, anew: bool) -> Option<String> {
+    /// Reads the key set at an address that an administrator has entered, but at most once a minute.
+    pub(super) async fn fetch_keys_at(&self, account: AccountId, url: &str) -> Option<String> {
         let (sets, place) = (&self.openid.key_sets, (account, url.to_owned()));
-        if !anew && let Some(known) = sets.get(&place) {
-            return Some(known);
-        }
         if !sets.may_ask(&place) {
             return sets.awaited(&place).await;
         }
