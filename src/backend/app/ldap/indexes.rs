@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use conclave_cluster::state::View;
 use tokio::task::{JoinSet, spawn_blocking};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 use super::index::Index;
@@ -26,6 +26,12 @@ pub(super) struct Indexes {
     accounts: BTreeMap<AccountId, Arc<Index>>,
 }
 
+/// When the builds began that have brought no index yet.
+#[derive(Default)]
+struct Attempts(BTreeMap<AccountId, Instant>);
+
+/// A failed build has probably met a damaged row, and will meet it again.
+const RETRY_AFTER: Duration = Duration::from_mins(5);
 /// The least time between two rounds of the job.
 const PAUSE: Duration = Duration::from_millis(50);
 /// How far a search catches up without waiting for its turn among the scans.
@@ -39,6 +45,7 @@ impl App {
         let mut changed = ChangedAccounts::default();
         let mut wanted = BTreeSet::new();
         let mut building = JoinSet::<Indexes>::new();
+        let mut attempts = Attempts::default();
         loop {
             let rows = self.cluster.view();
             for account in changed.take(&rows) {
@@ -50,12 +57,15 @@ impl App {
             }
 
             let built = building.try_join_next().and_then(Result::ok);
+            attempts.forget(built.iter().flat_map(|built| built.accounts.keys()));
             let indexes = self.publish_ldap_indexes(rows, built, &wanted).await;
 
             // A build takes seconds, during which the other accounts must not fall behind.
-            let missing = indexes.list_missing(&wanted);
-            if building.is_empty() && !missing.is_empty() {
-                building.spawn_blocking(move || Indexes::build(indexes.rows, &missing));
+            if building.is_empty() {
+                let due = attempts.begin_due(indexes.list_missing(&wanted), Instant::now());
+                if !due.is_empty() {
+                    building.spawn_blocking(move || Indexes::build(indexes.rows, &due));
+                }
             }
 
             sleep(PAUSE).await;
@@ -84,6 +94,23 @@ impl App {
 
         self.ldap.indexes.store((!indexes.accounts.is_empty()).then(|| Arc::new(indexes.clone())));
         indexes
+    }
+}
+
+impl Attempts {
+    /// Notes an attempt for each of the accounts that has had none lately, and returns those.
+    fn begin_due(&mut self, mut accounts: Vec<AccountId>, now: Instant) -> Vec<AccountId> {
+        self.0.retain(|_, began| now < *began + RETRY_AFTER);
+        accounts.retain(|account| !self.0.contains_key(account));
+        self.0.extend(accounts.iter().map(|account| (*account, now)));
+        accounts
+    }
+
+    /// An index that was built, and is lost later, is built again at once.
+    fn forget<'a>(&mut self, built: impl IntoIterator<Item = &'a AccountId>) {
+        for account in built {
+            self.0.remove(account);
+        }
     }
 }
 
@@ -183,5 +210,22 @@ impl Indexes {
     /// The feature level decides which addresses are the same, and so can change an entry without its rows.
     fn is_comparable(&self, rows: &View) -> bool {
         level::of(rows) == level::of(&self.rows)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_failed_build_waits_for_its_retry() {
+        let [failing, sound] = ["100000000001", "100000000002"].map(|id| AccountId::parse(id).unwrap());
+        let mut attempts = Attempts::default();
+        let start = Instant::now();
+        assert_eq!(attempts.begin_due(vec![failing, sound], start), [failing, sound]);
+
+        attempts.forget([&sound]);
+        assert_eq!(attempts.begin_due(vec![failing, sound], start + PAUSE), [sound]);
+        assert_eq!(attempts.begin_due(vec![failing], start + RETRY_AFTER), [failing]);
     }
 }
