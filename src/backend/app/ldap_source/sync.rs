@@ -13,6 +13,7 @@ mod listing;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use conclave_cluster::state::View;
 use tokio::task::coop::consume_budget;
 use tokio::time::sleep;
 
@@ -20,25 +21,27 @@ use self::listing::{Baseline, Listing};
 use super::groups::Flattened;
 use super::writer::{Target, Writer};
 use super::{Error, Fault, Step, shorten};
+use crate::app::scans::Scans;
 use crate::app::{App, Failure};
 use crate::domain::directory::ldap::sync::{MAX_SKIPPED, Mode, Report, State, SyncRun};
 use crate::domain::directory::ldap::{self, Change, LdapSourceCommand, Outcome};
 use crate::domain::federation::Provider;
-use crate::domain::{
-    AccountId, Action, GroupId, Principal, ProviderUid, Read, Rejection, Stored, UserId, group,
-};
+use crate::domain::{AccountId, Action, GroupId, Principal, ProviderUid, Rejection, Stored, UserId, group};
 
 /// One sync while it runs.
 struct Run<'r> {
     account: AccountId,
     provider: ProviderUid,
     mode: Mode,
+    scans: &'r Scans,
     writer: Writer<'r>,
     report: Report,
 }
 
 /// Users and groups together.
 const MAX_ENTRIES: usize = 1_000_000;
+/// Fewer members are read at once: a thread for each small group would slow the sync down.
+const MANY_MEMBERS: usize = if cfg!(test) { 2 } else { 1_000 };
 /// The pause before a sync that the cluster has interrupted starts again.
 const PAUSE: Duration = Duration::from_secs(5);
 
@@ -80,10 +83,15 @@ impl App {
         let (uid, target) =
             (provider.value.uid, if mode.is_dry_run() { Target::DryRun } else { Target::Sync });
         let writer = Writer::new(self, (account, provider), target);
-        let users = ldap::active_users(&writer.start, account, uid)?;
-        let groups = ldap::linked_groups(&writer.start, account, uid)?;
-        let baseline = Baseline { rows: writer.start.clone(), account, provider: uid, active_users: &users };
-        let mut run = Run { account, provider: uid, mode, writer, report: Report::default() };
+        let scans = &self.scans;
+        let rows = writer.start.clone();
+        let scanning = scans.run(account, move || -> Result<_, Rejection> {
+            Ok((ldap::active_users(&rows, account, uid)?, ldap::linked_groups(&rows, account, uid)?))
+        });
+        let (users, groups) = scanning.await??;
+        let baseline =
+            Baseline { rows: writer.start.clone(), account, provider: uid, scans, active_users: &users };
+        let mut run = Run { account, provider: uid, mode, scans, writer, report: Report::default() };
 
         let mut listing = Listing::default();
         let reading = listing.read(self, &provider.value, mode, &baseline).await;
@@ -128,7 +136,7 @@ impl Run<'_> {
     ) -> Result<BTreeSet<UserId>, Failure> {
         let disabled = listing.disabled_subjects();
         let mut missing = BTreeSet::new();
-        for (subject, id) in listing.missing_users(active) {
+        for (subject, id) in listing.missing_users(active).await {
             if disabled.contains(subject.as_str()) {
                 self.disable(*id).await?;
             } else {
@@ -199,6 +207,7 @@ impl Run<'_> {
                 missing += usize::from(has_members);
                 gone.insert(id);
             }
+            consume_budget().await;
         }
         self.report.missing_groups = missing as u64;
         if self.report.state == State::Held || self.mode.holds(missing, filled) {
@@ -247,7 +256,7 @@ impl Run<'_> {
                 self.writer.read(|rows| ldap::find_group(rows, account, uid, &group.entry.subject))?;
             let Some(id) = found else { continue };
             let wanted: BTreeSet<UserId> = people.iter().filter_map(|person| *users.get(*person)?).collect();
-            let current = list_members(&self.writer.start, account, id)?;
+            let current = list_members(self.scans, &self.writer.start, account, id).await?;
             let joining: Vec<UserId> = wanted.difference(&current).copied().collect();
             if let Some(skip) = self.writer.add_members(id, &joining).await? {
                 self.skip(&group.dn, &format!("a member was left out: {skip}"));
@@ -259,7 +268,8 @@ impl Run<'_> {
             tokio::task::yield_now().await;
         }
         for id in gone {
-            leaving.push((*id, Vec::from_iter(list_members(&self.writer.start, account, *id)?)));
+            let members = list_members(self.scans, &self.writer.start, account, *id).await?;
+            leaving.push((*id, Vec::from_iter(members)));
         }
         for (id, users) in leaving {
             self.writer.remove_members(id, &users).await?;
@@ -287,12 +297,27 @@ impl Run<'_> {
     }
 }
 
-fn list_members(rows: &dyn Read, account: AccountId, id: GroupId) -> Result<BTreeSet<UserId>, Rejection> {
-    let members = group::members_of(rows, account, id, None, usize::MAX)?;
-    Ok(members
+async fn list_members(
+    scans: &Scans,
+    rows: &View,
+    account: AccountId,
+    id: GroupId,
+) -> Result<BTreeSet<UserId>, Failure> {
+    let first = group::members_of(rows, account, id, None, MANY_MEMBERS)?;
+    if first.len() < MANY_MEMBERS {
+        return Ok(select_users(first));
+    }
+
+    let rows = rows.clone();
+    let read_all = move || group::members_of(&rows, account, id, None, usize::MAX).map(select_users);
+    Ok(scans.run(account, read_all).await??)
+}
+
+fn select_users(members: Vec<Principal>) -> BTreeSet<UserId> {
+    members
         .into_iter()
         .filter_map(|one| if let Principal::User(user) = one { Some(user) } else { None })
-        .collect())
+        .collect()
 }
 
 /// Call this before an entry is added to `count` others.
@@ -310,4 +335,60 @@ const fn is_temporary(rejection: &Rejection) -> bool {
 
 fn failed(error: String) -> Report {
     Report { state: State::Failed, error: Some(error), ..Report::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use conclave_cluster::state::State;
+    use futures_util::FutureExt;
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::domain::account::NewAccount;
+    use crate::domain::group::{GroupCommand, NewGroup};
+    use crate::domain::key::{KeyAlgorithm, NewSigningKey};
+    use crate::domain::level::LEVEL;
+    use crate::domain::user::NewUser;
+    use crate::domain::{Email, Label, PasswordHash, Sealed};
+    use crate::replica::testing::apply;
+
+    fn new_user(number: u128) -> NewUser {
+        NewUser {
+            id: UserId::new(Uuid::from_u128(number)),
+            name: None,
+            email: Email::parse(&format!("u{number}@x.example")).ok(),
+            first_name: None,
+            last_name: None,
+            password: PasswordHash::new("hash".to_owned()),
+            roles: Vec::new(),
+        }
+    }
+
+    #[tokio::test]
+    async fn only_a_large_group_is_read_as_a_scan() {
+        let account = AccountId::parse("100000000001").unwrap();
+        let group = GroupId::new(Uuid::from_u128(100));
+        let private = Sealed::new(Vec::new());
+        let key =
+            NewSigningKey { id: "k".to_owned(), algorithm: KeyAlgorithm::EdDsa, public: Vec::new(), private };
+        let new = NewGroup { id: group, name: Label::parse("staff").unwrap(), description: None };
+        let mut state = State::default();
+        apply(&mut state, AccountId::CLUSTER, Action::RaiseLevel { to: LEVEL });
+        apply(&mut state, account, Action::CreateAccount(NewAccount { root: new_user(1), key }));
+        apply(&mut state, account, Action::Group(GroupCommand::Create(new)));
+
+        let busy = Scans::new(0, 0);
+        let mut members = BTreeSet::new();
+        for user in (2..5).map(new_user) {
+            let member = Principal::User(user.id);
+            members.insert(user.id);
+            apply(&mut state, account, Action::CreateUser(user));
+            apply(&mut state, account, Action::Group(GroupCommand::AddMember { group, member }));
+
+            let rows = state.view();
+            let waits = list_members(&busy, &rows, account, group).now_or_never().is_none();
+            assert_eq!(waits, members.len() >= MANY_MEMBERS);
+            assert_eq!(list_members(&Scans::new(1, 1), &rows, account, group).await.unwrap(), members);
+        }
+    }
 }

@@ -8,13 +8,14 @@ use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 
 use super::{check_count, list_members};
-use crate::app::App;
 use crate::app::ldap_source::Error;
 use crate::app::ldap_source::absence::{AbsenceCheck, Departures, Reading, describe_blind_spots};
 use crate::app::ldap_source::connection::Limits;
 use crate::app::ldap_source::entries::{Person, Unusable};
 use crate::app::ldap_source::groups::{Flattened, Group};
 use crate::app::ldap_source::server::Server;
+use crate::app::scans::Scans;
+use crate::app::{App, Failure};
 use crate::domain::directory::ldap::sync::Mode;
 use crate::domain::directory::{ExternalName, ldap};
 use crate::domain::federation::Provider;
@@ -38,6 +39,7 @@ pub(super) struct Baseline<'b> {
     pub(super) rows: View,
     pub(super) account: AccountId,
     pub(super) provider: ProviderUid,
+    pub(super) scans: &'b Scans,
     /// Each with the ID of its entry.
     pub(super) active_users: &'b [(String, UserId)],
 }
@@ -74,9 +76,24 @@ impl Listing {
     }
 
     /// The active users who have no usable entry.
-    pub(super) fn missing_users<'u>(&self, active: &'u [(String, UserId)]) -> Vec<&'u (String, UserId)> {
-        let listed: BTreeSet<&str> = self.people.iter().map(|person| person.entry.subject.as_str()).collect();
-        active.iter().filter(|(subject, _)| !listed.contains(subject.as_str())).collect()
+    pub(super) async fn missing_users<'u>(
+        &self,
+        active: &'u [(String, UserId)],
+    ) -> Vec<&'u (String, UserId)> {
+        let mut listed = BTreeSet::new();
+        for person in &self.people {
+            listed.insert(person.entry.subject.as_str());
+            consume_budget().await;
+        }
+
+        let mut missing = Vec::new();
+        for user in active {
+            if !listed.contains(user.0.as_str()) {
+                missing.push(user);
+            }
+            consume_budget().await;
+        }
+        missing
     }
 
     /// The IDs of the entries that are disabled, usable or not.
@@ -104,7 +121,7 @@ impl Listing {
         server.each_person(None, 0, &mut add).await?;
 
         // An entry that is moved between two pages can be on neither.
-        let missing = self.missing_users(baseline.active_users);
+        let missing = self.missing_users(baseline.active_users).await;
         if !mode.holds(missing.len(), baseline.active_users.len()) {
             let subjects: Vec<_> =
                 missing.iter().filter_map(|(subject, _)| ExternalName::parse("id", subject).ok()).collect();
@@ -130,7 +147,7 @@ impl Listing {
         let (mut departures, mut losing, mut filled) = (Vec::new(), Vec::new(), 0);
         for (position, group) in groups.iter().enumerate() {
             let Ok(group) = group else { continue };
-            let mut people = baseline.locate_members(group, &positions)?;
+            let mut people = baseline.locate_members(group, &positions).await?;
             filled += usize::from(!people.is_empty());
             for person in tree.people_in(position) {
                 people.remove(person);
@@ -160,7 +177,7 @@ impl Listing {
         let mut leaving = BTreeSet::new();
         for (group, members) in &self.groups {
             let Ok(group) = group else { continue };
-            let mut people = baseline.locate_members(group, positions)?;
+            let mut people = baseline.locate_members(group, positions).await?;
             for person in members {
                 people.remove(person);
             }
@@ -195,16 +212,21 @@ impl Baseline<'_> {
     }
 
     /// The positions of a group's stored members, as far as the server has listed them.
-    fn locate_members(
+    async fn locate_members(
         &self,
         group: &Group,
         positions: &BTreeMap<UserId, usize>,
-    ) -> Result<BTreeSet<usize>, Rejection> {
+    ) -> Result<BTreeSet<usize>, Failure> {
         let Some(id) = ldap::find_group(&self.rows, self.account, self.provider, &group.entry.subject)?
         else {
             return Ok(BTreeSet::new());
         };
-        let members = list_members(&self.rows, self.account, id)?;
-        Ok(members.iter().filter_map(|user| positions.get(user).copied()).collect())
+
+        let mut located = BTreeSet::new();
+        for user in list_members(self.scans, &self.rows, self.account, id).await? {
+            located.extend(positions.get(&user).copied());
+            consume_budget().await;
+        }
+        Ok(located)
     }
 }
