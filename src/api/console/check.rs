@@ -18,7 +18,7 @@ use super::page::{Page, page};
 use super::roles::form::known;
 use crate::api::permissions::nearest;
 use crate::api::{Answer, Route};
-use crate::app::checks::{Verdict, verdict, who_can};
+use crate::app::checks::{Verdict, verdict};
 use crate::app::permit::{Check, ReadRoles};
 use crate::app::{Failure, Permit};
 use crate::domain::authority::{self, permission};
@@ -133,7 +133,7 @@ async fn check(page: &Page<'_>) -> Answer {
                 requested.as_ref().and_then(|requested| unheard_of(requested, &all));
             template.answer = match (who, requested) {
                 (Some(who), Some(requested)) => Some(may_do(page, &permit, &who, &requested, on.as_ref())?),
-                (None, Some(requested)) => Some(who_may(page, &permit, &requested, on.as_ref())?),
+                (None, Some(requested)) => Some(who_may(page, &permit, &requested, on.as_ref()).await?),
                 (Some(who), None) => Some(what_may(page, &who, on.as_ref())?),
                 (None, None) => None,
             };
@@ -311,13 +311,13 @@ fn bindings_on(
     Ok((found, is_cut))
 }
 
-fn who_may(
+async fn who_may(
     page: &Page<'_>,
     permit: &Permit<Check>,
     requested: &Permission,
     on: Option<&Target>,
 ) -> Result<CheckResult, Problem> {
-    let found = who_can(permit, requested, MOST)?;
+    let found = page.app.list_holders(permit, requested, MOST).await?;
     let is_yes = !found.holders.is_empty();
     page.audit("check.who-can", requested.to_string(), is_yes);
     let mut holders: BTreeMap<Principal, Vec<Source>> = BTreeMap::new();

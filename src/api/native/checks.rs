@@ -268,12 +268,7 @@ async fn who_can(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
     let Reader { signed, permit } = by;
     let query: WhoCan = call.query()?;
     let permission = Permission::parse(&query.permission)?;
-    let (reading, wanted) = (permit.clone(), permission.clone());
-    let found = api
-        .app
-        .scans
-        .run(permit.account(), move || checks::who_can(&reading, &wanted, MAX_HOLDERS))
-        .await??;
+    let found = api.app.list_holders(permit, &permission, MAX_HOLDERS).await?;
     let holder = |checks::Holder { principal, role, through }: &checks::Holder| Holder {
         principal: PrincipalView::new(principal),
         role: role.to_string(),

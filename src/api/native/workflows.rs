@@ -76,9 +76,13 @@ async fn who(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
     let body: Workflow = call.json()?;
     let steps = parse(&body.steps)?;
     let now = api.app.now(&signed.rows);
-    let found = steps.runners(permit.rows(), permit.account(), now)?;
+    let shown = steps.shown();
+    let permit = permit.clone();
+    let scanning =
+        api.app.scans.run(permit.account(), move || steps.runners(permit.rows(), permit.account(), now));
+    let found = scanning.await??;
     let items: Vec<_> = found.principals.iter().map(PrincipalView::new).collect();
-    api.saw(call, signed.caller.asks(), "check.workflow-who", steps.shown(), !items.is_empty());
+    api.saw(call, signed.caller.asks(), "check.workflow-who", shown, !items.is_empty());
     let runners = Runners { items, truncated: found.is_cut };
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &runners))
 }

@@ -68,6 +68,17 @@ impl Reader {
             None => Ok(T::default()),
         }
     }
+
+    /// Like [`Reader::ask`], for an answer that grows with the account.
+    pub(super) async fn scan<T: Default + Send + 'static>(
+        &self,
+        api: &Api,
+        scan: impl FnOnce(&View, AccountId) -> Result<T, Rejection> + Send + 'static,
+    ) -> Result<T, Problem> {
+        let Some(account) = self.account else { return Ok(T::default()) };
+        let rows = self.rows.clone();
+        Ok(api.app.scans.run(account, move || scan(&rows, account)).await??)
+    }
 }
 
 /// A caller that writes with a key.

@@ -146,17 +146,23 @@ async fn which_roles(api: &Api, call: &Call, reader: &Reader, permission: &str) 
 
 async fn which_users(api: &Api, call: &Call, reader: &Reader, permission: &str) -> Answer {
     let permission = names::permission(permission)?;
-    let users = who_can(reader, &permission)?;
+    let users = who_can(api, reader, &permission).await?;
     api.seen(call, reader, Seen::new("list.memberships", permission.to_string()));
     Ok(bare(&reader.rows, users))
 }
 
 /// The users with a permission, one row for each role that grants it.
-pub(super) fn who_can(reader: &Reader, permission: &Permission) -> Result<Vec<MembershipView>, Problem> {
-    let users = reader.ask(|rows, account| {
+pub(super) async fn who_can(
+    api: &Api,
+    reader: &Reader,
+    permission: &Permission,
+) -> Result<Vec<MembershipView>, Problem> {
+    let permission = permission.clone();
+    let scanning = reader.scan(api, move |rows, account| {
         let roles = role::which_hold(rows, account, permission.as_str())?;
         members(rows, account, &roles)
-    })?;
+    });
+    let users = scanning.await?;
     must_fit(users.len())?;
     Ok(users)
 }

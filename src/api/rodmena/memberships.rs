@@ -108,9 +108,10 @@ async fn list_roles(api: &Api, call: &Call, reader: &Reader, user: &str) -> Answ
 
 async fn list_members(api: &Api, call: &Call, reader: &Reader, role: &str) -> Answer {
     let role = names::role(role)?;
-    let members = reader.ask(|rows, account| members(rows, account, [&role]))?;
+    let seen = Seen::new("list.memberships", format!("role/{role}"));
+    let members = reader.scan(api, move |rows, account| members(rows, account, [&role])).await?;
     must_fit(members.len())?;
-    api.seen(call, reader, Seen::new("list.memberships", format!("role/{role}")));
+    api.seen(call, reader, seen);
     Ok(bare(&reader.rows, members))
 }
 

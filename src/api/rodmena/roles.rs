@@ -55,7 +55,7 @@ struct Done {
 }
 
 async fn list(api: &Api, call: &Call, reader: &Reader) -> Answer {
-    let roles = reader.ask(|rows, account| role::list(rows, account, None, MAX_ROWS + 1))?;
+    let roles = reader.scan(api, |rows, account| role::list(rows, account, None, MAX_ROWS + 1)).await?;
     super::memberships::must_fit(roles.len())?;
     let roles: Vec<RoleView> = roles
         .into_iter()

@@ -61,7 +61,7 @@ struct WorkflowUsers {
 
 async fn users_of_one(api: &Api, call: &Call, reader: &Reader, workflow: &str) -> Answer {
     let workflow = names::permission(workflow)?;
-    let members = who_can(reader, &workflow)?;
+    let members = who_can(api, reader, &workflow).await?;
     let users = WorkflowUsers { count: members.len(), members };
     api.seen(call, reader, Seen::new("list.memberships", format!("workflow:{workflow}")));
     Ok(envelope(api, &reader.rows, &format!("Who may run workflow {workflow}"), users))
@@ -112,19 +112,20 @@ struct Runners {
 async fn users_of_all(api: &Api, call: &Call, reader: &Reader) -> Answer {
     let body: WorkflowSteps = call.json()?;
     let steps = body.parse()?;
-    let mut truncated = false;
-    let members = reader.ask(|rows, account| {
-        let found = steps.runners(rows, account, reader.now)?;
-        truncated = found.is_cut;
+    let seen = Seen::new("list.memberships", format!("workflow:{}", steps.shown()));
+    let now = reader.now;
+    let scanning = reader.scan(api, move |rows, account| {
+        let found = steps.runners(rows, account, now)?;
         let mut names = Vec::with_capacity(found.principals.len());
         for principal in &found.principals {
             names.push(name_of(rows, account, principal)?);
         }
         names.sort();
-        Ok(names)
-    })?;
+        Ok((names, found.is_cut))
+    });
+    let (members, truncated) = scanning.await?;
     let members: Vec<Runner> = members.into_iter().map(|name| Runner { user: name.into() }).collect();
-    api.seen(call, reader, Seen::new("list.memberships", format!("workflow:{}", steps.shown())));
+    api.seen(call, reader, seen);
     let runners = Runners { count: members.len(), members, truncated };
     Ok(envelope(api, &reader.rows, "Who may do every step", runners))
 }

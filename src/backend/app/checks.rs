@@ -1,6 +1,7 @@
 //! Answers which principals have a permission, and which roles give it. Changes nothing.
 
 use super::permit::{Check, Permit};
+use super::{App, Failure};
 use crate::domain::group::nested;
 use crate::domain::{GroupId, Permission, Principal, Rejection, RoleName, effective, role};
 
@@ -45,8 +46,21 @@ impl Verdict {
     }
 }
 
-/// All principals that have a permission, at most `most`.
-pub fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Result<Holders, Rejection> {
+impl App {
+    /// All principals that have a permission, at most `most`.
+    pub async fn list_holders(
+        &self,
+        permit: &Permit<Check>,
+        permission: &Permission,
+        most: usize,
+    ) -> Result<Holders, Failure> {
+        let permit = permit.clone();
+        let permission = permission.clone();
+        Ok(self.scans.run(permit.account(), move || who_can(&permit, &permission, most)).await??)
+    }
+}
+
+fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Result<Holders, Rejection> {
     let (rows, account) = (permit.rows(), permit.account());
     let (mut holders, mut is_cut) = (Vec::new(), false);
     for name in role::which_hold(rows, account, permission.as_str())? {

@@ -12,7 +12,7 @@ use crate::api::openid::way_back;
 use crate::domain::mail::link::{self, Purpose};
 use crate::domain::openid::consent;
 use crate::domain::user::User;
-use crate::domain::{Label, Lifetime, directory, is_same_address, level, mail, readable, session};
+use crate::domain::{Label, Lifetime, directory, is_same_address, level, mail, readable};
 
 #[derive(Template)]
 #[template(path = "profile.html", config = "src/api/console/me/pages/askama.toml")]
@@ -52,6 +52,7 @@ const NEW_FOR: Lifetime = Lifetime::from_secs(3_600);
 pub(super) async fn show(me: &Me<'_>) -> Answer {
     let (page, t, user) = (me.page, me.t, &me.user);
     let (rows, account) = (page.view, page.account);
+    let sessions = page.app.list_sessions(rows, account, page.caller.principal()).await?;
     let waiting = link::newest(rows, account, user.id, Purpose::Address, me.now)?.map(|(_, issued)| issued);
     let waiting =
         waiting.filter(|issued| !is_same_address(level::LEVEL, Some(&issued.email), user.email.as_ref()));
@@ -78,7 +79,7 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
         language: known(&[me.language.as_ref().map(Label::as_str)]).map(|texts| texts.language),
         managed_by: directory::of_user(rows, account, user.id)?
             .map(|directory| fill(t.managed_by, &[("app", directory.name.as_str())])),
-        sessions: session::list(rows, account, &page.caller.principal(), me.now)?.len(),
+        sessions: sessions.len(),
         applications: consent::connected(rows, account, user.id, me.now)?.len(),
     };
     let mut response = page.show(&template)?;

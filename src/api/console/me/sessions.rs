@@ -14,7 +14,7 @@ use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::user::own::origins;
 use crate::api::openid::suggested_name;
-use crate::domain::session::{self, Session, TokenProfile};
+use crate::domain::session::{Session, TokenProfile};
 use crate::domain::{Action, Origin, SessionId, openid};
 
 #[derive(Template)]
@@ -63,7 +63,7 @@ impl ListedSession {
 
 pub(super) async fn show(me: &Me<'_>) -> Answer {
     let page = me.page;
-    let mut sessions = session::list(page.view, page.account, &page.caller.principal(), me.now)?;
+    let mut sessions = page.app.list_sessions(page.view, page.account, page.caller.principal()).await?;
     sessions.sort_by_key(|session| (session.id != page.browser.session.id, Reverse(session.used_at)));
     let origins = origins(page, &sessions).await?.into_iter().chain(repeat(Origin::default()));
     let listed =

@@ -12,7 +12,7 @@ use crate::app::permit::{ReadAudit, ReadSessions};
 use crate::domain::authority::permission;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey, RememberedDevice};
 use crate::domain::mail::link::LinkCommand;
-use crate::domain::session::{self, Session, TokenProfile};
+use crate::domain::session::{Session, TokenProfile};
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{Action, DeviceId, FactorId, Origin, SessionId, UserId, level, lockout, mail, openid};
 use crate::http::problem::Problem;
@@ -208,7 +208,7 @@ impl Sessions {
     ) -> Result<Option<Self>, Problem> {
         let Some(permit) = about.permit_for::<ReadSessions>()? else { return Ok(None) };
         let principal = about.principal();
-        let mut sessions = session::list(permit.rows(), permit.account(), &principal, about.now)?;
+        let mut sessions = about.page.app.list_sessions(permit.rows(), permit.account(), principal).await?;
         sessions.sort_by_key(|session| std::cmp::Reverse(session.used_at));
         let origins = match log {
             Some(log) => activity::origins(about, log, &sessions, deadline).await?,

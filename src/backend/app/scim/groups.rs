@@ -58,8 +58,17 @@ impl App {
             members::net(&mut reader, group, listed)?
         };
 
-        let changes = if let Change::Removal { also_adds, .. } = change {
-            let Some(changes) = as_removal(client, group, members, *also_adds)? else { return Ok(None) };
+        let changes = if let Change::Removal { also_adds, .. } = *change {
+            let removal = if members.clear {
+                let client = client.clone();
+                self.scim
+                    .scans
+                    .run(client.account, move || as_removal(&client, group, members, also_adds))
+                    .await?
+            } else {
+                as_removal(client, group, members, also_adds)
+            };
+            let Some(changes) = removal? else { return Ok(None) };
             changes
         } else {
             with_names(members, &shown, &wanted)?
