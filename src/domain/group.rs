@@ -318,9 +318,31 @@ pub fn groups_of(
 
 /// Whether membership gives something: the group, or one that contains it, has a binding or is named by a client.
 pub fn gives_rights(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<bool, Rejection> {
-    let above = nested::above(rows, account, group)?;
-    Ok(above.ids().any(|one| binding::has_any(rows, account, &Grantee::Group(one)))
-        || !options::clients_naming(rows, account, |one| above.contains(one))?.is_empty())
+    Ok(select_giving_rights(rows, account, [group])?.contains(&group))
+}
+
+/// Those of the groups for which [`gives_rights`] holds. Reads the clients at most once, because their number has no limit.
+pub(crate) fn select_giving_rights(
+    rows: &dyn Read,
+    account: AccountId,
+    groups: impl IntoIterator<Item = GroupId>,
+) -> Result<BTreeSet<GroupId>, Rejection> {
+    let mut giving = BTreeSet::new();
+    let mut known = None;
+    for group in groups {
+        let above = nested::above(rows, account, group)?;
+        if above.ids().any(|one| binding::has_any(rows, account, &Grantee::Group(one))) {
+            giving.insert(group);
+            continue;
+        }
+
+        let named = known.map_or_else(|| options::named_groups(rows, account), Ok)?;
+        if above.ids().any(|one| named.contains(&one)) {
+            giving.insert(group);
+        }
+        known = Some(named);
+    }
+    Ok(giving)
 }
 
 /// Whether membership gives an administrative permission, or makes a manager.

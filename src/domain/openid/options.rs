@@ -330,21 +330,37 @@ pub fn clients_naming(
     account: AccountId,
     is_meant: impl Fn(GroupId) -> bool,
 ) -> Result<BTreeSet<ClientId>, Rejection> {
-    let names = |groups: &[GroupId]| groups.iter().any(|group| is_meant(*group));
-    let mut clients = clients_with(&tables::CLIENT_ACCESS, rows, account, |access| names(&access.groups))?;
-    clients.extend(clients_with(
-        &tables::CLIENT_SHARED_GROUPS,
-        rows,
-        account,
-        |shared| matches!(shared, SharedGroups::Only(groups) if names(groups)),
-    )?);
-    clients.extend(clients_with(&tables::CLIENT_CLAIMS, rows, account, |claims| {
-        claims.iter().any(|claim| names(claim.if_group.as_slice()))
-    })?);
-    clients.extend(clients_with(&tables::CLIENT_SAML, rows, account, |saml| {
-        saml.attributes.iter().any(|attribute| names(attribute.if_group.as_slice()))
-    })?);
-    Ok(clients)
+    let mentions = list_group_mentions(rows, account)?;
+    let naming = mentions.iter().filter(|(_, groups)| groups.iter().any(|group| is_meant(*group)));
+    naming.map(|(key, _)| parse_client_key(key)).collect()
+}
+
+/// The groups that any client names, as in [`clients_naming`].
+pub(crate) fn named_groups(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<GroupId>, Rejection> {
+    Ok(list_group_mentions(rows, account)?.into_iter().flat_map(|(_, groups)| groups).collect())
+}
+
+/// The key of a client, and the groups that one of its rows names.
+type GroupMention = (Vec<u8>, Vec<GroupId>);
+
+fn list_group_mentions(rows: &dyn Read, account: AccountId) -> Result<Vec<GroupMention>, Rejection> {
+    let mut mentions: Vec<GroupMention> = Vec::new();
+    for (key, row) in tables::CLIENT_ACCESS.scan(rows, account, &[], None, usize::MAX)? {
+        mentions.push((key, row.value.groups));
+    }
+    for (key, row) in tables::CLIENT_SHARED_GROUPS.scan(rows, account, &[], None, usize::MAX)? {
+        if let SharedGroups::Only(groups) = row.value {
+            mentions.push((key, groups));
+        }
+    }
+    for (key, row) in tables::CLIENT_CLAIMS.scan(rows, account, &[], None, usize::MAX)? {
+        mentions.push((key, row.value.iter().filter_map(|claim| claim.if_group).collect()));
+    }
+    for (key, row) in tables::CLIENT_SAML.scan(rows, account, &[], None, usize::MAX)? {
+        mentions
+            .push((key, row.value.attributes.iter().filter_map(|attribute| attribute.if_group).collect()));
+    }
+    Ok(mentions)
 }
 
 /// The clients whose access rule or claims name the role.
@@ -398,8 +414,11 @@ fn clients_with<V: Serialize + serde::de::DeserializeOwned>(
     is_meant: impl Fn(&V) -> bool,
 ) -> Result<BTreeSet<ClientId>, Rejection> {
     let found = table.scan(rows, account, &[], None, usize::MAX)?;
-    let id = |key: &[u8]| ClientId::parse(std::str::from_utf8(key).map_err(|_| Rejection::Damaged)?);
-    found.iter().filter(|(_, row)| is_meant(&row.value)).map(|(key, _)| id(key)).collect()
+    found.iter().filter(|(_, row)| is_meant(&row.value)).map(|(key, _)| parse_client_key(key)).collect()
+}
+
+pub(super) fn parse_client_key(key: &[u8]) -> Result<ClientId, Rejection> {
+    ClientId::parse(std::str::from_utf8(key).map_err(|_| Rejection::Damaged)?)
 }
 
 /// Removes a deleted group from all clients. If the last group of an access rule goes, the client is not told about all groups

@@ -2,8 +2,9 @@
 //!
 //! Each command runs on a small and a large [`ballast`], and its reads and writes are counted. The histories of the property tests
 //! supply every kind of command, and [`heavy`] those that affect everybody, with their background steps. [`purges`] tests that
-//! the effect holds meanwhile.
+//! the effect holds meanwhile. Commands may grow with the number of applications, but only as far as [`applications`] allows.
 
+mod applications;
 mod ballast;
 mod heavy;
 mod purges;

@@ -3,8 +3,7 @@
 //! Every row that [`session::judge`](crate::session::judge) reads is compared here, unless its change is final by itself: epochs
 //! never fall, and a [cutoff](crate::openid::cutoff) keeps what has expired, as the [limits](crate::session::limits) do.
 
-use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
@@ -15,7 +14,6 @@ use crate::federation::oauth::ANY_TENANT;
 use crate::guard::{Change, Diff};
 use crate::openid::access::Access;
 use crate::openid::api_access::ApiAccess;
-use crate::openid::client::ClientId;
 use crate::openid::keycloak::KeycloakFormat;
 use crate::openid::options;
 use crate::openid::resource::ResourceOwner;
@@ -67,16 +65,16 @@ impl Impact {
             self.side_of(&change).principals.push(member);
         }
 
-        let mut matters = BTreeMap::new();
-        for change in diff.of(&tables::GROUP_MEMBER)?.iter().filter(|one| has_gains || one.is_removed()) {
+        let mut changes = Vec::new();
+        for change in diff.of(&tables::GROUP_MEMBER)?.into_iter().filter(|one| has_gains || one.is_removed())
+        {
             let (id, member) = group::parse_member_key(&change.key)?;
-            let gives_rights = match matters.entry(id) {
-                Entry::Occupied(known) => *known.get(),
-                Entry::Vacant(unknown) => *unknown.insert(gives_rights(diff, id)?),
-            };
-            if gives_rights {
-                self.side_of(change).principals.push(member);
-            }
+            changes.push((id, member, change));
+        }
+
+        let giving = select_giving_rights(diff, changes.iter().map(|(id, ..)| *id).collect())?;
+        for (_, member, change) in changes.iter().filter(|(id, ..)| giving.contains(id)) {
+            self.side_of(change).principals.push(*member);
         }
         Ok(())
     }
@@ -88,16 +86,14 @@ impl Impact {
             self.side_of(&change).is_wide |= gives_rights(diff, outer)?;
         }
 
-        let bindings = diff.of(&tables::BINDING)?;
-        if bindings.is_empty() {
-            return Ok(());
-        }
-        let named = named_roles(diff)?;
-        for change in bindings {
+        let mut known = None;
+        for change in diff.of(&tables::BINDING)? {
             let key = BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
-            let may_admit =
-                matches!(key.grantee, Grantee::Group(_)) && key.on.is_all() && named.contains(&key.role);
-            self.side_of(&change).is_wide |= may_admit;
+            if matches!(key.grantee, Grantee::Group(_)) && key.on.is_all() {
+                let named = known.map_or_else(|| named_roles(diff), Ok)?;
+                self.side_of(&change).is_wide |= named.contains(&key.role);
+                known = Some(named);
+            }
         }
         Ok(())
     }
@@ -118,7 +114,7 @@ impl Impact {
         for Change { key, before, after } in diff.of(&tables::CLIENT_ACCESS)? {
             // The sessions of a deleted client never return. But its rule has also guarded it as an audience.
             if !tables::OPENID_CLIENT.has(diff.after, diff.account, &key)
-                && !parse_client(&key)?.is_self_made()
+                && !options::parse_client_key(&key)?.is_self_made()
             {
                 self.gains.is_wide |= tables::CLIENT_KEYCLOAK.count(diff.after, diff.account, &[], 1) > 0;
                 continue;
@@ -163,7 +159,7 @@ impl Impact {
     fn add_clients(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
         for change in diff.of(&tables::OPENID_CLIENT)? {
             // Without a row, a self-registered client asks for consent.
-            if change.is_removed() && parse_client(&change.key)?.is_self_made() {
+            if change.is_removed() && options::parse_client_key(&change.key)?.is_self_made() {
                 self.losses.is_wide = true;
             }
             let (Some(before), Some(after)) = (change.before, change.after) else { continue };
@@ -219,8 +215,18 @@ fn named_roles(diff: &Diff<'_>) -> Result<BTreeSet<RoleName>, Rejection> {
 }
 
 fn gives_rights(diff: &Diff<'_>, id: GroupId) -> Result<bool, Rejection> {
-    Ok(group::gives_rights(diff.after, diff.account, id)?
-        || group::gives_rights(&diff.before(), diff.account, id)?)
+    Ok(select_giving_rights(diff, [id].into())?.contains(&id))
+}
+
+/// Those of the groups that give rights before the command or after it.
+fn select_giving_rights(
+    diff: &Diff<'_>,
+    mut groups: BTreeSet<GroupId>,
+) -> Result<BTreeSet<GroupId>, Rejection> {
+    let mut giving = group::select_giving_rights(diff.after, diff.account, groups.iter().copied())?;
+    groups.retain(|id| !giving.contains(id));
+    giving.extend(group::select_giving_rights(&diff.before(), diff.account, groups)?);
+    Ok(giving)
 }
 
 /// Whether the client exists before and after the command. Others have no sessions that could be valid on both sides.
@@ -241,8 +247,4 @@ fn only_in<'l, T: PartialEq>(list: &'l [T], other: &'l [T]) -> impl Iterator<Ite
 
 fn first_id(key: &[u8]) -> Result<Uuid, Rejection> {
     key.first_chunk().map(|id| Uuid::from_bytes(*id)).ok_or(Rejection::Damaged)
-}
-
-fn parse_client(key: &[u8]) -> Result<ClientId, Rejection> {
-    ClientId::parse(std::str::from_utf8(key).map_err(|_| Rejection::Damaged)?)
 }
