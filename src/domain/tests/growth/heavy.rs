@@ -161,7 +161,6 @@ fn check(cases: Vec<Case>) {
         });
 
         let what = format!("{:?}", case.command.action);
-        println!("{large:6} {large_steps:?} {what}");
         assert_bounded(&what, small, large);
         for (job, large) in large_steps {
             assert_bounded(&format!("`{job}` after {what}"), small_steps[&job], large);
