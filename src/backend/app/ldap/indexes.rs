@@ -14,8 +14,9 @@ use uuid::Uuid;
 
 use super::index::Index;
 use super::tree::{Key, Kind};
-use crate::app::App;
 use crate::app::changed_accounts::ChangedAccounts;
+use crate::app::scans::run_unqueued;
+use crate::app::{App, Failure};
 use crate::domain::rows::check_available;
 use crate::domain::{AccountId, ldap, level};
 
@@ -44,7 +45,7 @@ impl App {
         let mut progress = self.cluster.progress();
         let mut changed = ChangedAccounts::default();
         let mut wanted = BTreeSet::new();
-        let mut building = JoinSet::<Indexes>::new();
+        let mut building = JoinSet::<Result<Indexes, Failure>>::new();
         let mut attempts = Attempts::default();
         loop {
             let rows = self.cluster.view();
@@ -56,7 +57,7 @@ impl App {
                 }
             }
 
-            let built = building.try_join_next().and_then(Result::ok);
+            let built = building.try_join_next().and_then(|built| built.ok()?.ok());
             attempts.forget(built.iter().flat_map(|built| built.accounts.keys()));
             let indexes = self.publish_ldap_indexes(rows, built, &wanted).await;
 
@@ -64,7 +65,7 @@ impl App {
             if building.is_empty() {
                 let due = attempts.begin_due(indexes.list_missing(&wanted), Instant::now());
                 if !due.is_empty() {
-                    building.spawn_blocking(move || Indexes::build(indexes.rows, &due));
+                    building.spawn(run_unqueued(move || Indexes::build(indexes.rows, &due)));
                 }
             }
 

@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::files::{TrailFiles, has_record};
 use super::known::AGAIN_AFTER;
 use super::{App, Failure};
+use crate::app::scans::run_unqueued;
 use crate::domain::audit::block::{BlockHead, RECORDS, Unpacked, number_of};
 use crate::domain::audit::search::{InRows, NotHere, Records, Wanted};
 use crate::domain::audit::{self, AuditRecord, Chain, Trail};
@@ -87,7 +88,7 @@ impl App {
     }
 
     /// Like [`App::read_trail`], for both trails of an account, acts first. If a record is not available, `read` returns its
-    /// trail too. It runs on a thread of its own, so it may read many records.
+    /// trail too. It runs as a scan, so it may read many records.
     pub async fn read_trails<T: Send + 'static>(
         &self,
         view: &View,
@@ -106,12 +107,11 @@ impl App {
         let read = Arc::new(read);
         loop {
             let read = Arc::clone(&read);
-            let reading = tokio::task::spawn_blocking(move || {
+            let reading = run_unqueued(move || {
                 let found = read(&mut both.acts, &mut both.checks);
                 (found, both)
             });
-            let done = timeout_at(deadline, reading).await.map_err(late)?;
-            let (found, back) = done.map_err(|_| Failure::Internal("reading audit records panicked"))?;
+            let (found, back) = timeout_at(deadline, reading).await.map_err(late)??;
             both = back;
             let (trail, number) = match found {
                 Ok(found) => return Ok(found),
