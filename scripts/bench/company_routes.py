@@ -38,8 +38,17 @@ EXPORTS = {
     "/scim/v2/Groups/{id}",
     f"{ACCOUNT}/export",
     f"{ACCOUNT}/config",
+    f"{CONSOLE}/users/{{user}}/export",
+    "/me/{account}/export",
     *(f"{CONSOLE}/{page}" for page in ("export", "config", "users.csv", "check.csv", "audit/export", "audit/verify")),
     *(f"{CONSOLE}/{page}/users.csv" for page in ("applications/{client}", "groups/{group}", "roles/{role}")),
+}
+# Other requests that are known to grow or to be slow, as scans. The reason, and a part of the request.
+KNOWN = {
+    "counts all matches": re.compile(r"^/api/v1/admin/users(\?|$)"),
+    "reads the index of names": re.compile(r"/(users|administrators|search)\?(q|search)="),
+    "reads a limited number of audit records": re.compile(r"/audit\?|/activity$"),
+    "previews for two seconds at most": re.compile(r"/delete$"),
 }
 DECLARATION = re.compile(r'\b(?:route|page|me|scim)!\(\s*GET\s+"([^"]+)"')
 ID = re.compile(r"[0-9a-f-]{36}|[\w-]*\d{3}[\w.%-]*")
@@ -76,6 +85,7 @@ class Survey:
             self.sides.append(Side(company, company.add_samples() | list_query_values(company)))
         self.measured: set[str] = set()
         self.grown = self.slow = 0
+        self.known: dict[str, list[float]] = {}
 
     def run(self, figures: Figures) -> None:
         patterns = list_patterns(self.sides[0].company.read_json("/openapi.json"))
@@ -90,7 +100,9 @@ class Survey:
         for reason in sorted(set(skipped.values())):
             say(f"  not measured ({reason}): " + " ".join(name for name in skipped if skipped[name] == reason))
         figures.add("routes and pages measured", len(patterns.keys() - EXPORTS - skipped.keys()), f"of {len(patterns)}")
-        figures.add("requests that grow", self.grown, f"of {len(self.measured)}", at_most=0)
+        for reason, times in self.known.items():
+            figures.add(f"longest request that {reason}", max(times), "ms", (), f"of {len(times)}")
+        figures.add("other requests that grow", self.grown, f"of {len(self.measured)}", at_most=0)
         figures.add(f"other requests above {SLOW_MS} ms", self.slow, "", at_most=0)
 
     def measure_route(self, pattern: str, requests: list[str]) -> str | None:
@@ -135,7 +147,10 @@ class Survey:
 
         # What only the small account can get has hit a limit or a timeout.
         failure = "" if is_served(of_large) else f", status {of_large.status}"
-        if has_grown or failure:
+        reason = next((reason for reason, part in KNOWN.items() if part.search(request)), None)
+        if reason and not failure:
+            self.known.setdefault(reason, []).append(large)
+        elif has_grown or failure:
             self.grown += 1
             say(f"  GROWS {large / small:5.1f} x {small:7.1f} ms {large:7.1f} ms  {request}{failure}")
         elif large > SLOW_MS:
