@@ -100,7 +100,7 @@ pub(super) async fn tell(config: Config) {
             Some(own) => match own.lag {
                 Some(lag) if lag > 0 => format!("catching up: {lag} entries behind"),
                 Some(_) | None => {
-                    "caught up; it is promoted to a voter once it has stayed up to date for a while"
+                    "caught up; it becomes a voter once it has applied the log and stays up to date"
                         .to_owned()
                 }
             },

@@ -2,11 +2,14 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
 use openraft::{EntryPayload, OptionalSend};
+use tokio::task::yield_now;
+use tokio::time::Instant;
 
 use super::transfers::Transfers;
 use super::{Answers, LogId, StoredMembership, Types, convert};
@@ -62,7 +65,13 @@ impl RaftStateMachine<Types> for MachineStore {
     where
         S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + OptionalSend,
     {
+        let mut resumed = Instant::now();
         while let Some(entry) = entries.next().await {
+            if resumed.elapsed() > TIME_SLICE {
+                yield_now().await;
+                resumed = Instant::now();
+            }
+
             let (entry, responder) = entry?;
             self.store.room().await.map_err(fault)?;
             let position = convert::position(entry.log_id);
@@ -153,3 +162,5 @@ fn fault(fault: Fault) -> io::Error {
 }
 
 const COPY_BYTES: usize = 1 << 20;
+/// A node that catches up gets seconds of work at once. Meanwhile, its runtime must also answer heartbeats.
+const TIME_SLICE: Duration = Duration::from_millis(5);

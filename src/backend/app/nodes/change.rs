@@ -240,7 +240,7 @@ impl App {
         let is_changed = match change {
             Change::Promote { node } => {
                 let number = NodeNumber(node);
-                self.cluster.preview(MembershipChange::Promote(NodeId(node))).await?;
+                self.check_promotion(node, request.deadline).await?;
                 let done = self
                     .execute_node_command(
                         NodeCommand::SetRole { node: number, role: MemberRole::Voter },
@@ -273,7 +273,7 @@ impl App {
                 self.must_not_take_files(old, Some(new), false, request.deadline).await?;
                 if !self.is_voter(new) {
                     let promote = NodeCommand::SetRole { node: NodeNumber(new), role: MemberRole::Voter };
-                    self.cluster.preview(MembershipChange::Promote(NodeId(new))).await?;
+                    self.check_promotion(new, request.deadline).await?;
                     self.execute_node_command(promote, &request.step(1)).await?;
                     self.cluster.promote(NodeId(new)).await?;
                 }
@@ -292,6 +292,21 @@ impl App {
             }
         };
         Ok(self.standing(is_changed))
+    }
+
+    /// Raft knows only which entries a learner has stored. After a snapshot, applying them can take minutes, in which the node
+    /// accepts new entries slowly, and could not serve as the leader.
+    pub(super) async fn check_promotion(&self, node: u64, deadline: Instant) -> Result<(), Failure> {
+        self.cluster.preview(MembershipChange::Promote(NodeId(node))).await?;
+        if self.is_voter(node) {
+            return Ok(());
+        }
+
+        let applied_here = self.cluster.status().applied.map_or(0, |position| position.index);
+        match self.ask_node(Some(NodeId(node)), &NodeRequest::Report, deadline).await? {
+            NodeResponse::Report(report) => check_backlog(node, applied_here.saturating_sub(report.applied)),
+            other => Err(super::requests::refusal(other)),
+        }
     }
 
     /// Removes a node permanently: records the removal, and then changes the membership. Each node then fences the removed one.
@@ -379,6 +394,19 @@ impl App {
             })
             .collect()
     }
+}
+
+/// Rejects the promotion of a node that has so many entries to apply.
+fn check_backlog(node: u64, entries: u64) -> Result<(), Failure> {
+    // About as many as arrive during a promotion.
+    const MOST_ENTRIES: u64 = 100;
+    if entries > MOST_ENTRIES {
+        return Err(Failure::Endangers(format!(
+            "node {node} has yet to apply {entries} log entries: as a voter it would delay commits. Try again when it \
+             has caught up"
+        )));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

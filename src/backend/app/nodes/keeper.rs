@@ -165,6 +165,8 @@ impl App {
                 if fit.is_none_or(|since| since.elapsed() < self.settings.nodes.promote_after) {
                     return Ok(false);
                 }
+                self.check_promotion(member.node.0, Instant::now() + STEP_TIMEOUT).await?;
+
                 let _only_one = self.changing.lock().await;
                 let after = self.cluster.promote(member.node).await?;
                 let (voters, tolerance) = (after.voters.len(), after.tolerance);
