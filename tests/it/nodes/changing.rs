@@ -1,10 +1,19 @@
 //! Who votes and who leads, as operators want it.
 
+use std::sync::Arc;
+
+use conclave::app::nodes::NodeRequestHandler;
+use conclave::app::nodes::messages::{self, Change, NodeResponse};
+use conclave::leader::{Leader, NodeHandler};
+use conclave::tenants::{Limits, Tenants};
+use conclave_cluster::NodeId;
+use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
+use tokio::time::Instant;
 
 use super::{Crew, write};
 use crate::client::Client;
-use crate::harness::{Account, eventually};
+use crate::harness::{Account, Own, TEST_TIMEOUT, eventually};
 
 fn member(all: &Value, node: u64) -> &Value {
     let members = all["members"].as_array().unwrap();
@@ -169,4 +178,50 @@ async fn without_a_majority_every_change_is_refused_in_time_and_members_still_an
     crew.ready(0).await;
     let all = crew.members(0).unwrap();
     assert_eq!(all["voters"], json!(3), "nothing of it was carried out later: {all}");
+}
+
+/// Reports that the node has applied nothing.
+struct Behind(NodeRequestHandler);
+
+impl NodeHandler for Behind {
+    fn answer(&self, from: NodeId, request: Vec<u8>, deadline: Instant) -> BoxFuture<'static, Vec<u8>> {
+        let answering = self.0.answer(from, request, deadline);
+        Box::pin(async move {
+            let mut answer: NodeResponse = messages::decode(&answering.await).unwrap();
+            if let NodeResponse::Report(report) = &mut answer {
+                report.applied = 0;
+            }
+            messages::encode(&answer)
+        })
+    }
+}
+
+#[tokio::test]
+async fn a_learner_is_promoted_only_once_it_has_applied_the_log() {
+    let own = Own::start(3, "").await;
+    let account = Account::open(&own).await;
+    for number in 0..101 {
+        write(&own, &account, 0, &format!("role-{number}")).await;
+    }
+
+    let leader = own.leader().await;
+    let learner = &own.nodes[(leader + 1) % 3];
+    let node = learner.cluster().identity().node.0;
+    let change = |change| own.nodes[leader].app().change_members(change, Instant::now() + TEST_TIMEOUT);
+    eventually("a demotion", async || change(Change::Demote { node }).await.ok()).await;
+
+    let cluster = learner.cluster();
+    let tenants = Tenants::proposing_to(cluster.clone(), Limits::default(), TEST_TIMEOUT).await.unwrap();
+    let serve = |handler: Arc<dyn NodeHandler>| Leader::new(cluster.clone(), tenants.clone()).serve(handler);
+    let truthful = || NodeRequestHandler(Arc::downgrade(learner.app()));
+
+    serve(Arc::new(Behind(truthful())));
+    eventually("a rejection for the backlog", async || {
+        let rejection = change(Change::Promote { node }).await.unwrap_err();
+        rejection.to_string().contains("has yet to apply").then_some(())
+    })
+    .await;
+
+    serve(Arc::new(truthful()));
+    eventually("a promotion", async || change(Change::Promote { node }).await.ok()).await;
 }
