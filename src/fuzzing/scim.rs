@@ -3,7 +3,6 @@
 use conclave_scim::{Filter, Object, Patch, Query, ResourceType, resource};
 
 use super::{must, utf8};
-use crate::domain::user::other_spellings;
 
 /// Filters, also against a resource.
 pub(super) fn filter(data: &[u8]) {
@@ -25,7 +24,7 @@ pub(super) fn body(data: &[u8]) {
             drop((query.filter(of), query.selection(of).render(sample(of))));
         }
         let whole = resource::parse(of, data).map(|(resource, _)| resource);
-        let patched = Patch::parse(of, data).and_then(|patch| patch.apply(sample(of), other_spellings));
+        let patched = Patch::parse(of, data).and_then(|patch| patch.apply(sample(of)));
         for mut resource in [whole, patched].into_iter().flatten() {
             resource.remove("password");
             let sent = Query::default().selection(of).render(resource.clone()).to_string();

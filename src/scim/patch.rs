@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::path::{self, Path};
 use crate::schema::{self, Mutability, ResourceType};
-use crate::{Error, ErrorKind, Filter, MemberChange, Object, Spellings, members, resource, value};
+use crate::{Error, ErrorKind, Filter, MemberChange, Object, members, resource, value};
 use edit::{Edit, Op};
 
 /// The operations of one request. It has no `Debug`, because it may contain a password.
@@ -50,9 +50,9 @@ impl Patch {
     }
 
     /// The resource after all operations but those on members. Both are in canonical form.
-    pub fn apply(&self, mut resource: Object, list_spellings: Spellings) -> Result<Object, Error> {
+    pub fn apply(&self, mut resource: Object) -> Result<Object, Error> {
         for edit in &self.edits {
-            edit.apply(&mut resource, list_spellings)?;
+            edit.apply(&mut resource)?;
         }
         if let Some(missing) = resource::missing(self.of, &resource) {
             return Err(ErrorKind::Mutability.because(format!("{} cannot be removed.", missing.name)));

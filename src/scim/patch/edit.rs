@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::path::Path;
 use crate::schema::{Attribute, Kind, Mutability};
-use crate::{Error, ErrorKind, Filter, Object, Spellings, resource, value};
+use crate::{Error, ErrorKind, Filter, Object, resource, value};
 
 /// No user can store more. This is checked after each edit, because the next one reads the whole list.
 const MAX_LIST_BYTES: usize = 8 * 1024;
@@ -29,15 +29,15 @@ impl Edit {
         Self { op: Op::Remove, path, filter: None, value: Value::Null }
     }
 
-    pub(super) fn apply(&self, resource: &mut Object, list_spellings: Spellings) -> Result<(), Error> {
+    pub(super) fn apply(&self, resource: &mut Object) -> Result<(), Error> {
         let attribute = self.path.attribute;
         if attribute.mutability == Mutability::ReadOnly {
             let is_same = self.op != Op::Remove && resource.get(attribute.name) == Some(&self.value);
             return if is_same { Ok(()) } else { Err(read_only(attribute)) };
         }
         let changed = match (attribute.kind, resource.remove(attribute.name)) {
-            (Kind::List(_), Some(Value::Array(list))) => self.list(list, list_spellings)?,
-            (Kind::List(_), _) => self.list(Vec::new(), list_spellings)?,
+            (Kind::List(_), Some(Value::Array(list))) => self.list(list)?,
+            (Kind::List(_), _) => self.list(Vec::new())?,
             (Kind::Complex(_), Some(Value::Object(object))) => self.complex(object)?,
             (Kind::Complex(_), _) => self.complex(Object::new())?,
             _ if self.op == Op::Remove => None,
@@ -66,11 +66,11 @@ impl Edit {
         Ok(())
     }
 
-    fn list(&self, mut list: Vec<Value>, list_spellings: Spellings) -> Result<Option<Value>, Error> {
+    fn list(&self, mut list: Vec<Value>) -> Result<Option<Value>, Error> {
         if self.filter.is_some() || self.path.sub.is_some() {
-            self.change_items(&mut list, list_spellings)?;
+            self.change_items(&mut list)?;
         } else {
-            self.change_list(&mut list, list_spellings)?;
+            self.change_list(&mut list)?;
         }
         value::check_length(self.path.attribute, &list)?;
         let list = Value::Array(list);
@@ -81,22 +81,16 @@ impl Edit {
         Ok(Some(list))
     }
 
-    fn change_list(&self, list: &mut Vec<Value>, list_spellings: Spellings) -> Result<(), Error> {
+    fn change_list(&self, list: &mut Vec<Value>) -> Result<(), Error> {
         let sent = value::read(self.path.attribute, &self.value)?;
         let sent = sent.as_ref().map(value::items).unwrap_or_default();
         match self.op {
             Op::Replace => *list = sent.to_vec(),
             Op::Remove if self.value.is_null() => list.clear(),
-            Op::Remove => {
-                for removed in sent {
-                    let is_same = self.compare_with(removed, list_spellings);
-                    list.retain(|item| !is_same(item));
-                }
-            }
+            Op::Remove => list.retain(|item| !sent.iter().any(|removed| is_same(item, removed))),
             Op::Add => {
                 for added in sent {
-                    let is_same = self.compare_with(added, list_spellings);
-                    let at = list.iter().position(is_same).unwrap_or(list.len());
+                    let at = list.iter().position(|item| is_same(item, added)).unwrap_or(list.len());
                     match list.get_mut(at).and_then(Value::as_object_mut) {
                         Some(item) => value::merge(self.path.attribute, item, added)?,
                         None => list.push(added.clone()),
@@ -110,23 +104,8 @@ impl Edit {
         Ok(())
     }
 
-    /// A test of whether a sent item means one that the list has: the same value, and the same type if it names one.
-    fn compare_with(&self, sent: &Value, list_spellings: Spellings) -> impl Fn(&Value) -> bool {
-        let text = |of: &Value, name: &str| of.get(name).and_then(Value::as_str).map(str::to_lowercase);
-        let is_address = self.path.attribute.sub_attribute("value").is_some_and(|sub| sub.is_address);
-        let address = sent.get("value").and_then(Value::as_str).filter(|_| is_address);
-        let spellings = address.map(list_spellings).unwrap_or_default();
-
-        move |item: &Value| {
-            let value = text(item, "value");
-            (value == text(sent, "value") || value.is_some_and(|value| spellings.contains(&value)))
-                && (sent.get("type").is_none() || text(item, "type") == text(sent, "type"))
-        }
-    }
-
-    fn change_items(&self, list: &mut Vec<Value>, list_spellings: Spellings) -> Result<(), Error> {
-        let filter = self.filter.clone().map(|filter| filter.with_spellings(list_spellings));
-        let is_selected = |item: &Object| filter.as_ref().is_none_or(|filter| filter.matches(item));
+    fn change_items(&self, list: &mut Vec<Value>) -> Result<(), Error> {
+        let is_selected = |item: &Object| self.filter.as_ref().is_none_or(|filter| filter.matches(item));
         let selected = list.iter().enumerate().filter(|(_, item)| item.as_object().is_some_and(is_selected));
         let mut selected: Vec<usize> = selected.map(|(at, _)| at).collect();
         // Entra replaces `emails[type eq "work"].value` also if the user has no such address yet.
@@ -151,4 +130,11 @@ impl Edit {
 
 pub(super) fn read_only(attribute: &Attribute) -> Error {
     ErrorKind::Mutability.because(format!("{} is read-only.", attribute.name))
+}
+
+/// Whether a sent item means one that the list has: the same value, and the same type if it names one.
+fn is_same(item: &Value, sent: &Value) -> bool {
+    let text = |of: &Value, name: &str| of.get(name).and_then(Value::as_str).map(str::to_lowercase);
+    text(item, "value") == text(sent, "value")
+        && (sent.get("type").is_none() || text(item, "type") == text(sent, "type"))
 }

@@ -15,14 +15,9 @@ fn mara() -> Value {
     })
 }
 
-/// Here, the host `ẍ` is another spelling of `x`.
-fn list_spellings(address: &str) -> Vec<String> {
-    vec![address.replace('ẍ', "x")]
-}
-
 fn patched(operations: &Value) -> Result<Value, ErrorKind> {
     let user = mara().as_object().unwrap().clone();
-    let patched = parse(ResourceType::User, operations).and_then(|patch| patch.apply(user, list_spellings));
+    let patched = parse(ResourceType::User, operations).and_then(|patch| patch.apply(user));
     patched.map(Value::from).map_err(|error| error.kind)
 }
 
@@ -41,17 +36,6 @@ fn members(operations: &Value) -> Vec<MemberChange> {
 
 fn ids(ids: &[&str]) -> Vec<String> {
     ids.iter().map(|id| (*id).to_owned()).collect()
-}
-
-#[test]
-fn an_address_is_selected_in_any_spelling() {
-    let only = |value: &str, kind: &str| json!({"emails": [{"value": value, "type": kind, "primary": true}]});
-    let retype = json!({"op": "replace", "path": "emails[value eq \"h@ẍ\"].type", "value": "work"});
-    changes(&retype, &only("h@x", "work"));
-
-    let listed = |op: &str| json!({"op": op, "path": "emails", "value": [{"value": "h@ẍ"}]});
-    changes(&listed("add"), &only("h@ẍ", "home"));
-    changes(&listed("remove"), &json!({"emails": null}));
 }
 
 #[test]
@@ -107,9 +91,9 @@ fn okta_sends_no_path() {
     let rename = json!({"op": "replace", "value": {"id": "G", "displayName": "g", "members": []}});
     let patch = parse(ResourceType::Group, &rename).unwrap();
     let group = |id: &str, name: &str| json!({"id": id, "displayName": name}).as_object().unwrap().clone();
-    assert_eq!(patch.apply(group("G", "old"), list_spellings), Ok(group("G", "g")));
+    assert_eq!(patch.apply(group("G", "old")), Ok(group("G", "g")));
     assert_eq!(patch.members(), [Clear, Add(vec![])]);
-    assert_eq!(patch.apply(group("other", "old"), list_spellings).unwrap_err().kind, ErrorKind::Mutability);
+    assert_eq!(patch.apply(group("other", "old")).unwrap_err().kind, ErrorKind::Mutability);
 }
 
 #[test]

@@ -107,6 +107,12 @@ async fn an_address_is_found_in_either_spelling() {
             }
         }
     }
+
+    let twin = json!({"userName": "ann@xn--bcher-kva.example", "emails": [{"value": "twin@example.com"}]});
+    let twin = directory.user(&twin).await;
+    for (host, id) in [("bücher.example", ann), ("xn--bcher-kva.example", twin)] {
+        assert_eq!(directory.find("/Users", &format!(r#"userName eq "ann@{host}""#)).await, [id], "{host}");
+    }
 }
 
 #[tokio::test]

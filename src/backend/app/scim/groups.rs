@@ -8,7 +8,6 @@ use super::{ScimClient, ScimFailure, Target, invalid, members, text};
 use crate::app::{App, Request};
 use crate::domain::directory::groups::GroupView;
 use crate::domain::directory::{ExternalName, GroupChanges, Provision};
-use crate::domain::user::other_spellings;
 use crate::domain::{GroupId, Principal, Rejection, group};
 
 /// The group in canonical form, without `meta` and `members`.
@@ -45,7 +44,7 @@ impl App {
         let shown = resource_of(&before);
         let (wanted, listed) = match change {
             Change::Replace(wanted, members) => (wanted.clone(), members.as_slice()),
-            Change::Patch(patch) => (patch.apply(shown.clone(), other_spellings)?, patch.members()),
+            Change::Patch(patch) => (patch.apply(shown.clone())?, patch.members()),
             Change::Removal { members, .. } => (shown.clone(), members.as_slice()),
             Change::Disable => return Ok(None),
         };

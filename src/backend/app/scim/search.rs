@@ -22,7 +22,7 @@ use crate::app::indexes::Indexes;
 use crate::app::{App, Request};
 use crate::domain::directory::listing::{self, Listed};
 use crate::domain::directory::{groups, users};
-use crate::domain::{Principal, Rejection, group, user};
+use crate::domain::{Principal, Rejection, UserId, group, user};
 
 /// A page ends early when its resources have this many memberships together, but not before [`FULL_PAGE`].
 const MEMBERSHIPS_PER_PAGE: usize = 100_000;
@@ -161,14 +161,7 @@ fn look_up(client: &ScimClient, of: ResourceType, index: Index, key: &str) -> Re
     let (view, account, directory) = (&client.view, client.account, client.directory.id);
     let (users, groups) = match (of, index) {
         (_, Index::Id) => return Ok(key.parse().into_iter().collect()),
-        (ResourceType::User, Index::UserName) => {
-            // A `userName` is stored as the directory has spelled it.
-            let mut found = Vec::from_iter(users::find_by_user_name(view, account, key)?);
-            for spelling in user::other_spellings(key) {
-                found.extend(users::find_by_user_name(view, account, &spelling)?);
-            }
-            (found, Vec::new())
-        }
+        (ResourceType::User, Index::UserName) => (Vec::from_iter(find_named(client, key)?), Vec::new()),
         (ResourceType::User, Index::ExternalId) => {
             (users::with_external_id(view, account, directory, key)?, Vec::new())
         }
@@ -187,6 +180,16 @@ fn look_up(client: &ScimClient, of: ResourceType, index: Index, key: &str) -> Re
         | (ResourceType::Group, Index::UserName | Index::Email) => return Ok(Vec::new()),
     };
     Ok(users.iter().map(|id| *id.uuid()).chain(groups.iter().map(|id| *id.uuid())).collect())
+}
+
+/// A `userName` is stored as the directory has spelled it. Clients expect one user at most, so the exact spelling wins.
+fn find_named(client: &ScimClient, name: &str) -> Result<Option<UserId>, Rejection> {
+    for spelling in [name.to_owned()].into_iter().chain(user::other_spellings(name)) {
+        if let Some(id) = users::find_by_user_name(&client.view, client.account, &spelling)? {
+            return Ok(Some(id));
+        }
+    }
+    Ok(None)
 }
 
 #[cfg(test)]

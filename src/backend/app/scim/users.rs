@@ -11,7 +11,6 @@ use crate::app::{App, Failure};
 use crate::auth::password::Password;
 use crate::domain::directory::{Provision, UserState};
 use crate::domain::policy::PasswordPolicy;
-use crate::domain::user::other_spellings;
 use crate::domain::{Email, Label, PasswordHash, UserId};
 use crate::secret::Secret;
 
@@ -46,7 +45,7 @@ impl App {
         let (wanted, status) = match change {
             Change::Replace(wanted, _) => (wanted.clone(), Active::Set(active(wanted).unwrap_or(true))),
             Change::Patch(patch) => {
-                let wanted = patch.apply(resource_of(&before), other_spellings)?;
+                let wanted = patch.apply(resource_of(&before))?;
                 let named = active(&wanted).map_or(Active::Removed, Active::Set);
                 (wanted, if patch.names("active") { named } else { Active::Kept })
             }
