@@ -65,9 +65,10 @@ FIGURES = {
     "passwords": {"sign-ins": ("sign-ins", RATE + "; {ratio} × the bare hashes")},
     "factors": {"sign-ins with TOTP": ("password and code: CPU", "{ratio} × the CPU time of a password alone")},
     "credentials": {
-        "client credentials, ES256": ("ours: ES256 to a confidential refresh", RATE),
+        "client credentials, ES256": ("ours: ES256 to a confidential refresh", RATE + "; {ratio} × a refresh"),
         "client credentials, RS256": ("ours: RS256 to the bare signatures", RATE + "; {ratio} × OpenSSL's signatures"),
-        "memory per live token": ("ours: memory for each live token", VALUE)},
+        "memory per live token": ("ours: memory for each live token", VALUE),
+        "memory of a node with 150,000 of them": ("ours: memory of a node under token load", VALUE)},
     "oidc": {
         "refresh, public client": ("refresh, public client", RATE),
         "refresh, confidential client": ("refresh, confidential client", RATE),
