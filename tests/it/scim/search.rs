@@ -108,10 +108,12 @@ async fn an_address_is_found_in_either_spelling() {
         }
     }
 
-    let twin = json!({"userName": "ann@xn--bcher-kva.example", "emails": [{"value": "twin@example.com"}]});
-    let twin = directory.user(&twin).await;
-    for (host, id) in [("bücher.example", ann), ("xn--bcher-kva.example", twin)] {
-        assert_eq!(directory.find("/Users", &format!(r#"userName eq "ann@{host}""#)).await, [id], "{host}");
+    // A `userName` that is not the user's address can exist in both spellings.
+    for (number, host) in ["bücher.example", "xn--bcher-kva.example"].into_iter().enumerate() {
+        let name = format!("bob@{host}");
+        let twin = json!({"userName": name, "emails": [{"value": format!("twin{number}@example.com")}]});
+        let twin = directory.user(&twin).await;
+        assert_eq!(directory.find("/Users", &format!(r#"userName eq "{name}""#)).await, [twin], "{host}");
     }
 }
 
