@@ -89,13 +89,12 @@ pub async fn enrol(
     };
     let cluster = trust.cluster();
     if let Some(owner) = DataFolder::owner(data)? {
-        // The same command is repeated after it has succeeded.
-        if owner.cluster == cluster && !joining_file(data).exists() {
-            return Ok(owner);
-        }
         if owner.cluster != cluster {
             return Err(NotEnrolled::Member { data: data.to_owned(), owner });
         }
+        // The same command is repeated after it has succeeded, or was interrupted before its last step.
+        remove_joining_file(data)?;
+        return Ok(owner);
     }
     let made = key_of(data)?;
     let has_keys = keys.missing()?.is_none();
@@ -186,9 +185,16 @@ fn settle(
         (KeySource::File(_) | KeySource::Setting(_), _) => {}
     }
     DataFolder::adopt(data, identity, &given, &peers)?;
-    let path = joining_file(data);
-    fs::remove_file(&path).map_err(|source| NotEnrolled::File { path, source })?;
+    remove_joining_file(data)?;
     Ok(identity)
+}
+
+fn remove_joining_file(data: &Path) -> Result<(), NotEnrolled> {
+    let path = joining_file(data);
+    match fs::remove_file(&path) {
+        Err(source) if source.kind() != io::ErrorKind::NotFound => Err(NotEnrolled::File { path, source }),
+        Ok(()) | Err(_) => Ok(()),
+    }
 }
 
 /// The key of a joining node. It is kept until the node is a member.
