@@ -261,7 +261,7 @@ async fn a_join_that_is_killed_at_any_moment_is_repeated_under_one_id() {
 
     // As after a kill between the last two steps of a join.
     crew.kill(1);
-    std::fs::write(crew.data(1).join("joining.pem"), "").unwrap();
+    fs::write(crew.data(1).join("joining.pem"), "").unwrap();
     crew.join(1, &token);
     crew.ready(1).await;
 

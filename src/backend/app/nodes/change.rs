@@ -303,10 +303,9 @@ impl App {
         }
 
         let applied_here = self.cluster.status().applied.map_or(0, |position| position.index);
-        match self.ask_node(Some(NodeId(node)), &NodeRequest::Report, deadline).await? {
-            NodeResponse::Report(report) => check_backlog(node, applied_here.saturating_sub(report.applied)),
-            other => Err(super::requests::refusal(other)),
-        }
+        let response = self.ask_node(Some(NodeId(node)), &NodeRequest::Report, deadline).await?;
+        let NodeResponse::Report(report) = response else { return Err(super::requests::refusal(response)) };
+        check_backlog(node, applied_here.saturating_sub(report.applied))
     }
 
     /// Removes a node permanently: records the removal, and then changes the membership. Each node then fences the removed one.
