@@ -5,8 +5,8 @@
 //!
 //! | obsolete rows | why they no longer count | entry point |
 //! |---|---|---|
-//! | members and bindings of a group or role | [`void`](crate::rows::void) hides them from every reader | [`hide_if_large`] |
-//! | others | their readers ask for the owner first, or for [`Purge::pending_since`] | [`begin`] |
+//! | members and bindings of a group or role | `rows::void` hides them from every reader | `hide_if_large` |
+//! | others | their readers ask for the owner first, or for `Purge::pending_since` | `begin` |
 
 mod grants;
 
