@@ -8,7 +8,9 @@ pub mod node;
 mod sample;
 mod serve;
 
-pub use conclave_backend::{app, auth, clock, config, leader, rate, replica, secret, telemetry, tenants};
+pub use conclave_backend::{
+    app, auth, clock, config, date, leader, rate, replica, secret, telemetry, tenants,
+};
 pub use conclave_cli::{self as cli, dev};
 #[cfg(feature = "client")]
 pub use conclave_client as client;

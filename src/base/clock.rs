@@ -99,7 +99,7 @@ pub fn split_zone(text: &str) -> Option<(&str, Option<i16>)> {
 pub const DATE_LENGTH: usize = 10;
 
 /// 9999-12-31T23:59:59.999Z.
-const LAST_MS: u64 = 253_402_300_799_999;
+pub(crate) const LAST_MS: u64 = 253_402_300_799_999;
 
 #[cfg(test)]
 mod tests {

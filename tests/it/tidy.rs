@@ -21,7 +21,7 @@ const CLIENT: &str = "client";
 const CLIENT_MAY: [&str; 2] = ["clock", "secret"];
 
 /// What anybody may import, but the domain, and what imports nothing but each other.
-const LEAVES: [&str; 5] = ["config", "clock", "rate", "secret", "telemetry"];
+const LEAVES: [&str; 6] = ["config", "clock", "date", "rate", "secret", "telemetry"];
 
 /// Who may name the crate that replicates.
 const CLUSTER_USERS: [&str; 7] = ["main", "node", "cli", "app", "leader", "tenants", "replica"];
@@ -263,7 +263,7 @@ fn may_import(top: &str, other: &str) -> bool {
         (Some(from), Some(to)) => from < to,
         (Some(_), None) => true,
         (None, Some(_)) => false,
-        (None, None) => LEAVES.contains(&top),
+        (None, None) => LEAVES.contains(&top) || (top, other) == ("import", "date"),
     }
 }
 
