@@ -241,7 +241,7 @@ impl Node {
         // leader, instead of being refused by a closed queue. This fails if no other voter works.
         let cluster = &self.sources.cluster;
         if cluster.is_leader() {
-            self.sources.app.hand_over_webhooks(until(HAND_OVER)).await;
+            self.sources.app.hand_over_sending(until(HAND_OVER)).await;
             if let Err(error) = cluster.transfer_leader(None, until(HAND_OVER)).await {
                 tracing::info!(%error, "stopping before the leadership transfer has finished");
             }

@@ -61,6 +61,7 @@ pub mod saml;
 pub mod scans;
 pub mod scim;
 mod secret_guesses;
+mod sender;
 mod session_list;
 pub mod setup;
 pub mod sign_in;
@@ -185,6 +186,7 @@ pub struct App {
     pub scans: scans::Scans,
     indexes: Arc<indexes::Indexes>,
     watched: console::cluster::Watched,
+    sender_hold: sender::Hold,
     webhooks: webhooks::Sending,
     statistics: statistics::Counters,
     scim: scim::Memory,
@@ -265,6 +267,7 @@ impl App {
             scans: scans::Scans::new(8, 64),
             indexes: Arc::default(),
             watched: console::cluster::Watched::default(),
+            sender_hold: sender::Hold::default(),
             webhooks: webhooks::Sending::default(),
             statistics: statistics::Counters::default(),
             scim: scim::Memory::default(),

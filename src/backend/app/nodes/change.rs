@@ -286,7 +286,7 @@ impl App {
                 false
             }
             Change::StepDown { to } => {
-                self.hand_over_webhooks(request.deadline.min(Instant::now() + HAND_OVER)).await;
+                self.hand_over_sending(request.deadline.min(Instant::now() + HAND_OVER)).await;
                 self.cluster.transfer_leader(to.map(NodeId), request.deadline).await?;
                 true
             }
@@ -325,7 +325,7 @@ impl App {
         }
         if id == self.cluster.identity().node {
             // The next leader removes this node: the caller tries again, and if not, the keeper does it.
-            self.hand_over_webhooks(request.deadline.min(Instant::now() + HAND_OVER)).await;
+            self.hand_over_sending(request.deadline.min(Instant::now() + HAND_OVER)).await;
             self.cluster.transfer_leader(None, request.deadline).await?;
             return Err(conclave_cluster::Unavailable::NotLeader { leader: None }.into());
         }

@@ -13,6 +13,7 @@ use tokio::time::{Duration, Instant};
 
 use super::endpoint::{Answer, Change, Endpoint};
 use crate::app::changed_accounts::ChangedAccounts;
+use crate::app::sender::Queue;
 use crate::domain::audit::{self, Trail};
 use crate::domain::leader_work::{self, Work};
 use crate::domain::webhook::{self, Progress, WebhookState};
@@ -23,6 +24,7 @@ use crate::domain::{AccountId, Rejection, WebhookId};
 pub(in crate::app) struct Sending {
     lead: Arc<Mutex<Lead>>,
     counts: Arc<Counts>,
+    pub(super) queue: Queue,
     /// Locked while progress is stored.
     pub(super) writing: Arc<tokio::sync::Mutex<()>>,
 }
@@ -37,9 +39,7 @@ struct Counts {
 #[derive(Debug, Default)]
 pub(super) struct Lead {
     /// The term in which this node leads; `None` while another node is the leader.
-    pub(super) term: Option<u64>,
-    /// Nothing is sent before this time, because another node is about to lead.
-    pub(super) held_until: Option<Instant>,
+    term: Option<u64>,
     accounts: BTreeMap<AccountId, Receivers>,
     changed: ChangedAccounts,
     /// See [`Receivers::is_active`].
@@ -72,7 +72,7 @@ pub(super) type Key = (AccountId, WebhookId);
 /// Marks a receiver to which events are being sent. Dropping it frees the receiver for the next run, also after a panic.
 #[derive(Debug)]
 pub(super) struct Busy {
-    pub(super) term: u64,
+    term: u64,
     pub(super) key: Key,
     sending: Sending,
 }
@@ -85,6 +85,11 @@ const PASSED_EVERY: Duration = Duration::from_hours(1);
 impl Sending {
     pub(super) fn lock(&self) -> MutexGuard<'_, Lead> {
         self.lead.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether events are being sent.
+    pub(in crate::app) fn is_busy(&self) -> bool {
+        self.lock().is_busy()
     }
 
     pub(super) fn count(&self, answer: &Answer) {
@@ -100,9 +105,6 @@ impl Sending {
 
     /// The receivers that have events to send. Rows are read without the lock, which all senders need in the meantime.
     pub(super) fn due(&self, rows: &View) -> Vec<Key> {
-        if self.lock().is_held() {
-            return Vec::new();
-        }
         let mut due = Vec::new();
         let accounts = self.lock().take_accounts(rows);
         for account in accounts {
@@ -135,11 +137,11 @@ fn read(rows: &View, account: AccountId) -> Result<(u64, Vec<(WebhookId, Webhook
 }
 
 impl Lead {
-    pub(super) fn is_held(&self) -> bool {
-        self.held_until.is_some_and(|until| Instant::now() < until)
+    pub(super) fn new(term: Option<u64>) -> Self {
+        Self { term, ..Self::default() }
     }
 
-    pub(super) fn is_busy(&self) -> bool {
+    fn is_busy(&self) -> bool {
         self.accounts.values().flat_map(|account| account.endpoints.values()).any(|endpoint| endpoint.is_busy)
     }
 

@@ -5,27 +5,23 @@
 //! The leader keeps the position of each webhook in memory. A command for each event would cost a sync on a majority each time.
 //! So one command stores the positions of all webhooks of an account, at most every 30 s. If a leader fails, the next one sends
 //! the later events again, with the same ids. A leader that hands over stores all positions first.
-//!
-//! # Why the leader asks a majority
-//! A leader that has lost contact does not know at once that there is a new one, and both would send. See [`crate::app::mail`].
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use conclave_cluster::Role;
 use conclave_cluster::state::View;
 use futures_util::{StreamExt, stream};
-use tokio::sync::Semaphore;
-use tokio::task::{JoinSet, spawn_blocking};
-use tokio::time::{Duration, Instant, sleep, timeout, timeout_at};
+use tokio::sync::Notify;
+use tokio::time::{Duration, Instant, sleep, timeout_at};
 
 use super::ANSWER_TIMEOUT;
 use super::endpoint::{Answer, Cursor, Endpoint, Next, Source};
 use super::event::Event;
-use super::lead::{Busy, Key, Lead};
+use super::lead::{Busy, Lead, Sending};
 use crate::app::mail::one_line;
 use crate::app::outbound::Line;
+use crate::app::sender::{AT_ONCE, IDLE, Kind, Lease, Queue};
 use crate::app::{App, Failure, Request};
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, AuditRecord, Trail};
@@ -34,14 +30,13 @@ use crate::domain::webhook::{self, Webhook, WebhookCommand, WebhookState, Webhoo
 use crate::domain::{AccountId, Action, Origin, level};
 
 /// The state of one run that sends events to a receiver.
-struct Run {
+pub(in crate::app) struct Run {
     receiver: Busy,
     line: Line,
     /// The records that were read ahead: new ones, and replayed ones.
     new: VecDeque<AuditRecord>,
     again: VecDeque<AuditRecord>,
-    /// The last time at which a majority confirmed that this node is the leader.
-    confirmed_at: Option<Instant>,
+    lease: Lease,
 }
 
 /// The result of reading the next record of the audit log.
@@ -54,126 +49,47 @@ enum NextRecord {
     End,
 }
 
-/// The maximum number of receivers to which events are sent at the same time.
-const AT_ONCE: usize = 256;
-/// After this time, a receiver makes room for others, even if it has more events.
-const TURN: Duration = Duration::from_secs(5);
-/// The minimum pause between two searches for events.
-const PAUSE: Duration = Duration::from_millis(100);
-/// The maximum pause between two searches if no entries are applied: the pause of a receiver may be over.
-const IDLE: Duration = Duration::from_secs(1);
-/// A search is followed by a pause of at least 20 times its duration.
-const SHARE: u32 = 20;
 /// The maximum number of records in one read.
 const RECORDS: usize = 100;
-/// The timeout of one command, one read, one search for the next event, or one confirmation by the majority.
+/// The timeout of one command, one read, or one search for the next event.
 const STEP: Duration = Duration::from_secs(5);
-const CONFIRMED_FOR: Duration = Duration::from_secs(2);
-/// After this time, either another node is the leader, or this one continues.
-const HELD_FOR: Duration = Duration::from_secs(3);
+
+impl Kind for Sending {
+    type Run = Run;
+
+    const LEVEL: u32 = level::CONSOLE;
+
+    fn begin_term(&self, term: Option<u64>) {
+        *self.lock() = Lead::new(term);
+    }
+
+    fn begin_due_runs(&self, _: &Arc<App>, rows: &View, lease: Lease) -> Vec<(Run, Queue)> {
+        let begin = |key| (Run::new(Busy::new(self, lease.term, key), lease), self.queue.clone());
+        self.due(rows).into_iter().map(begin).collect()
+    }
+
+    async fn advance(app: &Arc<App>, run: &mut Run) -> bool {
+        app.send_next(run).await.unwrap_or_else(|failure| {
+            let (account, webhook) = run.receiver.key;
+            tracing::info!(%account, %webhook, %failure, "webhook deliveries are delayed");
+            run.receiver.with(Endpoint::wait);
+            false
+        })
+    }
+}
 
 impl App {
     /// Sends events while this node is the leader, until the node stops. Waits for the events that are being sent then.
     pub async fn send_webhooks(self: Arc<Self>) {
-        tokio::join!(Arc::clone(&self).find_receivers(), self.write_down_regularly());
-    }
-
-    async fn find_receivers(self: Arc<Self>) {
-        let (mut progress, mut running) = (self.cluster.progress(), JoinSet::new());
-        let places = Arc::new(Semaphore::new(AT_ONCE));
-        while !self.is_stopping.load(Ordering::Relaxed) {
-            let mut looked = Duration::ZERO;
-            while running.try_join_next().is_some() {}
-            if let Some(term) = self.lead_webhooks().await {
-                let (due, took) = self.look_for_receivers().await;
-                looked = took;
-                for key in due {
-                    let run = Run::new(Busy::new(&self.webhooks, term, key));
-                    running.spawn(Arc::clone(&self).send_to(run, Arc::clone(&places)));
-                }
-            }
-            sleep(PAUSE.max(looked * SHARE)).await;
-            // After an applied entry or the timeout, it searches again.
-            let _ = timeout(IDLE, progress.changed()).await;
-        }
-        while running.join_next().await.is_some() {}
-    }
-
-    /// The receivers that have events to send, and the duration of the search. It runs on a blocking thread, because there may be
-    /// thousands of accounts.
-    async fn look_for_receivers(&self) -> (Vec<Key>, Duration) {
-        let (webhooks, rows) = (self.webhooks.clone(), self.cluster.view());
-        let looking = spawn_blocking(move || {
-            let begun = Instant::now();
-            (webhooks.due(&rows), begun.elapsed())
-        });
-        looking.await.unwrap_or_else(|error| {
-            tracing::error!(%error, "the scan for webhook events failed");
-            (Vec::new(), IDLE)
-        })
+        // Only entries and the end of a pause bring new work.
+        let never = Notify::new();
+        tokio::join!(self.run_sender(&self.webhooks, &never), self.write_down_regularly());
     }
 
     async fn write_down_regularly(&self) {
         while !self.is_stopping.load(Ordering::Relaxed) {
             sleep(IDLE).await;
             self.write_webhooks_down(false, Instant::now() + STEP).await;
-        }
-    }
-
-    /// Before another node becomes the leader: stops sending, and stores the progress of the webhooks.
-    pub async fn hand_over_webhooks(&self, deadline: Instant) {
-        self.webhooks.lock().held_until = Some(Instant::now() + HELD_FOR);
-        let finished = Instant::now() + deadline.saturating_duration_since(Instant::now()) / 2;
-        while self.webhooks.lock().is_busy() && Instant::now() < finished {
-            sleep(Duration::from_millis(10)).await;
-        }
-        self.write_webhooks_down(true, deadline).await;
-    }
-
-    /// The term in which this node leads, once it has applied what the previous leader has stored.
-    async fn lead_webhooks(&self) -> Option<u64> {
-        let term = self.term_with_webhooks();
-        if self.webhooks.lock().term == term {
-            return term;
-        }
-        *self.webhooks.lock() = Lead::default();
-        term?;
-        self.cluster.read_barrier(Instant::now() + STEP).await.ok()?;
-        if self.term_with_webhooks() != term {
-            return None;
-        }
-        self.webhooks.lock().term = term;
-        term
-    }
-
-    fn term_with_webhooks(&self) -> Option<u64> {
-        let is_ready = self.is_open() && self.level().is_ok_and(|level| level >= level::CONSOLE);
-        if !is_ready || !self.cluster.is_leader() {
-            return None;
-        }
-        let status = self.cluster.status();
-        (status.role == Role::Leader).then_some(status.term)
-    }
-
-    /// Sends events to a receiver until it has all of them, a pause is due, or other receivers wait for a permit.
-    async fn send_to(self: Arc<Self>, mut run: Run, places: Arc<Semaphore>) {
-        // The semaphore is fair: the receiver that has waited longest is next.
-        let Ok(_place) = places.acquire().await else { return };
-        let (begun, (account, webhook)) = (Instant::now(), run.receiver.key);
-        loop {
-            // Boxed, because thousands of these futures may wait for a permit.
-            let goes_on = match Box::pin(self.send_next(&mut run)).await {
-                Ok(goes_on) => goes_on,
-                Err(failure) => {
-                    tracing::info!(%account, %webhook, %failure, "webhook deliveries are delayed");
-                    run.receiver.with(Endpoint::wait);
-                    false
-                }
-            };
-            let is_over = begun.elapsed() > TURN && places.available_permits() == 0;
-            if !goes_on || is_over {
-                return;
-            }
         }
     }
 
@@ -192,7 +108,7 @@ impl App {
         let message = self.webhook_message(&rows, account, &webhook.value, &next.event)?;
         // A slow receiver must not keep old rows in memory.
         drop(rows);
-        if !self.may_send(run).await? {
+        if !self.may_send(&mut run.lease).await? {
             return Ok(false);
         }
         let answer = Answer::of(self.outbound.post_json(&mut run.line, message, ANSWER_TIMEOUT).await)?;
@@ -200,18 +116,6 @@ impl App {
         let at = self.now(&self.cluster.view());
         let noted = run.receiver.with(|endpoint| endpoint.note(&next, state.ordered, answer, at));
         Ok(noted.unwrap_or(false))
-    }
-
-    /// Whether this node is still the leader, and a majority has confirmed that in the last 2 seconds.
-    async fn may_send(&self, run: &mut Run) -> Result<bool, Failure> {
-        if run.confirmed_at.is_none_or(|at| at.elapsed() > CONFIRMED_FOR) {
-            let asked_at = Instant::now();
-            self.cluster.read_barrier(asked_at + STEP).await?;
-            run.confirmed_at = Some(asked_at);
-        }
-        let is_stopping = self.is_stopping.load(Ordering::Relaxed);
-        let leads = self.term_with_webhooks() == Some(run.receiver.term);
-        Ok(leads && !is_stopping && !self.webhooks.lock().is_held())
     }
 
     /// Finds the next event: first that the cluster was restored or recovered, then new events, then replayed ones.
@@ -293,7 +197,7 @@ impl App {
     }
 
     /// Stores the progress of the webhooks for which it is time, or of all.
-    async fn write_webhooks_down(&self, is_last: bool, deadline: Instant) {
+    pub(in crate::app) async fn write_webhooks_down(&self, is_last: bool, deadline: Instant) {
         // A leader that hands over waits here for a command in progress. If that command fails, the progress is stored again.
         let _writing = timeout_at(deadline, self.webhooks.writing.lock()).await;
         let due = self.webhooks.lock().take_progress(is_last);
@@ -313,9 +217,9 @@ impl App {
 }
 
 impl Run {
-    fn new(receiver: Busy) -> Self {
+    fn new(receiver: Busy, lease: Lease) -> Self {
         let (new, again) = (VecDeque::new(), VecDeque::new());
-        Self { receiver, line: Line::default(), new, again, confirmed_at: None }
+        Self { receiver, line: Line::default(), new, again, lease }
     }
 }
 
