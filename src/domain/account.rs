@@ -283,7 +283,8 @@ pub(super) fn close(context: &mut Context<'_>) -> Result<(), Rejection> {
     let mut account = open_account(context.rows, context.account)?;
     account.state = AccountState::Closed { at: context.at };
     logout::notify(context, logout::Scope::Account)?;
-    tables::ACCOUNT.put(context.rows, context.account, &[], &account)
+    tables::ACCOUNT.put(context.rows, context.account, &[], &account)?;
+    crate::provisioning::note_work(context.rows, context.account)
 }
 
 /// Reopens an account that its root user closed, with all its data.
@@ -298,6 +299,7 @@ pub(super) fn reopen(context: &mut Context<'_>, new: &Reopening) -> Result<Reply
     }
     account.state = AccountState::Reopened { at: context.at };
     tables::ACCOUNT.put(context.rows, context.account, &[], &account)?;
+    crate::provisioning::note_work(context.rows, context.account)?;
     user::revive(context, root, new.email.as_ref(), new.password.as_ref())?;
     Ok(Reply::Done)
 }

@@ -489,6 +489,7 @@ fn resealed(secret: &SealedSecret) -> (&'static str, String) {
         SealedSecret::HashKey(id) => ("hash-key.reseal", format!("hash-key/{id}")),
         SealedSecret::PasswordSourceSecret => ("password-source.reseal", String::new()),
         SealedSecret::SmsGatewaySecret => ("sms-gateway.reseal", String::new()),
+        SealedSecret::ProvisioningToken(client, _) => ("provisioning.reseal", format!("client/{client}")),
         SealedSecret::MailPassword => ("mail-password.reseal", String::new()),
         SealedSecret::WebhookSecret(id)
         | SealedSecret::OldWebhookSecret(id)

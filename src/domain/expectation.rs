@@ -43,6 +43,8 @@ pub enum Resource {
     /// All rows that a directory sees of a user.
     DirectoryUser(UserId),
     Provider(crate::federation::ProviderId),
+    /// The provisioning settings of a client.
+    Provisioning(ClientId),
 }
 
 impl Expectation {
@@ -94,6 +96,9 @@ impl Resource {
             Self::Group(id) => group::find(rows, account, *id)?.map(|row| row.revision),
             Self::Client(id) => client::find(rows, account, id)?.map(|row| row.revision),
             Self::Provider(id) => tables::PROVIDER.revision(rows, account, id.as_str().as_bytes()),
+            Self::Provisioning(id) => {
+                tables::CLIENT_PROVISIONING.revision(rows, account, id.as_str().as_bytes())
+            }
             Self::OpenIdSettings => tables::OPENID_SETTINGS.revision(rows, account, &[]),
             Self::Webhook(id) => webhook::find(rows, account, *id)?.map(|row| row.revision),
             Self::Directory(id) => directory::find(rows, account, *id)?.map(|row| row.revision),
@@ -119,6 +124,7 @@ impl std::fmt::Display for Resource {
             Self::Group(id) => write!(f, "group/{id}"),
             Self::Client(id) => write!(f, "client/{id}"),
             Self::Provider(id) => write!(f, "identity-provider/{id}"),
+            Self::Provisioning(id) => write!(f, "provisioning/{id}"),
             Self::OpenIdSettings => f.write_str("openid-settings"),
             Self::Webhook(id) => write!(f, "webhook/{id}"),
             Self::Attributes(id) => write!(f, "attributes/{id}"),

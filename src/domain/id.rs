@@ -107,6 +107,10 @@ id!(
     /// A URL that receives the events of an account.
     WebhookId
 );
+id!(
+    /// The provisioning of a client to one URL.
+    ProvisioningId
+);
 
 /// An account id: twelve digits, the first not zero. It is random; `apply` checks that it is unique.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

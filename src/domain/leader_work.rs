@@ -26,6 +26,8 @@ pub enum Work {
     Providers,
     /// Deletes expired imports, and sends the invitations of imports.
     Imports,
+    /// Sends users and groups to applications by SCIM.
+    Provisioning,
     /// Deletes obsolete rows that were too many for one command.
     Purges,
 }
@@ -44,6 +46,7 @@ impl Work {
             Self::Directories => b's',
             Self::LdapSources => b'y',
             Self::Imports => b'i',
+            Self::Provisioning => b'v',
             Self::Purges => b'x',
         }
     }

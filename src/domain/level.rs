@@ -123,6 +123,8 @@ pub const GRANTORS: u32 = 7;
 pub const SIGN_IN_DETAILS: u32 = 7;
 /// Audit records that say what changed in every object, and the logins of deleted users.
 pub const AUDIT_CHANGES: u32 = 7;
+/// Outbound SCIM.
+pub const PROVISIONING: u32 = 7;
 /// Rows that are too many for one command are deleted in the background.
 pub const PURGES: u32 = 7;
 
@@ -189,6 +191,7 @@ impl SealedSecret {
             Self::ProviderSecret(_) => FEDERATION,
             Self::HashKey(_) | Self::PasswordSourceSecret => IMPORTS,
             Self::SmsGatewaySecret => SMS,
+            Self::ProvisioningToken(..) => PROVISIONING,
         }
     }
 }
@@ -218,6 +221,7 @@ impl Resource {
             Self::Attributes(_) => ATTRIBUTES,
             Self::Provider(_) => FEDERATION,
             Self::Directory(_) | Self::DirectoryUser(_) => DIRECTORIES,
+            Self::Provisioning(_) => PROVISIONING,
         }
     }
 }

@@ -48,6 +48,7 @@ pub mod operator;
 pub mod password_source;
 pub mod policy;
 pub mod principal;
+pub mod provisioning;
 pub mod purge;
 mod rejection;
 pub mod reseal;
@@ -101,7 +102,7 @@ use group::GroupCommand;
 use holder::Recovery;
 pub use id::{
     AccountId, ApiKeyId, AppPasswordId, DeviceId, FactorId, GroupId, IdentityId, ImportId, ProviderUid,
-    RestoreId, SamlKeyId, ServiceId, SessionId, StatusListId, SubjectId, UserId, WebhookId,
+    ProvisioningId, RestoreId, SamlKeyId, ServiceId, SessionId, StatusListId, SubjectId, UserId, WebhookId,
 };
 use key::NewSigningKey;
 use lockout::RefusedSignIn;
@@ -404,6 +405,8 @@ pub enum Action {
     LdapSource(directory::ldap::LdapSourceCommand),
     /// Deletes obsolete rows in the background.
     Purge(purge::PurgeCommand),
+    /// Outbound SCIM: the settings of clients, and the progress of the leader.
+    Provisioning(provisioning::ProvisioningCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -23,7 +23,8 @@ use crate::rows::{Page, Table, encode, tables};
 use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::session::Selection;
 use crate::{
-    AccountId, Context, ImportId, Read, Rejection, Reply, RoleName, ServiceId, UserId, import, level, service,
+    AccountId, Context, ImportId, ProvisioningId, Read, Rejection, Reply, RoleName, ServiceId, UserId,
+    import, level, provisioning, service,
 };
 pub(crate) use grants::{hide, hide_if_large};
 
@@ -48,6 +49,8 @@ pub(crate) enum Purge {
     /// A deleted role, in invitations.
     InvitedRole(RoleName),
     ImportReport(ImportId),
+    /// The links of provisioning settings that are deleted, or have a new URL.
+    Links(ProvisioningId),
 }
 
 /// A purge that has begun.
@@ -85,6 +88,7 @@ impl Purge {
             Self::ApiKeys(id) => service::purge_keys(context, *id, step),
             Self::InvitedRole(role) => invitation::deleted_roles::purge_role(context, role, step),
             Self::ImportReport(id) => import::report::purge_lines(context, *id, step),
+            Self::Links(id) => provisioning::purge_links(context, *id, step),
         }
     }
 

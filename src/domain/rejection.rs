@@ -162,6 +162,8 @@ pub enum Noun {
     Provider,
     Identity,
     Import,
+    Provisioning,
+    ProvisionedUser,
 }
 
 impl std::fmt::Display for Noun {
@@ -189,6 +191,8 @@ impl std::fmt::Display for Noun {
             Self::Identity => "identity",
             Self::Directory => "directory",
             Self::Import => "import",
+            Self::Provisioning => "provisioning configuration",
+            Self::ProvisionedUser => "provisioned user",
         })
     }
 }

@@ -10,6 +10,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::federation::{ProviderRef, provider};
+use crate::openid::client::ClientId;
+use crate::provisioning::{self, ProvisioningUrl};
 use crate::rows::{Table, Ungated, tables};
 use crate::webhook;
 use crate::{
@@ -46,6 +48,8 @@ pub enum SealedSecret {
     PasswordSourceSecret,
     /// The `Authorization` header or auth token of the SMS gateway.
     SmsGatewaySecret,
+    /// The bearer token with which this client is provisioned. It is bound to the URL.
+    ProvisioningToken(ClientId, ProvisioningUrl),
 }
 
 /// A secret, as it was read and as it shall be stored.
@@ -88,6 +92,9 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Se
     for (key, header) in tables::WEBHOOK_HEADER.scan(rows, account, &[], None, usize::MAX)? {
         let id = uuid::Uuid::from_slice(&key).ok().map(WebhookId::new);
         found.extend(id.map(|id| (SealedSecret::WebhookHeader(id), header.value.value)));
+    }
+    for (client, row) in provisioning::list(rows, account)? {
+        found.push((SealedSecret::ProvisioningToken(client, row.value.url), row.value.token));
     }
     for row in provider::list(rows, account)? {
         let secret = row.value.protocol.secret().cloned();
@@ -165,6 +172,11 @@ pub(super) fn reseal(context: &mut Context<'_>, new: &Resealed) -> Result<Reply,
         SealedSecret::ProviderSecret(ProviderRef { id, .. }) => {
             return in_row(context, &tables::PROVIDER, id.as_str().as_bytes(), |one| {
                 one.protocol.secret_mut().is_some_and(|secret| replace(secret, new))
+            });
+        }
+        SealedSecret::ProvisioningToken(client, _) => {
+            return in_row(context, &tables::CLIENT_PROVISIONING, client.as_str().as_bytes(), |settings| {
+                replace(&mut settings.token, new)
             });
         }
         SealedSecret::HashKey(id) => {

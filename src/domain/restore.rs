@@ -22,6 +22,7 @@
 //! | used client assertions | as in the backup | as in the cluster |
 //! | signing keys, audit trails | as in the backup | as in the cluster |
 //! | webhooks | as in the backup, but paused | as in the cluster |
+//! | provisioning, and its links | as in the backup, but paused | as in the cluster, but only removals are sent |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
 //! | slugs, the main account, sign-up | as in the backup | as in the cluster |
 //! | registration in `default` | as in the backup | as in the backup, unless it and sign-up are closed in the cluster |
@@ -83,7 +84,7 @@ use crate::user::deletion;
 use crate::webhook::{self, Webhook, WebhookState};
 use crate::{
     AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Reply, RestoreId, Rows, Sealed,
-    Timestamp, membership, node, openid, operator, subject_key,
+    Timestamp, membership, node, openid, operator, provisioning, subject_key,
 };
 #[cfg(test)]
 pub(crate) use merge::Cursor;
@@ -218,6 +219,7 @@ pub fn renew(
         }
         dropped.recovery_secrets += u64::from(drop_recovery(rows, account)?);
         webhook::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;
+        provisioning::restore::renew(rows, account, matches!(why, Renewal::Restored { .. }))?;
         deletion::renew(rows, account)?;
         posix::restored(rows, account, false)?;
         expire_saml_requests(rows, account)?;
@@ -327,6 +329,9 @@ pub fn sealed_in(row: &RestoredRow) -> Option<(String, Sealed)> {
     } else if *tag == tables::PROVIDER.tag() {
         let provider = from_bytes::<crate::federation::Provider>(&row.value).ok()?;
         return Some((format!("of identity provider {}", provider.id), provider.protocol.secret()?.clone()));
+    } else if *tag == tables::CLIENT_PROVISIONING.tag() {
+        let settings = from_bytes::<provisioning::Provisioning>(&row.value).ok()?;
+        return Some((format!("of the provisioning of {}", String::from_utf8_lossy(id)), settings.token));
     } else if *tag == tables::WEBHOOK_HEADER.tag() {
         let header = from_bytes::<webhook::Header>(&row.value).ok()?;
         return Some((format!("of webhook {}", uuid::Uuid::from_slice(id).ok()?), header.value));
@@ -470,6 +475,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     if context.level >= level::DIRECTORIES {
         crate::directory::restore::conclude(context)?;
     }
+    provisioning::restore::conclude(context, is_known)?;
     crate::purge::note_work(context)?;
     posix::restored(context.rows, context.account, is_known)?;
     expire_saml_requests(context.rows, context.account)?;

@@ -114,6 +114,7 @@ impl Action {
             Self::Saml(command) => Some(command),
             Self::Sms(command) => Some(command),
             Self::Import(command) => Some(command),
+            Self::Provisioning(command) => Some(command),
             Self::Purge(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)

@@ -449,6 +449,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rej
     user.epoch = existing(context.rows, context.account, id)?.epoch;
     user.updated_at = context.at;
     save(context.rows, context.account, &user)?;
+    crate::provisioning::erase_user(context, id)?;
     Ok(Reply::Done)
 }
 

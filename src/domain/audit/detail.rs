@@ -14,8 +14,8 @@ use crate::session::Proof;
 use crate::user::{self, attributes, deleted_logins};
 use crate::{
     AccountId, Action, Context, Principal, ProviderUid, Read, Rejection, ServiceId, binding, delegation,
-    group, level, mail, membership, operator, password_source, role, service, settings, sign_up, slug, sms,
-    status_list, webhook,
+    group, level, mail, membership, operator, password_source, provisioning, role, service, settings,
+    sign_up, slug, sms, status_list, webhook,
 };
 
 /// The current values of the object that the action changes.
@@ -100,6 +100,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Webhook(id) => {
             let header = webhook::header(rows, account, id)?;
             webhook::find(rows, account, id)?.map(|row| Facts::of_webhook(&row.value, header.as_ref()))
+        }
+        Audited::Provisioning(id) => {
+            provisioning::find(rows, account, id)?.map(|row| Facts::of_provisioning(&row.value))
         }
         Audited::EmailTemplate(kind, language) => {
             mail::text::find(rows, account, kind, language.as_str())?.as_ref().map(Facts::of_email_template)

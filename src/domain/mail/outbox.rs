@@ -142,6 +142,8 @@ pub enum Notice {
     FactorRemovedByAdministrator(Label),
     /// As `FactorsReset`, for a user who must have a factor.
     RequiredFactorsReset,
+    /// To administrators: this application has not confirmed a deactivation for an hour.
+    DeactivationOverdue(crate::openid::client::ClientId),
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -253,6 +255,7 @@ impl Content {
             Self::Notice(Notice::IdentityAdded(_)) => TextKind::IdentityAdded,
             Self::Notice(Notice::AppPasswordCreated(_)) => TextKind::AppPasswordCreated,
             Self::Notice(Notice::CredentialsRemoved) => TextKind::CredentialsRemoved,
+            Self::Notice(Notice::DeactivationOverdue(_)) => TextKind::DeactivationOverdue,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }

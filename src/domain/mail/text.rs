@@ -57,6 +57,8 @@ pub enum TextKind {
     AppPasswordCreated,
     /// A promotion has revoked the credentials that somebody else had set up.
     CredentialsRemoved,
+    /// A provisioned application has not confirmed a deactivation.
+    DeactivationOverdue,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -85,7 +87,7 @@ const EXTENSIONS: [&str; 26] = [
 
 impl TextKind {
     /// All kinds that can have a template, in the order of the enum.
-    pub const ALL: [Self; 30] = [
+    pub const ALL: [Self; 31] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -116,6 +118,7 @@ impl TextKind {
         Self::IdentityAdded,
         Self::AppPasswordCreated,
         Self::CredentialsRemoved,
+        Self::DeactivationOverdue,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -151,6 +154,7 @@ impl TextKind {
             Self::IdentityAdded => ("identity_added", Some("factor"), &[]),
             Self::AppPasswordCreated => ("app_password_created", Some("factor"), &[]),
             Self::CredentialsRemoved => ("credentials_removed", None, &[]),
+            Self::DeactivationOverdue => ("deactivation_overdue", Some("application"), &[LINK]),
             Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
         }
     }
@@ -171,6 +175,8 @@ impl TextKind {
             level::LDAP
         } else if matches!(self, Self::CredentialsRemoved) {
             level::GUARDS
+        } else if matches!(self, Self::DeactivationOverdue) {
+            level::PROVISIONING
         } else {
             level::INVITATIONS
         }

@@ -15,7 +15,7 @@ use crate::configuration::{self, Object};
 use crate::rows::{self, tables};
 use crate::{
     AccountId, Context, Label, Lifetime, Noun, Permission, Read, Rejection, Reply, ServiceId, Stored,
-    Timestamp, address, level, service,
+    Timestamp, address, level, provisioning, service,
 };
 
 /// The id that a client sends in each request.
@@ -442,6 +442,7 @@ pub(super) fn delete(context: &mut Context<'_>, id: &ClientId) -> Result<Reply, 
         secret::forget(context, id, one.id);
     }
     options::save(context, id, &Options::default())?;
+    provisioning::forget_client(context, id, "the client was deleted")?;
     configuration::forget(context, &Object::Client(id.clone()))?;
     tables::OPENID_CLIENT.delete(context.rows, context.account, id.as_str().as_bytes());
     // Without the row that disabled it, a self-registered client is enabled again.

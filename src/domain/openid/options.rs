@@ -21,7 +21,7 @@ use crate::rows::tables;
 use crate::saml::application::{self as saml, Saml, SamlSetting};
 use crate::{
     AccountId, Context, GroupId, Label, Lifetime, Permission, Principal, Read, Rejection, RoleName, UserId,
-    group, role,
+    group, provisioning, role,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -304,7 +304,10 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
 
 /// Whether the account has an application that identifies users by their username or email address.
 pub fn trusts_names(rows: &dyn Read, account: AccountId) -> bool {
-    saml::is_used(rows, account) || proxy::is_used(rows, account) || ldap::is_used(rows, account)
+    saml::is_used(rows, account)
+        || proxy::is_used(rows, account)
+        || ldap::is_used(rows, account)
+        || provisioning::is_used(rows, account)
 }
 
 pub fn integration(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Integration, Rejection> {
@@ -324,7 +327,7 @@ pub fn shared_groups(
     Ok(access::of(rows, account, client)?.as_ref().map_or(SharedGroups::All, SharedGroups::of_rule))
 }
 
-/// The clients whose access rule, shared groups, claims or SAML attributes name one of the groups for which `is_meant` holds.
+/// The clients whose access rule, shared groups, claims, SAML attributes or provisioning name one of the groups for which `is_meant` holds.
 pub fn clients_naming(
     rows: &dyn Read,
     account: AccountId,
@@ -360,6 +363,9 @@ fn list_group_mentions(rows: &dyn Read, account: AccountId) -> Result<Vec<GroupM
         mentions
             .push((key, row.value.attributes.iter().filter_map(|attribute| attribute.if_group).collect()));
     }
+    for (key, row) in tables::CLIENT_PROVISIONING.scan(rows, account, &[], None, usize::MAX)? {
+        mentions.push((key, row.value.groups));
+    }
     Ok(mentions)
 }
 
@@ -386,16 +392,18 @@ pub(crate) fn clients_naming_user(
     clients_with(&tables::CLIENT_ACCESS, rows, account, |access| access.users.contains(&user))
 }
 
-/// The keys of the attributes that any claim or SAML attribute reads.
+/// The keys of the attributes that any claim, SAML attribute or SCIM attribute reads.
 pub(crate) fn mapped_attributes(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<Label>, Rejection> {
     let claims = tables::CLIENT_CLAIMS.scan(rows, account, &[], None, usize::MAX)?;
     let saml = tables::CLIENT_SAML.scan(rows, account, &[], None, usize::MAX)?;
     let of_claims = claims.into_iter().flat_map(|(_, row)| row.value).map(|claim| claim.source);
     let of_saml =
         saml.into_iter().flat_map(|(_, row)| row.value.attributes).map(|attribute| attribute.source);
+    let provisioned = provisioning::list(rows, account)?;
+    let of_scim = provisioned.into_iter().flat_map(|(_, row)| row.value.attributes).map(|one| one.source);
 
     let key_of = |source| if let mapping::Source::Attribute(key) = source { Some(key) } else { None };
-    Ok(of_claims.chain(of_saml).filter_map(key_of).collect())
+    Ok(of_claims.chain(of_saml).chain(of_scim).filter_map(key_of).collect())
 }
 
 /// The roles that any access rule or claim names.
@@ -417,13 +425,15 @@ fn clients_with<V: Serialize + serde::de::DeserializeOwned>(
     found.iter().filter(|(_, row)| is_meant(&row.value)).map(|(key, _)| parse_client_key(key)).collect()
 }
 
-pub(super) fn parse_client_key(key: &[u8]) -> Result<ClientId, Rejection> {
+pub(crate) fn parse_client_key(key: &[u8]) -> Result<ClientId, Rejection> {
     ClientId::parse(std::str::from_utf8(key).map_err(|_| Rejection::Damaged)?)
 }
 
 /// Removes a deleted group from all clients. If the last group of an access rule goes, the client is not told about all groups
 /// instead.
 pub(crate) fn forget_group(context: &mut Context<'_>, group: GroupId) -> Result<(), Rejection> {
+    provisioning::forget_group(context, group)?;
+
     let clients = clients_naming(context.rows, context.account, |one| one == group)?;
     edit(context, &clients, |options| {
         if let Some(access) = &mut options.access {

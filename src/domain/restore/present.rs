@@ -27,6 +27,7 @@ use crate::openid::consent::Consent;
 use crate::openid::key::Key;
 use crate::openid::secret::ClientSecret;
 use crate::password_source::PasswordSource;
+use crate::provisioning::{Fault, GroupLink, Progress, Provisioning, UserLink};
 use crate::role::Role;
 use crate::rows::{Table, next_account, tables};
 use crate::saml::key::SamlKey;
@@ -243,6 +244,10 @@ has_times! {
         id, uid, name, protocol, is_enabled, domains, creates_users, link, updates_profile, groups, trusts_mfa, is_exclusive
     };
     Identity { created_at } but { id, provider, subject };
+    Provisioning { created_at, updated_at } but { id, url, token, profile, state, groups, attributes };
+    UserLink { progress, error } but { user_name, match_email, remote_id, groups, was_active };
+    GroupLink { error } but { name, remote_id, is_confirmed };
+    Fault { at } but { detail };
     UserMark { password_set_at } but { user, is_matched, epoch, is_disabled, is_verified, digests, groups, roles };
 }
 
@@ -289,6 +294,18 @@ impl HasTimes for AccountState {
         match self {
             Self::Open => {}
             Self::Closed { at } | Self::Reopened { at } => change(at),
+        }
+    }
+}
+
+impl HasTimes for Progress {
+    fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
+        match self {
+            Self::Unsent => {}
+            Self::Sending { since: at }
+            | Self::Active { at, .. }
+            | Self::Deactivating { since: at }
+            | Self::Deactivated { at, .. } => change(at),
         }
     }
 }

@@ -31,6 +31,7 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
+use crate::level::PROVISIONING;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
     DELEGATION, DIRECTORIES, EMAIL_OPTIONS, FACTORS, FEDERATION, FIRST, GROUPS, HISTORY, HOSTED_FLOWS,
@@ -71,6 +72,7 @@ use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
 use crate::operator::Rights;
 use crate::password_source::{AwaitedPassword, PasswordSource, SourceError};
+use crate::provisioning::{self, GroupLink, Provisioning, UserLink};
 use crate::purge;
 use crate::restore::present::{Times, move_trails};
 use crate::restore::{Progress, Restore, RestorePart, Terms};
@@ -389,6 +391,18 @@ tables! {
     USER_WAY_BACK: WayBack = 0xaa, since HOSTED_FLOWS, restore FromBackup, times none;
     /// By webhook id.
     WEBHOOK_HEADER: Header = 0xb8, since WEBHOOK_HEADERS, restore KeepCurrent, times none;
+    /// By client id.
+    CLIENT_PROVISIONING: Provisioning = 0x77, since PROVISIONING, restore KeepCurrent, times shift;
+    /// By client id.
+    PROVISIONING_STATUS: provisioning::Status = 0x78, since PROVISIONING, restore OnlyCurrent, times dropped;
+    /// By provisioning id, then user id.
+    USER_LINK: UserLink = 0x79, since PROVISIONING, restore KeepCurrent, times shift;
+    /// By provisioning id, then group id.
+    GROUP_LINK: GroupLink = 0x7a, since PROVISIONING, restore KeepCurrent, times shift;
+    /// By provisioning id, then the kind (one byte), then the remote ID: the linked user or group.
+    LINK_REMOTE_ID: uuid::Uuid = 0x7b, since PROVISIONING, restore KeepCurrent, times none;
+    /// By provisioning id, then since when a deactivation has been waiting (big endian), then user id.
+    LINK_WAITING: () = 0x7c, since PROVISIONING, restore KeepCurrent, times none;
     /// By group id, then the id of a group inside it.
     GROUP_CHILD: Membership = 0xc0, since BINDINGS, restore FromBackup, times shift;
     /// By group id, then the id of a group that contains it.

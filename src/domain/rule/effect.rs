@@ -83,6 +83,7 @@ pub enum Audited<'a> {
     Operator(UserId),
     PasswordSource,
     Provider(&'a ProviderId),
+    Provisioning(&'a ClientId),
     ServiceAccount(ServiceId),
     SignUp,
     SmsGateway,

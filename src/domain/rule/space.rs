@@ -24,6 +24,7 @@ use crate::node::NodeCommand;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::ClientSetting;
 use crate::operator::OperatorCommand;
+use crate::provisioning::ProvisioningCommand;
 use crate::purge::PurgeCommand;
 use crate::restore::RestoreCommand;
 use crate::saml::SamlCommand;
@@ -124,6 +125,7 @@ impl Action {
             Self::Configuration(command) => command.frees_space(),
             Self::Ldap(command) => command.frees_space(),
             Self::LdapSource(command) => command.frees_space(),
+            Self::Provisioning(command) => command.frees_space(),
             Self::Purge(command) => command.frees_space(),
         }
     }
@@ -387,6 +389,16 @@ impl OperatorCommand {
         match self {
             Self::Remove { .. } => true,
             Self::Set { .. } => false,
+        }
+    }
+}
+
+impl ProvisioningCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            // No deactivation is sent before it is recorded.
+            Self::Delete { .. } | Self::ForgetUser { .. } | Self::Record(_) => true,
+            Self::Set { .. } | Self::Sync { .. } | Self::Notify { .. } => false,
         }
     }
 }

@@ -11,10 +11,33 @@ use crate::openid::mapping::{Destination, Mapping, Source};
 use crate::openid::options::{Integration, Options, SharedGroups};
 use crate::openid::prefix::Prefixes;
 use crate::openid::proxy::Proxy;
+use crate::provisioning::Provisioning;
 use crate::saml::application::{Attribute, Binding, NameIdFormat, Saml, SignedPart};
 use crate::{GroupId, Label, Lifetime, Principal, Resource, ldap};
 
 impl Facts {
+    pub(in crate::audit) fn of_provisioning(settings: &Provisioning) -> Self {
+        let Provisioning {
+            id: _,
+            created_at: _,
+            updated_at: _,
+            url,
+            token,
+            profile,
+            state,
+            groups,
+            attributes,
+        } = settings;
+        let attributes = attributes.iter().map(|one| (&one.name, of_source(&one.source)));
+
+        with_named(Self::default(), "attributes", attributes)
+            .with_value("url", Some(Value::private_url(url)))
+            .with_value("token", Some(Value::secret(token)))
+            .with("profile", profile.name())
+            .with("state", state.name())
+            .with_list("groups", groups.iter().copied().map(name_group))
+    }
+
     pub(in crate::audit) fn of_client(client: &Client, options: &Options) -> Self {
         let Client {
             id: _,

@@ -1,0 +1,91 @@
+//! Says whom the leader must compare after rows have changed.
+//!
+//! The leader compares two views of the rows, and does not follow the audit log: no writer can forget to change a row. So this
+//! must list every table that [`is_wanted`](super::is_wanted), group membership or a mapped value reads.
+
+use uuid::Uuid;
+
+use super::parse_user_link_key;
+use crate::binding::{BindingKey, Grantee};
+use crate::openid::client::ClientId;
+use crate::openid::options::parse_client_key;
+use crate::rows::{prefix_of, tables};
+use crate::{AccountId, GroupId, Principal, ProvisioningId, UserId};
+
+/// What a changed row may affect.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Change {
+    /// This user, in every application.
+    User(UserId),
+    /// The name or the existence of this group. The row also changes with its members, so compare the name. A new name affects
+    /// all users of an application that maps `groups`.
+    Group(GroupId),
+    /// All users of this application: its settings, access rule or shared groups.
+    Client(ClientId),
+    /// This link. Mostly the leader's own write, but an administrator may have forgotten it.
+    Link(ProvisioningId, UserId),
+    /// All users of all applications: nested groups, the roles of a group, or many memberships at once.
+    Wide,
+}
+
+/// Reads a key without its account and table.
+type Classify = fn(&[u8]) -> Option<Change>;
+
+/// Each table's tag, with the meaning of its keys.
+const WATCHED: [(u8, Classify); 15] = [
+    (tables::USER.tag(), of_user),
+    (tables::OWN_EMAIL.tag(), of_user),
+    (tables::CONFIRMED_EMAIL.tag(), of_user),
+    (tables::VOUCHED_EMAIL.tag(), of_user),
+    (tables::USER_ATTRIBUTES.tag(), of_user),
+    (tables::MEMBER_GROUP.tag(), of_member),
+    (tables::MEMBERSHIP.tag(), of_member),
+    (tables::GROUP.tag(), of_group),
+    (tables::GROUP_PARENT.tag(), |_| Some(Change::Wide)),
+    (tables::VOID.tag(), |_| Some(Change::Wide)),
+    (tables::BINDING.tag(), of_binding),
+    (tables::CLIENT_PROVISIONING.tag(), of_client),
+    (tables::CLIENT_ACCESS.tag(), of_client),
+    (tables::CLIENT_SHARED_GROUPS.tag(), of_client),
+    (tables::USER_LINK.tag(), of_link),
+];
+
+/// The prefixes of the keys that [`classify`] knows.
+pub fn watched_prefixes(account: AccountId) -> Vec<Vec<u8>> {
+    let prefix = prefix_of(account);
+    WATCHED.iter().map(|(tag, _)| [prefix.as_slice(), &[*tag]].concat()).collect()
+}
+
+/// What a change of the row with this complete key may affect. `None` if nothing in this account.
+pub fn classify(account: AccountId, key: &[u8]) -> Option<Change> {
+    let (tag, rest) = key.strip_prefix(b"a")?.strip_prefix(account.as_bytes())?.split_first()?;
+    let (_, read_key) = WATCHED.iter().find(|(watched, _)| watched == tag)?;
+    read_key(rest)
+}
+
+fn of_user(key: &[u8]) -> Option<Change> {
+    Some(Change::User(UserId::new(Uuid::from_slice(key).ok()?)))
+}
+
+fn of_member(key: &[u8]) -> Option<Change> {
+    let member = Principal::from_key(key.get(..Principal::KEY_BYTES)?)?;
+    if let Principal::User(user) = member { Some(Change::User(user)) } else { None }
+}
+
+fn of_group(key: &[u8]) -> Option<Change> {
+    Some(Change::Group(GroupId::new(Uuid::from_slice(key).ok()?)))
+}
+
+/// Roles on resources count nowhere here, and those of a user on `*` are memberships.
+fn of_binding(key: &[u8]) -> Option<Change> {
+    let binding = BindingKey::from_bytes(key)?;
+    (matches!(binding.grantee, Grantee::Group(_)) && binding.on.is_all()).then_some(Change::Wide)
+}
+
+fn of_client(key: &[u8]) -> Option<Change> {
+    parse_client_key(key).ok().map(Change::Client)
+}
+
+fn of_link(key: &[u8]) -> Option<Change> {
+    parse_user_link_key(key).ok().map(|(id, user)| Change::Link(id, user))
+}

@@ -1,0 +1,108 @@
+//! The commands of outbound provisioning, and who may send them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{ProvisioningChanges, Record, record, settings, status};
+use crate::authority::{Me, permission, system_only};
+use crate::openid::client::ClientId;
+use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
+use crate::{Context, ProvisioningId, Rejection, Reply, UserId, level};
+
+/// New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ProvisioningCommand {
+    /// Creates or changes the settings. `id` is used only if the URL is new.
+    Set {
+        client: ClientId,
+        id: ProvisioningId,
+        changes: ProvisioningChanges,
+    },
+    /// Deletes the settings, and forgets all links.
+    Delete {
+        client: ClientId,
+    },
+    /// Asks the leader to retry at once, and to compare all links with the application.
+    Sync {
+        client: ClientId,
+    },
+    ForgetUser {
+        client: ClientId,
+        user: UserId,
+    },
+    /// Stores the progress of the leader.
+    Record(Record),
+    /// Emails the administrators, if a deactivation is overdue and they have not been told.
+    Notify {
+        client: ClientId,
+    },
+}
+
+impl Rule for ProvisioningCommand {
+    fn spec(&self) -> Spec {
+        match self {
+            Self::Set { .. } | Self::Delete { .. } | Self::Sync { .. } | Self::ForgetUser { .. } => {
+                Spec::new(level::PROVISIONING, Callers::SignedIn)
+            }
+            // `Record` writes its own audit records, for confirmed activations and deactivations.
+            Self::Record(_) | Self::Notify { .. } => {
+                Spec::new(level::PROVISIONING, Callers::System).standalone(UNAUDITED).unaudited()
+            }
+        }
+    }
+
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
+        match self {
+            Self::Set { .. } | Self::Delete { .. } | Self::Sync { .. } | Self::ForgetUser { .. } => {
+                may_change(me)
+            }
+            Self::Record(_) | Self::Notify { .. } => Err(system_only()),
+        }
+    }
+
+    /// Pausing and forgetting count too: they let a leaver keep an account. A sync sends only what is due anyway.
+    fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
+        Ok(match self {
+            Self::Set { .. } | Self::Delete { .. } | Self::ForgetUser { .. } => true,
+            Self::Sync { .. } | Self::Record(_) | Self::Notify { .. } => false,
+        })
+    }
+
+    fn effects(&self) -> Vec<Effect<'_>> {
+        match self {
+            Self::Set { client, .. } | Self::Delete { client } => {
+                vec![Effect::Changes(Audited::Provisioning(client))]
+            }
+            Self::Sync { .. } | Self::ForgetUser { .. } | Self::Record(_) | Self::Notify { .. } => vec![],
+        }
+    }
+
+    fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+        match self {
+            Self::Set { client, id, changes } => settings::set(context, client, *id, changes),
+            Self::Delete { client } => settings::delete(context, client),
+            Self::Sync { client } => status::request_sync(context, client),
+            Self::ForgetUser { client, user } => record::forget_user(context, client, *user),
+            Self::Record(record) => record.apply(context),
+            Self::Notify { client } => status::notify(context, client),
+        }
+    }
+
+    fn audit(&self, _: &Reply) -> (&'static str, String) {
+        match self {
+            Self::Set { client, .. } => ("provisioning.update", format!("client/{client}")),
+            Self::Delete { client } => (settings::DELETE, format!("client/{client}")),
+            Self::Sync { client } => ("provisioning.sync", format!("client/{client}")),
+            Self::ForgetUser { client, user } => {
+                ("provisioning.forget-user", record::describe_link(client, *user))
+            }
+            Self::Record(_) | Self::Notify { .. } => ("", String::new()),
+        }
+    }
+}
+
+/// The settings decide where the users' data goes, and who is who in the application.
+pub(crate) fn may_change(me: &Me<'_>) -> Result<(), Rejection> {
+    me.need(permission::WRITE_CLIENTS)?;
+    me.need(permission::READ_USERS)?;
+    me.manage_all()
+}
