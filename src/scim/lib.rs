@@ -1,6 +1,6 @@
-//! The SCIM 2.0 protocol (RFC 7643, RFC 7644): schemas, resources, filters, patches and queries.
+//! The SCIM 2.0 protocol (RFC 7643, RFC 7644): schemas, resources, filters, patches and queries, and a client ([`outbound`]).
 //!
-//! This crate knows JSON, and nothing of HTTP or of how users are stored. A resource is an [`Object`] in *canonical form*:
+//! This crate knows JSON, and nothing of connections or of how users are stored. A resource is an [`Object`] in *canonical form*:
 //! it has only attributes of the [`schema`], under their official names and with values of their types, and no `null`, empty
 //! text or empty list. The attributes of the enterprise extension are at the top level; [`Selection::render`] nests them.
 //!
@@ -12,6 +12,7 @@ mod error;
 mod filter;
 mod members;
 pub mod offboarding;
+pub mod outbound;
 mod patch;
 mod path;
 mod query;

@@ -1,0 +1,105 @@
+//! A SCIM client, which provisions users and groups in an application.
+//!
+//! [`Client`] has single operations, and hides the fallbacks and the vendors' rules ([`Dialect`]). Its caller decides what to
+//! send when, and a [`Transport`] does the HTTP. No operation deletes a resource, and each can be repeated.
+//!
+//! # Why responses are checked
+//! A deactivation that wrongly counts as done leaves a leaver with access, and a wrong match gives one person's account to
+//! another. So a status code alone proves little: results are compared with the search, and resources with the request.
+
+mod dialect;
+mod error;
+mod exchange;
+mod field;
+mod groups;
+mod members;
+#[cfg(any(test, feature = "testing"))]
+pub mod mock;
+mod search;
+mod user;
+mod users;
+
+use std::time::Duration;
+
+use serde_json::Value;
+
+pub use dialect::Dialect;
+pub use error::{Error, MAX_DETAIL_BYTES};
+pub use exchange::MAX_ID_BYTES;
+pub use field::{Field, UnknownAttribute, attribute_name};
+pub use groups::RemoteGroup;
+pub use members::MAX_MEMBER_CHANGES;
+pub use user::{MissingValue, RemoteUser, User};
+
+/// The operations on one application.
+pub struct Client<T> {
+    transport: T,
+    dialect: Dialect,
+}
+
+impl<T: Transport> Client<T> {
+    pub const fn new(transport: T, dialect: Dialect) -> Self {
+        Self { transport, dialect }
+    }
+
+    pub const fn dialect(&self) -> Dialect {
+        self.dialect
+    }
+}
+
+/// Sends requests to one application. It knows the base URL and the credential, and follows no redirects.
+pub trait Transport: Send {
+    fn send(&mut self, request: Request) -> impl Future<Output = Result<Response, NoResponse>> + Send;
+
+    /// Removes the credential from a text of the application. The client calls this before it shortens the text.
+    fn redact(&self, text: &str) -> String;
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request {
+    pub method: Method,
+    /// The path below the base URL and the query, percent-encoded: `/Users/7`.
+    pub path: String,
+    pub body: Option<Value>,
+    /// How much to read of the response.
+    pub max_bytes: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Method {
+    Get,
+    Post,
+    Put,
+    Patch,
+}
+
+impl Method {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Get => "GET",
+            Self::Post => "POST",
+            Self::Put => "PUT",
+            Self::Patch => "PATCH",
+        }
+    }
+}
+
+/// It has no `Debug`, because an application may echo the credential.
+#[derive(Clone)]
+pub struct Response {
+    pub status: u16,
+    pub retry_after: Option<Duration>,
+    pub body: Vec<u8>,
+    /// The body exceeds [`Request::max_bytes`], and this is its beginning.
+    pub is_too_long: bool,
+}
+
+impl Response {
+    pub fn new(status: u16, body: impl Into<Vec<u8>>) -> Self {
+        Self { status, retry_after: None, body: body.into(), is_too_long: false }
+    }
+}
+
+/// Why no whole response has arrived. The application may have processed the request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NoResponse(pub String);

@@ -1,0 +1,269 @@
+//! Sends single requests, and classifies their responses.
+
+use std::time::Duration;
+
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::{Value, json};
+
+use super::error::to_line;
+use super::field::{assign, to_text};
+use super::{Client, Error, Method, NoResponse, Request, Response, Transport};
+use crate::{Object, ResourceType, resource, schema, value};
+
+/// The longest ID of a remote user or group.
+pub const MAX_ID_BYTES: usize = 255;
+
+/// The response of an application that is available.
+pub(super) enum Outcome {
+    Object(Object),
+    /// Status 204.
+    NoContent,
+    /// Another 2xx status without a body, which any web server might send.
+    Empty,
+    /// The beginning of a JSON object.
+    TooLong,
+    Rejected(Rejection),
+}
+
+/// The result of a PATCH or PUT.
+pub(super) enum Written {
+    /// The resource afterwards.
+    Shown(Object),
+    NotShown,
+    Rejected(Rejection),
+}
+
+/// An error response that concerns one request.
+pub(super) struct Rejection {
+    pub(super) status: u16,
+    pub(super) scim_type: Option<String>,
+    detail: String,
+}
+
+impl Rejection {
+    /// Whether the application may accept the same change in another form.
+    pub(super) const fn is_about_form(&self) -> bool {
+        matches!(self.status, 400 | 405 | 501)
+    }
+
+    pub(super) fn into_error(self) -> Error {
+        if self.status == 409 || self.scim_type.as_deref() == Some("uniqueness") {
+            Error::Conflict { detail: self.detail }
+        } else {
+            Error::Rejected { detail: self.detail }
+        }
+    }
+
+    /// The error of a search or a POST, where 404 cannot mean that a resource is gone.
+    pub(super) fn into_endpoint_error(self, of: ResourceType) -> Error {
+        if self.status != 404 {
+            return self.into_error();
+        }
+        Error::rejected(&format!("The application has no {}: check the URL. {}", of.endpoint(), self.detail))
+    }
+}
+
+impl<T: Transport> Client<T> {
+    /// Reads one resource.
+    pub(super) async fn read(&mut self, of: ResourceType, id: &str) -> Result<Object, Error> {
+        match self.exchange(get(of, resource_path(of, id)?)).await? {
+            Outcome::Object(resource) => check_id(resource, id),
+            Outcome::NoContent | Outcome::Empty => Err(not_scim()),
+            Outcome::TooLong => Err(too_long()),
+            Outcome::Rejected(rejection) => Err(self.explain(of, rejection).await),
+        }
+    }
+
+    /// Creates a resource. Returns `None` if the response does not show it.
+    pub(super) async fn post(&mut self, of: ResourceType, resource: Object) -> Result<Option<Object>, Error> {
+        let request = with_body(Method::Post, of.endpoint().to_owned(), with_schemas(of, resource));
+        match self.exchange(request).await? {
+            Outcome::Object(created) if value::member(&created, "id").is_some() => Ok(Some(created)),
+            Outcome::Object(_) | Outcome::NoContent | Outcome::Empty | Outcome::TooLong => Ok(None),
+            Outcome::Rejected(rejection) => Err(rejection.into_endpoint_error(of)),
+        }
+    }
+
+    pub(super) async fn patch(
+        &mut self,
+        of: ResourceType,
+        id: &str,
+        operations: Vec<Value>,
+    ) -> Result<Written, Error> {
+        let body = json!({"schemas": [PATCH_OP], "Operations": Value::Array(operations)});
+        self.write(of, id, with_body(Method::Patch, resource_path(of, id)?, body)).await
+    }
+
+    /// Sends back a resource that was read and changed.
+    pub(super) async fn put(
+        &mut self,
+        of: ResourceType,
+        id: &str,
+        mut resource: Object,
+    ) -> Result<Written, Error> {
+        for read_only in ["meta", "groups", "password"] {
+            assign(&mut resource, &[read_only], None);
+        }
+        let request = with_body(Method::Put, resource_path(of, id)?, with_schemas(of, resource));
+        self.write(of, id, request).await
+    }
+
+    /// The error of a request for one resource. A wrong base URL gives 404 too, so a search must confirm that it is gone.
+    pub(super) async fn explain(&mut self, of: ResourceType, rejection: Rejection) -> Error {
+        if rejection.status != 404 {
+            return rejection.into_error();
+        }
+        self.probe(of).await.err().unwrap_or(Error::NotFound)
+    }
+
+    pub(super) async fn exchange(&mut self, request: Request) -> Result<Outcome, Error> {
+        let response = match self.transport.send(request).await {
+            Ok(response) => response,
+            Err(NoResponse(why)) => {
+                return Err(Error::unavailable(&format!("No response: {}", self.transport.redact(&why))));
+            }
+        };
+
+        match response.status {
+            204 => Ok(Outcome::NoContent),
+            200..=299 => read_success(&response),
+            300..=399 => Err(Error::unavailable(&format!(
+                "HTTP {}: redirects are not followed. Check the URL.",
+                response.status
+            ))),
+            _ => self.read_failure(&response).map(Outcome::Rejected),
+        }
+    }
+
+    async fn write(&mut self, of: ResourceType, id: &str, request: Request) -> Result<Written, Error> {
+        match self.exchange(request).await? {
+            Outcome::Object(resource) if value::member(&resource, "id").is_some() => {
+                check_id(resource, id).map(Written::Shown)
+            }
+            Outcome::NoContent => Ok(Written::NotShown),
+            // Some applications list all members in the response to each change.
+            Outcome::TooLong if of == ResourceType::Group => Ok(Written::NotShown),
+            Outcome::Object(_) | Outcome::Empty | Outcome::TooLong => {
+                self.read(of, id).await.map(Written::Shown)
+            }
+            Outcome::Rejected(rejection) => Ok(Written::Rejected(rejection)),
+        }
+    }
+
+    fn read_failure(&self, response: &Response) -> Result<Rejection, Error> {
+        let status = response.status;
+        let body: &[u8] = if response.body.len() > MAX_ERROR_BYTES { &[] } else { &response.body };
+        let error = resource::parse_object(body).unwrap_or_default();
+        let scim_type = value::member(&error, "scimType").and_then(to_text);
+        let detail = match find_message(&error, body) {
+            Some(message) => to_line(&format!("HTTP {status}: {}", self.transport.redact(message))),
+            None if status == 401 => "HTTP 401: the application rejects the token.".to_owned(),
+            None => format!("HTTP {status}"),
+        };
+
+        if matches!(status, 401 | 429 | 502..=504) || response.retry_after.is_some() {
+            let retry_after = response.retry_after.map(|delay| delay.min(MAX_RETRY_AFTER));
+            return Err(Error::Unavailable { detail, retry_after });
+        }
+        Ok(Rejection { status, scim_type, detail })
+    }
+}
+
+pub(super) fn get(of: ResourceType, path: String) -> Request {
+    let max_bytes = match of {
+        ResourceType::User => MAX_RESPONSE_BYTES,
+        ResourceType::Group => MAX_GROUP_BYTES,
+    };
+    Request { method: Method::Get, path, body: None, max_bytes }
+}
+
+pub(super) fn read_id(resource: &Object) -> Result<String, Error> {
+    value::member(resource, "id").and_then(to_text).filter(|id| is_valid_id(id)).ok_or_else(invalid_id)
+}
+
+/// Encodes a segment of a path, or a value in a query.
+pub(super) fn encode(text: &str) -> String {
+    utf8_percent_encode(text, RESERVED).to_string()
+}
+
+pub(super) fn not_scim() -> Error {
+    Error::unavailable("The response is not SCIM. Check the URL.")
+}
+
+pub(super) fn too_long() -> Error {
+    Error::rejected("The response is too long.")
+}
+
+fn with_body(method: Method, path: String, body: Value) -> Request {
+    Request { method, path, body: Some(body), max_bytes: MAX_RESPONSE_BYTES }
+}
+
+/// Lists the schemas that a resource uses, and keeps those of the application's own extensions.
+fn with_schemas(of: ResourceType, mut resource: Object) -> Value {
+    let listed = value::member(&resource, "schemas").map(value::items).unwrap_or_default();
+    let is_ours = |urn: &str| urn == of.schema() || urn == schema::ENTERPRISE_USER;
+    let mut schemas = vec![of.schema()];
+    schemas.extend(value::member(&resource, schema::ENTERPRISE_USER).map(|_| schema::ENTERPRISE_USER));
+    schemas.extend(listed.iter().filter_map(Value::as_str).filter(|urn| !is_ours(urn)));
+
+    let schemas = Value::from(schemas);
+    assign(&mut resource, &["schemas"], Some(schemas));
+    Value::Object(resource)
+}
+
+fn resource_path(of: ResourceType, id: &str) -> Result<String, Error> {
+    if is_valid_id(id) { Ok(format!("{}/{}", of.endpoint(), encode(id))) } else { Err(invalid_id()) }
+}
+
+/// Some servers decode a path before they resolve it, so encoding alone does not keep an ID in its segment.
+fn is_valid_id(id: &str) -> bool {
+    let is_dots = |segment: &str| matches!(segment, "." | "..");
+    !id.trim_matches(['/', ' ']).is_empty()
+        && id.len() <= MAX_ID_BYTES
+        && !id.contains(char::is_control)
+        && !id.split(['/', '\\']).any(is_dots)
+}
+
+fn invalid_id() -> Error {
+    Error::rejected("The application has sent a resource without a valid ID.")
+}
+
+fn check_id(resource: Object, expected: &str) -> Result<Object, Error> {
+    if read_id(&resource)?.eq_ignore_ascii_case(expected) {
+        Ok(resource)
+    } else {
+        Err(Error::rejected("The application has responded with another user or group."))
+    }
+}
+
+fn read_success(response: &Response) -> Result<Outcome, Error> {
+    match response.body.trim_ascii().first() {
+        None => Ok(Outcome::Empty),
+        Some(b'{') if response.is_too_long => Ok(Outcome::TooLong),
+        Some(_) => resource::parse_object(&response.body).map(Outcome::Object).map_err(|_| not_scim()),
+    }
+}
+
+/// The explanation in an error response: SCIM's `detail`, what other APIs use in its place, or plain text.
+fn find_message<'r>(error: &'r Object, body: &'r [u8]) -> Option<&'r str> {
+    // Slack nests its errors.
+    let nested = value::member(error, "Errors").and_then(|errors| value::items(errors).first()?.as_object());
+    let error = nested.unwrap_or(error);
+    let names = ["detail", "message", "description", "error_description", "error", "scimType"];
+    let mut messages = names.into_iter().filter_map(|name| value::member(error, name)?.as_str());
+
+    let plain = str::from_utf8(body).ok().map(str::trim);
+    let plain = plain.filter(|text| text.starts_with(char::is_alphanumeric));
+    messages.find(|message| !message.is_empty()).or(plain)
+}
+
+const PATCH_OP: &str = "urn:ietf:params:scim:api:messages:2.0:PatchOp";
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
+const MAX_RESPONSE_BYTES: usize = 1 << 20;
+/// Enough for about 100,000 members.
+const MAX_GROUP_BYTES: usize = 16 << 20;
+/// A longer error response is not quoted.
+const MAX_ERROR_BYTES: usize = 64 * 1024;
+/// Deactivations wait too, so an application cannot ask for more.
+const MAX_RETRY_AFTER: Duration = Duration::from_hours(1);

@@ -1,0 +1,98 @@
+//! Finds, creates, updates and deactivates users.
+
+use serde_json::{Value, json};
+
+use super::exchange::Written;
+use super::field::assign;
+use super::search::filter_query;
+use super::user::{is_same_name, read_active};
+use super::{Client, Error, Field, RemoteUser, Transport, User};
+use crate::{Object, ResourceType};
+
+const USERS: ResourceType = ResourceType::User;
+
+impl<T: Transport> Client<T> {
+    /// The user with this `userName`, or with [`User::match_email`] if there is one. `None` proves that there is no such user.
+    pub async fn find_user(
+        &mut self,
+        user_name: &str,
+        match_email: Option<&str>,
+    ) -> Result<Option<RemoteUser>, Error> {
+        let (attribute, field, sought) = match match_email {
+            None => ("userName", Field::USER_NAME, user_name),
+            // Slack has its own name for this filter.
+            Some(email) if self.dialect.matches_by_email() => ("email", Field::EMAIL, email),
+            Some(email) => ("emails.value", Field::EMAIL, email),
+        };
+        let page = self.list(USERS, &filter_query(attribute, sought)).await?;
+
+        if page.resources.iter().any(|user| Field::USER_NAME.read(user).is_empty()) {
+            return Err(Error::rejected("The application has listed a user without userName."));
+        }
+        let found = page.select(|user| field.read(user).iter().any(|text| is_same_name(text, sought)))?;
+        found.map(RemoteUser::parse).transpose()
+    }
+
+    pub async fn get_user(&mut self, id: &str) -> Result<RemoteUser, Error> {
+        RemoteUser::parse(self.read(USERS, id).await?)
+    }
+
+    /// Creates an active user. After [`Error::Conflict`] or a lost response, search again.
+    pub async fn create_user(&mut self, user: &User) -> Result<RemoteUser, Error> {
+        let mut resource = Object::new();
+        user.merge_into(&mut resource);
+
+        if let Some(created) = self.post(USERS, resource).await? {
+            return RemoteUser::parse(created);
+        }
+        let found = self.find_user(user.user_name(), user.match_email()).await?;
+        found.ok_or_else(|| Error::rejected("The application has accepted the user, but does not list them."))
+    }
+
+    /// Activates the user, and sets or clears all attributes of `user`. Others keep their values.
+    pub async fn update_user(&mut self, id: &str, user: &User) -> Result<(), Error> {
+        self.change_user(id, true, user.operations(), |resource| user.merge_into(resource)).await
+    }
+
+    /// Sets `active` to false and changes nothing else, so that no invalid value can prevent it.
+    ///
+    /// After [`Error::NotFound`], search for the user: they may exist under a new ID.
+    pub async fn deactivate_user(&mut self, id: &str) -> Result<(), Error> {
+        let operations = vec![json!({"op": "replace", "path": "active", "value": false})];
+        self.change_user(id, false, operations, |resource| assign(resource, &["active"], Some(false.into())))
+            .await
+    }
+
+    /// Sends a PATCH. If the application rejects its form or ignores it, sends the same change as a PUT.
+    async fn change_user(
+        &mut self,
+        id: &str,
+        is_active: bool,
+        operations: Vec<Value>,
+        change: impl FnOnce(&mut Object) + Send,
+    ) -> Result<(), Error> {
+        let is_ignored = |user: &Object| read_active(user) == Some(!is_active);
+        let patch_error = match self.patch(USERS, id, operations).await? {
+            Written::Shown(user) if is_ignored(&user) => ignored(is_active),
+            Written::Shown(_) | Written::NotShown => return Ok(()),
+            Written::Rejected(rejection) if rejection.is_about_form() => rejection.into_error(),
+            Written::Rejected(rejection) => return Err(self.explain(USERS, rejection).await),
+        };
+
+        let mut resource = self.read(USERS, id).await?;
+        change(&mut resource);
+
+        match self.put(USERS, id, resource).await? {
+            Written::Shown(user) if is_ignored(&user) => Err(ignored(is_active)),
+            Written::Shown(_) | Written::NotShown => Ok(()),
+            // The user exists, so the application has no PUT, and the first error says more.
+            Written::Rejected(rejection) if matches!(rejection.status, 404 | 405 | 501) => Err(patch_error),
+            Written::Rejected(rejection) => Err(rejection.into_error()),
+        }
+    }
+}
+
+fn ignored(is_active: bool) -> Error {
+    let state = if is_active { "inactive" } else { "active" };
+    Error::rejected(&format!("The application has accepted the change, but still shows the user as {state}."))
+}
