@@ -58,7 +58,7 @@ impl Machine for Rules {
     }
 
     fn is_transient(&self, reply: &[u8]) -> bool {
-        decode_reply(reply) == Err(Rejection::Restoring)
+        matches!(decode_reply(reply), Err(Rejection::Restoring | Rejection::ExpiryPending))
     }
 
     fn frees_space(&self, command: &[u8]) -> bool {

@@ -396,7 +396,7 @@ impl<'a> Me<'a> {
         self.spare_root(&Principal::User(user))
     }
 
-    fn disable_user(&self, user: UserId) -> Result<(), Rejection> {
+    pub(super) fn disable_user(&self, user: UserId) -> Result<(), Rejection> {
         self.manage_user(user)?;
         self.outrank_if_strict(&Principal::User(user))
     }

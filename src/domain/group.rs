@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::{Me, permission};
 use crate::binding::{self, Grantee};
 use crate::configuration::{self, Object};
+use crate::end_date::{self, Expiring};
 use crate::membership::Membership;
 use crate::openid::options;
 use crate::rows::tables;
@@ -393,7 +394,7 @@ fn is_renamed(
     Ok(find(rows, account, group)?.is_some_and(|row| row.value.name != *name))
 }
 
-fn may_remove(me: &Me<'_>, group: GroupId, members: &[Principal]) -> Result<(), Rejection> {
+pub(crate) fn may_remove(me: &Me<'_>, group: GroupId, members: &[Principal]) -> Result<(), Rejection> {
     me.remove_from_group(group)?;
     if gives_rights(me.rows(), me.account(), group)? {
         members.iter().try_for_each(|member| me.spare_root(member))?;
@@ -419,7 +420,7 @@ fn adds_any(rows: &dyn Read, account: AccountId, group: GroupId, members: &[Prin
 /// Removes a deleted principal from all its groups.
 pub(super) fn remove_from_all(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
     for group in groups_of(context.rows, context.account, principal)? {
-        remove(context, group, principal);
+        remove(context, group, principal)?;
     }
     Ok(())
 }
@@ -477,7 +478,7 @@ pub(crate) fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Re
     directory::groups::set_managed(context, id, None)?;
     purge::hide_if_large(context, &Range::GroupMembers(id))?;
     for member in members_of(context.rows, context.account, id, None, usize::MAX)? {
-        remove(context, id, &member);
+        remove(context, id, &member)?;
     }
     tables::GROUP_NAME.delete(context.rows, context.account, group.name.folded().as_bytes());
     tables::GROUP_NAMESAKE.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
@@ -501,8 +502,11 @@ pub(crate) fn add_member(
         return Err(Rejection::LimitReached { what: "groups".to_owned(), limit: MAX_GROUPS as u64 });
     }
 
-    // A hidden membership may still have its origin.
+    // A hidden membership may still have its origin and its end date.
     forget_origin(context, group, member);
+    end_date::forget(context, Expiring::Member(group, *member))?;
+    end_date::forget_expiry(context, Expiring::Member(group, *member));
+
     store_member(context, group, member)?;
     Ok(Reply::Changed(true))
 }
@@ -522,7 +526,7 @@ fn remove_member(context: &mut Context<'_>, group: GroupId, member: &Principal) 
     existing(context, group)?;
     member_exists(context, member)?;
     let was_member = tables::GROUP_MEMBER.has(context.rows, context.account, &member_key(group, member));
-    remove(context, group, member);
+    remove(context, group, member)?;
     Ok(Reply::Changed(was_member))
 }
 
@@ -539,7 +543,7 @@ fn set_members(context: &mut Context<'_>, group: GroupId, members: &[Principal])
     }
     for had in members_of(context.rows, context.account, group, None, usize::MAX)? {
         if !members.contains(&had) {
-            remove(context, group, &had);
+            remove(context, group, &had)?;
             is_changed = true;
         }
     }
@@ -549,10 +553,11 @@ fn set_members(context: &mut Context<'_>, group: GroupId, members: &[Principal])
     Ok(Reply::Changed(is_changed))
 }
 
-pub(crate) fn remove(context: &mut Context<'_>, group: GroupId, member: &Principal) {
+pub(crate) fn remove(context: &mut Context<'_>, group: GroupId, member: &Principal) -> Result<(), Rejection> {
     tables::GROUP_MEMBER.delete(context.rows, context.account, &member_key(group, member));
     tables::MEMBER_GROUP.delete(context.rows, context.account, &group_key(member, group));
     forget_origin(context, group, member);
+    end_date::forget(context, Expiring::Member(group, *member))
 }
 
 /// Whether more members than any request can name would leave the group, if only `staying` of them stayed.

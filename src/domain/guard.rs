@@ -8,6 +8,7 @@
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
 //! | a new or removed grant | [`grantor::record`] |
+//! | a later end date of the caller | [`end_date::guard::check_own`] |
 //! | fewer administrators in `default` | [`administrators::check`] |
 //!
 //! Nodes of earlier releases decide by lists of commands. So only the last guard, whose results equal theirs, runs below
@@ -23,7 +24,7 @@ use crate::credential::{origin, promotion};
 use crate::effective::Grantor;
 use crate::effective::grantor::{self, Edges};
 use crate::openid::revocation::Review;
-use crate::{AccountId, Context, Rejection, audit, level};
+use crate::{AccountId, Context, Rejection, audit, end_date, level};
 use journal::Journal;
 
 /// Runs `write`, and then the guards on what it has changed. Calls may be nested, if later steps of a command depend on the guards.
@@ -60,6 +61,7 @@ pub(crate) fn run<T>(
         administrators::check(&diff, caller)?;
     }
     if has_all_guards {
+        end_date::guard::check_own(&diff, caller)?;
         let review = Review::of(&diff, at)?;
         let records = members::find_unrecorded(&diff, revision)?;
         let edges = Edges::of(&diff)?;

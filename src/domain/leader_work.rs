@@ -30,6 +30,8 @@ pub enum Work {
     Provisioning,
     /// Deletes obsolete rows that were too many for one command.
     Purges,
+    /// Applies the end dates that have passed.
+    EndDates,
 }
 
 impl Work {
@@ -48,6 +50,7 @@ impl Work {
             Self::Imports => b'i',
             Self::Provisioning => b'v',
             Self::Purges => b'x',
+            Self::EndDates => b'e',
         }
     }
 }

@@ -127,6 +127,8 @@ pub const AUDIT_CHANGES: u32 = 7;
 pub const PROVISIONING: u32 = 7;
 /// Rows that are too many for one command are deleted in the background.
 pub const PURGES: u32 = 7;
+/// End dates of users and memberships.
+pub const END_DATES: u32 = 7;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

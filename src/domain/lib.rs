@@ -20,6 +20,7 @@ pub mod delegation;
 mod digit;
 pub mod directory;
 pub mod effective;
+pub mod end_date;
 mod expectation;
 pub mod factor;
 pub mod federation;
@@ -407,6 +408,8 @@ pub enum Action {
     Purge(purge::PurgeCommand),
     /// Outbound SCIM: the settings of clients, and the progress of the leader.
     Provisioning(provisioning::ProvisioningCommand),
+    /// End dates of users and memberships.
+    EndDate(end_date::EndDateCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -135,6 +135,9 @@ pub enum Rejection {
     /// After a plan, its caller would lack this.
     #[error("this configuration would lock you out: you would lose {0}")]
     WouldLockOut(String),
+    /// An end date of the principal has passed, and the leader has not applied it yet. The same request may succeed later.
+    #[error("an end date is being applied; try again in a few seconds")]
+    ExpiryPending,
 }
 
 /// The kinds of resources that can be missing.
@@ -262,6 +265,7 @@ impl Rejection {
             Self::LastCredential => "last_credential",
             Self::PlanChanged => "plan_changed",
             Self::WouldLockOut(_) => "would_lock_out",
+            Self::ExpiryPending => "busy",
         }
     }
 }

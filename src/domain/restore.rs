@@ -24,6 +24,7 @@
 //! | webhooks | as in the backup, but paused | as in the cluster |
 //! | provisioning, and its links | as in the backup, but paused | as in the cluster, but only removals are sent |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
+//! | end dates | as in the backup | the earlier one; what has expired in the cluster stays so |
 //! | slugs, the main account, sign-up | as in the backup | as in the cluster |
 //! | registration in `default` | as in the backup | as in the backup, unless it and sign-up are closed in the cluster |
 //! | the cluster's mint key | generated again | not changed |
@@ -50,6 +51,7 @@
 //!   tables, until all have arrived. The keys in them do not contain the account, so a part cannot change another account.
 //!   An account with more than [`ROWS_AT_ONCE`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
 
+mod end_dates;
 mod merge;
 mod pending;
 pub(crate) mod present;
@@ -84,7 +86,7 @@ use crate::user::deletion;
 use crate::webhook::{self, Webhook, WebhookState};
 use crate::{
     AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Reply, RestoreId, Rows, Sealed,
-    Timestamp, membership, node, openid, operator, provisioning, subject_key,
+    Timestamp, end_date, membership, node, openid, operator, provisioning, subject_key,
 };
 #[cfg(test)]
 pub(crate) use merge::Cursor;
@@ -205,6 +207,9 @@ pub fn renew(
             }
         }
         openid::assertion::index_all(rows, account)?;
+        clear(rows, account, tables::END_DATE_DUE.tag());
+        clear(rows, account, tables::PRINCIPAL_END_DATE.tag());
+        end_date::index_all(rows, account)?;
         if !keep_api_keys {
             dropped.api_keys += clear(rows, account, tables::API_KEY.tag());
             dropped.api_keys += clear(rows, account, tables::SUBJECT_KEY.tag());
@@ -477,6 +482,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     }
     provisioning::restore::conclude(context, is_known)?;
     crate::purge::note_work(context)?;
+    end_date::note_work(context.rows, context.account)?;
     posix::restored(context.rows, context.account, is_known)?;
     expire_saml_requests(context.rows, context.account)?;
     // No session of a browser or an application is kept.

@@ -29,8 +29,8 @@ use crate::principal::Standing;
 use crate::rows::tables;
 use crate::{
     AccountId, ApiKeyId, Context, DeviceId, FactorId, Label, Lifetime, Noun, Permission, Principal, Read,
-    Rejection, Reply, SecretHash, SessionId, Stored, Timestamp, UserId, account, level, openid, service,
-    status_list, user,
+    Rejection, Reply, SecretHash, SessionId, Stored, Timestamp, UserId, account, end_date, level, openid,
+    service, status_list, user,
 };
 
 /// One session, opened by a sign-in.
@@ -369,8 +369,24 @@ pub fn find(
 /// The session, if its tokens are valid at `now`. Every use of a token calls this function.
 ///
 /// # Errors
-/// [`Rejection::Unauthenticated`] if the session is not live, for any reason.
+/// [`Rejection::Unauthenticated`] if the session is not live, for any reason. [`Rejection::ExpiryPending`] if it cannot be used
+/// for a moment.
 pub fn live(rows: &dyn Read, account: AccountId, id: SessionId, now: Timestamp) -> Result<Live, Rejection> {
+    let live = find_live(rows, account, id, now)?;
+    end_date::check(rows, account, &live.session.principal, now)?;
+    Ok(live)
+}
+
+/// Like [`live`], for code that shows, keeps or ends a session, and does not use it. A pending expiry does not count.
+///
+/// # Errors
+/// [`Rejection::Unauthenticated`] if the session is not live, for any reason.
+pub fn find_live(
+    rows: &dyn Read,
+    account: AccountId,
+    id: SessionId,
+    now: Timestamp,
+) -> Result<Live, Rejection> {
     let session = find(rows, account, id)?.ok_or(Rejection::Unauthenticated)?.value;
     let standing = judge(rows, account, &session, now)?.map_err(|_| Rejection::Unauthenticated)?;
     Ok(Live { session, standing })
@@ -504,7 +520,7 @@ fn raise_epoch(
     except: Option<SessionId>,
 ) -> Result<(), Rejection> {
     let kept = match except {
-        Some(id) => live(context.rows, context.account, id, context.at).ok().map(|live| live.session),
+        Some(id) => find_live(context.rows, context.account, id, context.at).ok().map(|live| live.session),
         None => None,
     };
     let epoch = match principal {

@@ -155,7 +155,7 @@ impl Statuses {
         for (key, session) in
             tables::STATUS_INDEX.scan(rows, account, id.uuid().as_bytes(), None, usize::MAX)?
         {
-            match session::live(rows, account, session.value, now) {
+            match session::find_live(rows, account, session.value, now) {
                 Ok(_) => statuses.flip(u16::from_be_bytes(*key.last_chunk().ok_or(Rejection::Damaged)?)),
                 Err(Rejection::Unauthenticated) => {}
                 Err(other) => return Err(other),

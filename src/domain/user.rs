@@ -487,6 +487,12 @@ pub(super) fn check_new_name(context: &Context<'_>, name: Option<&UserName>) -> 
     }
 }
 
+/// Gives the user a new revision.
+pub(super) fn touch(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+    let user = User { updated_at: context.at, ..existing(context.rows, context.account, id)? };
+    save(context.rows, context.account, &user)
+}
+
 /// Ends all current sessions of the user.
 pub(super) fn next_epoch(context: &mut Context<'_>, id: UserId) -> Result<u64, Rejection> {
     let mut user = existing(context.rows, context.account, id)?;

@@ -99,6 +99,9 @@ pub enum Failure {
 impl From<Rejection> for Failure {
     /// Callers take [`Failure::Rejected`] as final: they end sessions, or drop what they were to write.
     fn from(rejection: Rejection) -> Self {
+        if rejection == Rejection::ExpiryPending {
+            return Self::Busy { retry_after: Duration::from_secs(1) };
+        }
         if rejection == Rejection::Restoring { Self::Restoring } else { Self::Rejected(rejection) }
     }
 }

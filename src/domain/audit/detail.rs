@@ -14,8 +14,8 @@ use crate::session::Proof;
 use crate::user::{self, attributes, deleted_logins};
 use crate::{
     AccountId, Action, Context, Principal, ProviderUid, Read, Rejection, ServiceId, binding, delegation,
-    group, level, mail, membership, operator, password_source, provisioning, role, service, settings,
-    sign_up, slug, sms, status_list, webhook,
+    end_date, group, level, mail, membership, operator, password_source, provisioning, role, service,
+    settings, sign_up, slug, sms, status_list, webhook,
 };
 
 /// The current values of the object that the action changes.
@@ -66,6 +66,10 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Name(object) => Some(read_name(rows, account, object)?),
         Audited::User(id) => user::find(rows, account, id)?.map(|row| Facts::of_user(&row.value)),
         Audited::Attributes(id) => Some(Facts::of_attributes(&attributes::of(rows, account, id)?)),
+        Audited::UserEndDate(id) => Some(Facts::of_end_date(end_date::of_user(rows, account, id)?)),
+        Audited::MemberEndDate(group, member) => {
+            Some(Facts::of_end_date(end_date::of_member(rows, account, group, member)?))
+        }
         Audited::NewInvitations => {
             // All invitations of one command have the same profile.
             let first = mail::ItemId { revision: context.revision, number: 0 };

@@ -8,7 +8,7 @@ use crate::rows::Read;
 use crate::rows::tables;
 use crate::user::User;
 use crate::user::deletion::{self};
-use crate::{AccountId, Principal, Rejection, membership, role};
+use crate::{AccountId, Principal, Rejection, end_date, membership, role};
 
 /// The remaining administrators of the account. Users count more than service accounts, because they can also sign in to the
 /// console.
@@ -28,6 +28,7 @@ fn are_at_stake(diff: &Diff<'_>) -> Result<bool, Rejection> {
     Ok(diff.of(&tables::USER)?.iter().any(|one| !one.is_added() && status(&one.before) != status(&one.after))
         || diff.of(&tables::SERVICE)?.iter().any(|one| !one.is_added())
         || diff.of(&tables::DELETION)?.iter().any(Change::is_added)
+        || diff.of(&tables::END_DATE)?.iter().any(Change::is_added)
         || diff.of(&tables::MEMBERSHIP)?.iter().any(Change::is_removed)
         || diff.touches(&tables::VOID)
         || diff.of(&tables::PERMISSION_ROLE)?.iter().any(Change::is_removed))
@@ -73,10 +74,12 @@ pub(crate) fn find(rows: &dyn Read) -> Result<Administrators, Rejection> {
     Ok(found)
 }
 
-/// Whether the principal holds `*` directly, where no change of a group can remove it, may act, and is not scheduled for deletion.
+/// Whether the principal holds `*` directly, where no change of a group can remove it, may act, and has neither a scheduled
+/// deletion nor an end date.
 fn administers(rows: &dyn Read, principal: &Principal) -> Result<bool, Rejection> {
     if let Principal::User(user) = principal
-        && deletion::find(rows, AccountId::DEFAULT, *user)?.is_some()
+        && (deletion::find(rows, AccountId::DEFAULT, *user)?.is_some()
+            || end_date::of_user(rows, AccountId::DEFAULT, *user)?.is_some())
     {
         return Ok(false);
     }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{ExternalName, exists, index};
 use crate::group::{self, Group};
 use crate::rows::tables;
-use crate::{AccountId, Context, GroupId, Read, Rejection, ServiceId, Stored};
+use crate::{AccountId, Context, GroupId, Read, Rejection, ServiceId, Stored, end_date};
 
 /// The row beside a group that a directory manages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,6 +87,10 @@ pub(crate) fn set_managed(
     id: GroupId,
     new: Option<&ManagedGroup>,
 ) -> Result<(), Rejection> {
+    if new.is_some() && managed(context.rows, context.account, id)?.is_none() {
+        end_date::guard::check_takeover(context, id)?;
+    }
+
     let (rows, account, key) = (&mut *context.rows, context.account, id.uuid().as_bytes());
     let before = tables::MANAGED_GROUP.get(rows, account, key)?.map(|row| row.value);
     if before.as_ref() == new {

@@ -9,7 +9,7 @@ use super::{exists, users};
 use crate::authority::Caller;
 use crate::rows::tables;
 use crate::user::{self, User, UserStatus, deletion};
-use crate::{AccountId, Context, Read, Rejection, Reply, ServiceId, UserId, mail};
+use crate::{AccountId, Context, Read, Rejection, Reply, ServiceId, UserId, end_date, mail};
 
 /// The row beside a user whom a directory has disabled. The user need not be managed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,7 +64,9 @@ pub(super) fn set_active(
         }
         (Some(leaver), true) if leaver.directory == directory => {
             set(context, user.id, None)?;
-            if !leaver.is_suspended {
+            if !leaver.is_suspended
+                && !end_date::has_passed(context.rows, context.account, user.id, context.at)?
+            {
                 user::switch(context, user.id, UserStatus::Active)?;
             }
         }

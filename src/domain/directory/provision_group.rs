@@ -274,7 +274,7 @@ fn change_members(
         audit::append_beside(context, "group.set-members", group.to_string(), directory.cause())?;
     }
     for member in &leaving {
-        group::remove(context, id, member);
+        group::remove(context, id, member)?;
         if names_each {
             audit::append_beside(
                 context,

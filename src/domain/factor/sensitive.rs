@@ -12,7 +12,7 @@ use crate::user::{self, UserStatus};
 use crate::{
     Action, Context, Email, Principal, Rejection, RoleName, UserId, directory, membership, role, service,
 };
-use crate::{UserName, level};
+use crate::{UserName, end_date, level};
 
 /// Whether the action requires a recently verified second factor. Each action of a transaction is checked separately.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the list of flat variants is closed")]
@@ -35,7 +35,9 @@ pub(super) fn is_sensitive(context: &Context<'_>, action: &Action) -> Result<boo
         }
         Action::SetUserStatus { user, status } => {
             let found = user::find(context.rows, context.account, *user)?;
-            *status == UserStatus::Active && found.is_some_and(|row| !row.value.is_active())
+            *status == UserStatus::Active
+                && (found.is_some_and(|row| !row.value.is_active())
+                    || end_date::has_passed(context.rows, context.account, *user, context.at)?)
         }
         // Without its directory, leavers would keep their access.
         Action::DeleteServiceAccount { service }

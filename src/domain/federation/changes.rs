@@ -116,8 +116,16 @@ pub(super) fn delete(context: &mut Context<'_>, provider: &ProviderRef) -> Resul
 }
 
 pub(super) fn save(context: &mut Context<'_>, provider: &Provider) -> Result<(), Rejection> {
+    let key = provider.id.as_str().as_bytes();
+    let before = tables::PROVIDER.get(context.rows, context.account, key)?;
+    for group in provider.groups.iter().flat_map(|mapping| mapping.map.values()) {
+        if !before.as_ref().is_some_and(|row| row.value.maps(*group)) {
+            crate::end_date::guard::check_takeover(context, *group)?;
+        }
+    }
+
     ldap::provider_saved(context, provider)?;
-    tables::PROVIDER.put(context.rows, context.account, provider.id.as_str().as_bytes(), provider)
+    tables::PROVIDER.put(context.rows, context.account, key, provider)
 }
 
 /// The provider with these changes, if the result is valid.

@@ -126,7 +126,7 @@ pub(super) fn end_memberships(
     {
         // A directory may have taken the group over since.
         if has_provider && directory::groups::manager_of(context.rows, context.account, group)?.is_none() {
-            group::remove(context, group, &Principal::User(user));
+            group::remove(context, group, &Principal::User(user))?;
         } else {
             forget_origin(context, user, group);
         }

@@ -85,6 +85,11 @@ pub struct ProviderState {
 pub const MAX_PROVIDERS: usize = 100;
 
 impl Provider {
+    /// Whether sign-ins set the members of this group.
+    pub(crate) fn maps(&self, group: GroupId) -> bool {
+        self.groups.iter().flat_map(|mapping| mapping.map.values()).any(|mapped| *mapped == group)
+    }
+
     pub fn reference(&self) -> ProviderRef {
         ProviderRef { id: self.id.clone(), uid: self.uid }
     }

@@ -12,9 +12,10 @@ use crate::{AccountId, RawRow, Read, Rejection, Rows};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 26] = [
+const WATCHED: [u8; 27] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
+    tables::END_DATE.tag(),
     tables::PASSWORD.tag(),
     tables::AWAITED_PASSWORD.tag(),
     tables::FACTOR.tag(),

@@ -44,6 +44,7 @@ pub(super) fn run(
     let author = author.ok_or(Rejection::Unauthenticated)?.value;
     let standing = recoverable(author.principal.standing(rows, account))?.ok();
     let standing = standing.filter(|now| now.epoch == author.epoch).ok_or(Rejection::Unauthenticated)?;
+    crate::end_date::check(rows, account, &author.principal, context.at)?;
     may_run(&author.me(rows, account)?, import.plan.mode)?;
     let caller =
         Caller::SignedIn { principal: author.principal, session: author.session, is_root: standing.is_root };

@@ -272,7 +272,10 @@ impl Step<'_> {
             return Ok(());
         }
         let is_leaving = user::deletion::find(self.context.rows, self.context.account, user.id)?.is_some();
-        if !new.is_disabled && !user.is_active() && (!is_untouched || is_leaving) {
+        let is_disabled_here = !user.is_active() && (!is_untouched || is_leaving);
+        let has_expired =
+            crate::end_date::has_passed(self.context.rows, self.context.account, user.id, self.context.at)?;
+        if !new.is_disabled && (is_disabled_here || has_expired) {
             self.report(new.login(), Reason::DisabledHere);
             return Ok(());
         }

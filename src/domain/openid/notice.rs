@@ -39,7 +39,7 @@ impl NoticeKey {
         let Some(row) = session::find(rows, account, self.browser)? else { return Ok(None) };
         let Principal::User(user) = row.value.principal else { return Ok(None) };
         let was_ended = session::has_ended(rows, account, &row.value)? || now < row.value.expires_at;
-        let state = match session::live(rows, account, self.browser, now) {
+        let state = match session::find_live(rows, account, self.browser, now) {
             Ok(_) => BrowserState::Live,
             Err(Rejection::Unauthenticated) if was_ended => BrowserState::Ended,
             Err(Rejection::Unauthenticated) => BrowserState::Expired,

@@ -398,6 +398,7 @@ pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Resu
         (Principal::Service(service), context.at, Timestamp(u64::MAX))
     };
     let standing = principal.standing(context.rows, context.account).map_err(gone)?;
+    crate::end_date::check(context.rows, context.account, &principal, context.at)?;
     if session::find(context.rows, context.account, program.session)?.is_some() {
         return Err(Rejection::IdTaken);
     }

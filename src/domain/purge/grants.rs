@@ -35,7 +35,7 @@ fn delete_grant(context: &mut Context<'_>, range: &Range, rest: &[u8]) -> Result
     match range {
         Range::GroupMembers(group) => {
             let member = Principal::from_key(rest).ok_or(Rejection::Damaged)?;
-            group::remove(context, *group, &member);
+            group::remove(context, *group, &member)?;
             grantor::forget(context, &Edge::Member(*group, member))
         }
         Range::RoleMembers(role) => {

@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::end_dates::EndDates;
 use super::revoked::Revoked;
 use super::terms::{CopiedRows, RestoreOptions, Terms, copy_provider};
 use super::{below, is_needed, is_of_trail};
@@ -103,7 +104,7 @@ tags! {
     ACCOUNT, HOLDER, SETTINGS, USER, ATTEMPTS, FACTOR, FAILED_CODES, SUBJECT, SUBJECT_KEY, SUBJECT_KEY_HASH, SERVICE, API_KEY,
     API_KEY_HASH, APP_PASSWORD, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
     OPENID_CLIENT, CLIENT_SECRET, CLIENT_SAML, MAIL, PROVIDER_STATE, IDENTITY, IDENTITY_OWNER, MANAGED_GROUP, HASH_KEY,
-    LDAP_PASSWORD_VERSION, GRANTED
+    LDAP_PASSWORD_VERSION, GRANTED, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE
 }
 
 /// The position of a table in the merge. Nodes of two releases must agree on it.
@@ -117,6 +118,8 @@ const fn order(table: u8) -> (u8, u8) {
         ATTEMPTS | FACTOR | FAILED_CODES | IDENTITY | IDENTITY_OWNER => 2,
         // The first needs the restored memberships, which need the old rows of the second.
         SUBJECT | MANAGED_GROUP => 4,
+        // Users and memberships need the old expiries, and dates need the restored memberships.
+        EXPIRY | END_DATE | END_DATE_DUE | PRINCIPAL_END_DATE => 5,
         // By tag: an index follows its table, and `DELETION` follows `USER`.
         _ => 3,
     };
@@ -266,6 +269,7 @@ impl Merge<'_> {
         let directories = Some(Sides { now: self.now, backup: self.backup, account: self.account })
             .filter(|sides| is_known && !versions.is_empty() && sides.have_any());
         let revoked = self.revoked(mode);
+        let end_dates = EndDates { now: self.now, account: self.account, is_known };
         for (key, mut row) in versions.into_iter().take(limit) {
             if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
                 writes.push((tables::MAIL_DUE.key(&mail::due_key(self.account, &mail)), None));
@@ -282,7 +286,9 @@ impl Merge<'_> {
             }
             if let Some(revoked) = &revoked {
                 value = revoked.correct((table.tag, rest), &row, value)?;
+                value = end_dates.correct((table.tag, rest), &row, value)?;
                 writes.extend(revoked.index_logins(table.tag, value.as_deref())?);
+                writes.extend(end_dates.index((table.tag, rest), value.as_deref())?);
             }
 
             // An unchanged row keeps its revision.
@@ -439,7 +445,7 @@ impl Merge<'_> {
             return Ok(false);
         }
         let id = SessionId::new(Uuid::from_slice(id).map_err(|_| Rejection::Damaged)?);
-        match session::live(self.now, self.account, id, self.at) {
+        match session::find_live(self.now, self.account, id, self.at) {
             Ok(_) => Ok(true),
             Err(Rejection::Unauthenticated) => Ok(false),
             Err(other) => Err(other),

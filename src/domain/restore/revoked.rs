@@ -289,7 +289,7 @@ fn disable_if_has_keys(merged: Value) -> Result<Value, Rejection> {
 }
 
 /// The user that a key begins with.
-fn user_in(key: &[u8]) -> Result<UserId, Rejection> {
+pub(super) fn user_in(key: &[u8]) -> Result<UserId, Rejection> {
     key.first_chunk().map(|id| UserId::new(Uuid::from_bytes(*id))).ok_or(Rejection::Damaged)
 }
 
@@ -298,7 +298,7 @@ pub(super) fn group_in(key: &[u8]) -> Result<GroupId, Rejection> {
     key.last_chunk().map(|id| GroupId::new(Uuid::from_bytes(*id))).ok_or(Rejection::Damaged)
 }
 
-fn member_in(table: u8, key: &[u8]) -> Result<(GroupId, Principal), Rejection> {
+pub(super) fn member_in(table: u8, key: &[u8]) -> Result<(GroupId, Principal), Rejection> {
     if table == GROUP_MEMBER {
         return group::parse_member_key(key);
     }

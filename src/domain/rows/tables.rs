@@ -38,7 +38,7 @@ use crate::level::{
     IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING, OPENID, SAML,
     SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
-use crate::level::{GUARDS, PURGES};
+use crate::level::{END_DATES, GUARDS, PURGES};
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
 use crate::mail::first_password::DailyCount;
@@ -310,6 +310,15 @@ tables! {
     AUDIT: AuditRecord = 0x71, since FIRST, restore KeepCurrent, times chain;
     /// By trail.
     AUDIT_RELEASED: Released = 0x72, since HISTORY, restore KeepCurrent, times none;
+    /// By `u` and user id, or by `g`, group id and principal: the date that has ended it. It outlives the user and the group,
+    /// which a restore may bring back.
+    EXPIRY: Timestamp = 0x73, since END_DATES, restore Merge, times shift;
+    /// By the same key, until the date is applied.
+    END_DATE: Timestamp = 0x74, since END_DATES, restore Merge, times shift;
+    /// By date (big endian), then the key of the date.
+    END_DATE_DUE: () = 0x75, since END_DATES, restore Merge, times dropped;
+    /// By principal, then the key in `END_DATE_DUE`.
+    PRINCIPAL_END_DATE: () = 0x76, since END_DATES, restore Merge, times dropped;
     /// By group id.
     GROUP: Group = 0x80, since GROUPS, restore FromBackup, times shift;
     /// By folded name.

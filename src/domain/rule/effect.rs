@@ -76,6 +76,7 @@ pub enum Audited<'a> {
     EmailTemplate(TextKind, &'a Label),
     Group(GroupId),
     MailServer,
+    MemberEndDate(GroupId, &'a Principal),
     /// Only the name of an object that the command creates or deletes.
     Name(NamedObject<'a>),
     /// The attributes in the invitations that the command creates.
@@ -87,6 +88,7 @@ pub enum Audited<'a> {
     ServiceAccount(ServiceId),
     SignUp,
     SmsGateway,
+    UserEndDate(UserId),
     Webhook(WebhookId),
 }
 

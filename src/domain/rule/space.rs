@@ -13,6 +13,7 @@ use crate::credential::CredentialCommand;
 use crate::delegation::DelegationCommand;
 use crate::directory::ldap::{Change, LdapSourceCommand};
 use crate::directory::{DirectoryCommand, Provision};
+use crate::end_date::EndDateCommand;
 use crate::factor::FactorCommand;
 use crate::federation::FederationCommand;
 use crate::group::GroupCommand;
@@ -127,6 +128,7 @@ impl Action {
             Self::LdapSource(command) => command.frees_space(),
             Self::Provisioning(command) => command.frees_space(),
             Self::Purge(command) => command.frees_space(),
+            Self::EndDate(command) => command.frees_space(),
         }
     }
 }
@@ -199,6 +201,15 @@ impl Provision {
                 changes.add.is_empty() && changes.name.is_none() && changes.external_id.is_none()
             }
             Self::UpdateUser { state, .. } => state.active == Some(false),
+        }
+    }
+}
+
+impl EndDateCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Expire { .. } => true,
+            Self::SetUser { .. } | Self::AddMember { .. } => false,
         }
     }
 }

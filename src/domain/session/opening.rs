@@ -3,7 +3,7 @@
 use super::refresh::add_refresh;
 use super::{
     First, Grant, Method, NewKind, NewRefresh, NewSession, Proof, Second, Session, TokenProfile, end,
-    expiry_key, find, limits, live, opened, save,
+    expiry_key, find, find_live, limits, opened, save,
 };
 use crate::directory::ldap::{self, LdapProof};
 use crate::factor::required::{self, Way};
@@ -12,8 +12,8 @@ use crate::openid::session::{self as proofs, Factor, SessionProof};
 use crate::rows::tables;
 use crate::user::{self, User};
 use crate::{
-    Context, Principal, Rejection, Reply, SessionId, Timestamp, UserId, account, factor, lockout, mail,
-    service, status_list,
+    Context, Principal, Rejection, Reply, SessionId, Timestamp, UserId, account, end_date, factor, lockout,
+    mail, service, status_list,
 };
 
 pub(crate) fn open(context: &mut Context<'_>, new: &NewSession) -> Result<Reply, Rejection> {
@@ -30,9 +30,24 @@ fn admit(
     new: &NewSession,
     browser: Option<SessionId>,
 ) -> Result<Result<(Opening, SessionProof), Reply>, Rejection> {
-    if let Proof::Provider(proof) = &new.proof {
-        return admit_by_provider(context, new, proof, browser);
+    let admitted = if let Proof::Provider(proof) = &new.proof {
+        admit_by_provider(context, new, proof, browser)?
+    } else {
+        admit_by_credential(context, new, browser)?
+    };
+
+    // Last, so that only a complete sign-in learns of it. The rejection also keeps single-use codes unused.
+    if let Ok((opening, _)) = &admitted {
+        end_date::check(context.rows, context.account, &opening.principal, context.at)?;
     }
+    Ok(admitted)
+}
+
+fn admit_by_credential(
+    context: &mut Context<'_>,
+    new: &NewSession,
+    browser: Option<SessionId>,
+) -> Result<Result<(Opening, SessionProof), Reply>, Rejection> {
     let (principal, method, not_after) = prove(context, &new.proof).map_err(bad_credentials)?;
     account::open_account(context.rows, context.account).map_err(bad_credentials)?;
     principal.standing(context.rows, context.account).map_err(bad_credentials)?;
@@ -81,7 +96,7 @@ fn admit(
     Ok(Ok((opening, SessionProof { at: context.at, factors: shown(&new.proof) })))
 }
 
-/// Like [`admit`]. The user is known only after the linking rules, and lockouts by wrong passwords do not apply.
+/// The user is known only after the linking rules, and lockouts by wrong passwords do not apply.
 fn admit_by_provider(
     context: &mut Context<'_>,
     new: &NewSession,
@@ -186,7 +201,7 @@ pub(crate) fn sign_in_browser(
         Ok(admitted) => admitted,
         Err(refused) => return Ok(refused),
     };
-    let mut session = match live(context.rows, context.account, before, context.at) {
+    let mut session = match find_live(context.rows, context.account, before, context.at) {
         Ok(live) if live.session.grant.profile == TokenProfile::Browser => live.session,
         Ok(_) | Err(Rejection::Unauthenticated) => return open_proven(context, opening, &proven, new),
         Err(other) => return Err(other),

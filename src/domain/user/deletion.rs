@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::authority::{Me, permission, system_only};
 use crate::console::ConsoleCommand;
 use crate::credential::{self, Cause};
+use crate::end_date::{self, Expiring};
 use crate::leader_work::{self, Work};
 use crate::rows::tables;
 use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
@@ -189,7 +190,9 @@ fn cancel(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
     if find(context.rows, context.account, id)?.is_none() {
         return Ok(Reply::Changed(false));
     }
-    if stays_disabled(context.rows, context.account, id)? {
+    if stays_disabled(context.rows, context.account, id)?
+        || end_date::has_passed(context.rows, context.account, id, context.at)?
+    {
         return forget(context, id).map(Reply::Changed);
     }
 
@@ -202,6 +205,7 @@ fn cancel(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
 /// Whether a user is still disabled once the scheduled deletion is cancelled.
 pub fn stays_disabled(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
     Ok(user::list::was_disabled(rows, account, user)?
+        || Expiring::User(user).has_expired(rows, account)
         || directory::users::disabled_by(rows, account, user)?.is_some())
 }
 

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use super::{User, UserStatus, find, find_password};
+use crate::end_date::EndDateCommand;
 use crate::mail::link::LinkCommand;
 use crate::rows::tables;
 use crate::user::deletion;
@@ -36,11 +37,15 @@ pub(crate) fn watch(
     action: &Action,
     run: fn(&mut Context<'_>, &Action) -> Result<Reply, Rejection>,
 ) -> Result<(Reply, Touched), Rejection> {
-    // A restore writes all users, and gets one record for them. An import and a plan write their own records.
+    // A restore writes all users, and gets one record for them. An import, a plan and an expiry write their own records.
     if context.level < level::USER_EVENTS
         || matches!(
             action,
-            Action::FinishRestore(_) | Action::Restore(_) | Action::Import(_) | Action::Configuration(_)
+            Action::FinishRestore(_)
+                | Action::Restore(_)
+                | Action::Import(_)
+                | Action::Configuration(_)
+                | Action::EndDate(EndDateCommand::Expire { .. })
         )
     {
         return Ok((run(context, action)?, Touched::default()));

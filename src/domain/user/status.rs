@@ -2,7 +2,7 @@
 
 use super::{UserStatus, deletion, existing, save};
 use crate::credential::{self, Cause};
-use crate::{Context, Rejection, Reply, UserId, directory, level, mail};
+use crate::{Context, Rejection, Reply, UserId, directory, end_date, level, mail};
 
 pub(crate) fn set_status(
     context: &mut Context<'_>,
@@ -28,7 +28,8 @@ pub(crate) fn set_status(
     let is_noted = directory::leavers::set_by_others(context, id, status)?;
     // Enabling a user cancels its scheduled deletion.
     let is_kept = status == UserStatus::Active && deletion::forget(context, id)?;
-    Ok(Reply::Changed(switch(context, id, status)? || is_kept || is_noted))
+    let is_cleared = status == UserStatus::Active && end_date::clear_past(context, id)?;
+    Ok(Reply::Changed(switch(context, id, status)? || is_kept || is_noted || is_cleared))
 }
 
 /// Enables or disables a user, whoever has decided that. Returns whether the status changed.

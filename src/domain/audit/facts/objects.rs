@@ -13,7 +13,7 @@ use crate::service::{Client, ServiceAccount};
 use crate::sign_up::SignUp;
 use crate::user::User;
 use crate::user::attributes::Attributes;
-use crate::{Email, Label, Lifetime, UserName};
+use crate::{Email, Label, Lifetime, Timestamp, UserName};
 
 impl Facts {
     pub(in crate::audit) fn of_user(user: &User) -> Self {
@@ -59,6 +59,10 @@ impl Facts {
 
     pub(in crate::audit) fn of_binding(validity: Validity) -> Self {
         let Validity { created_at: _, expires_at } = validity;
+        Self::of_end_date(expires_at)
+    }
+
+    pub(in crate::audit) fn of_end_date(expires_at: Option<Timestamp>) -> Self {
         Self::default().with_value("expires_at", expires_at.map(Value::time))
     }
 

@@ -128,7 +128,7 @@ pub(super) fn remove_members(
     };
     for user in leaving {
         if group::is_member(context.rows, context.account, group, &Principal::User(*user)) {
-            group::remove(context, group, &Principal::User(*user));
+            group::remove(context, group, &Principal::User(*user))?;
             record(context, "group.remove-member", group, *user)?;
             outcome.counts.members_removed += 1;
         }

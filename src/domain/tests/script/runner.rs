@@ -461,6 +461,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::NoMail
         | Rejection::AddressUnproven
         | Rejection::Restoring
+        | Rejection::ExpiryPending
         | Rejection::SlugTaken
         | Rejection::UrlAlreadySet(_)
         | Rejection::ClusterInUse

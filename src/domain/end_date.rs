@@ -1,0 +1,204 @@
+//! End dates: the time at which a user is disabled, or a member leaves a group.
+//!
+//! # Why expiry is a command
+//! The rules that decide about access know no time. So the leader sends [`EndDateCommand::Expire`], which disables and removes
+//! as an administrator does, and the row guards revoke what depends on that. Between the date and that command, [`check`]
+//! holds the principal back.
+//!
+//! # Why an expiry leaves a row
+//! A restore would otherwise bring back for good what an older backup has without a date.
+
+mod command;
+mod expiry;
+pub(crate) mod guard;
+mod store;
+
+pub use command::EndDateCommand;
+pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
+pub(crate) use store::{clear_past, forget, forget_expiry, index_all, note_work};
+
+use uuid::Uuid;
+
+use crate::rows::tables;
+use crate::{AccountId, GroupId, Principal, Read, Rejection, Timestamp, UserId, group, user};
+
+/// What can have an end date.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Expiring {
+    User(UserId),
+    Member(GroupId, Principal),
+}
+
+/// An end date that has not been applied yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Pending {
+    pub(crate) of: Expiring,
+    pub(crate) at: Timestamp,
+}
+
+/// The first byte of the key of a membership. That of a user is [`Principal::USER_TAG`].
+const MEMBER_TAG: u8 = b'g';
+
+impl Expiring {
+    /// The key in `END_DATE` and `EXPIRY`.
+    pub(crate) fn key(&self) -> Vec<u8> {
+        match self {
+            Self::User(user) => Principal::User(*user).key(),
+            Self::Member(group, member) => [members_prefix(*group), member.key()].concat(),
+        }
+    }
+
+    pub(crate) fn from_key(key: &[u8]) -> Result<Self, Rejection> {
+        match key.split_first() {
+            Some((&MEMBER_TAG, rest)) => {
+                group::parse_member_key(rest).map(|(group, member)| Self::Member(group, member))
+            }
+            Some((&Principal::USER_TAG, id)) => {
+                Uuid::from_slice(id).map(|id| Self::User(UserId::new(id))).map_err(|_| Rejection::Damaged)
+            }
+            Some(_) | None => Err(Rejection::Damaged),
+        }
+    }
+
+    pub(crate) const fn principal(&self) -> Principal {
+        match self {
+            Self::User(user) => Principal::User(*user),
+            Self::Member(_, member) => *member,
+        }
+    }
+
+    /// A hidden membership does not exist, but it keeps its date until the purge reaches it.
+    pub(crate) fn exists(&self, rows: &dyn Read, account: AccountId) -> Result<bool, Rejection> {
+        match self {
+            Self::User(user) => Principal::User(*user).exists(rows, account),
+            Self::Member(group, member) => Ok(group::is_member(rows, account, *group, member)),
+        }
+    }
+
+    /// The stored date, even that of a hidden membership.
+    pub(crate) fn stored_date(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+    ) -> Result<Option<Timestamp>, Rejection> {
+        Ok(tables::END_DATE.get(rows, account, &self.key())?.map(|row| row.value))
+    }
+
+    /// Whether an end date has ended it, and nobody has undone that.
+    pub(crate) fn has_expired(&self, rows: &dyn Read, account: AccountId) -> bool {
+        tables::EXPIRY.has(rows, account, &self.key())
+    }
+}
+
+impl Pending {
+    /// The key in `END_DATE_DUE`.
+    pub(crate) fn due_key(&self) -> Vec<u8> {
+        [self.at.0.to_be_bytes().as_slice(), &self.of.key()].concat()
+    }
+
+    /// The key in `PRINCIPAL_END_DATE`.
+    pub(crate) fn principal_key(&self) -> Vec<u8> {
+        [self.of.principal().key(), self.due_key()].concat()
+    }
+
+    pub(crate) fn from_due_key(key: &[u8]) -> Result<Self, Rejection> {
+        let (at, of) = key.split_first_chunk().ok_or(Rejection::Damaged)?;
+        Ok(Self { of: Expiring::from_key(of)?, at: Timestamp(u64::from_be_bytes(*at)) })
+    }
+
+    pub(crate) fn from_principal_key(key: &[u8]) -> Result<Self, Rejection> {
+        Self::from_due_key(key.get(Principal::KEY_BYTES..).unwrap_or_default())
+    }
+}
+
+/// The end date of a user. One that has disabled the user stays until the user is enabled.
+pub fn of_user(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Option<Timestamp>, Rejection> {
+    let of = Expiring::User(user);
+    let Some(expiry) = tables::EXPIRY.get(rows, account, &of.key())? else {
+        return of.stored_date(rows, account);
+    };
+
+    // The row outlives its user, and an import can reuse the ID.
+    let is_active = user::find(rows, account, user)?.is_some_and(|row| row.value.is_active());
+    Ok((!is_active).then_some(expiry.value))
+}
+
+/// The end date of a direct membership.
+pub fn of_member(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+    member: &Principal,
+) -> Result<Option<Timestamp>, Rejection> {
+    let stored = Expiring::Member(group, *member).stored_date(rows, account)?;
+    Ok(stored.filter(|_| group::is_member(rows, account, group, member)))
+}
+
+/// The earliest date of the principal and its memberships that has not been applied yet.
+pub fn earliest(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+) -> Result<Option<Timestamp>, Rejection> {
+    let prefix = principal.key();
+    // Every request comes here, and this is the cheapest lookup.
+    if tables::PRINCIPAL_END_DATE.count(rows, account, &prefix, 1) == 0 {
+        return Ok(None);
+    }
+
+    let mut after = None;
+    while let Some((key, _)) =
+        tables::PRINCIPAL_END_DATE.scan(rows, account, &prefix, after.as_deref(), 1)?.pop()
+    {
+        let pending = Pending::from_principal_key(&key)?;
+        if pending.of.exists(rows, account)? {
+            return Ok(Some(pending.at));
+        }
+        after = Some(key);
+    }
+    Ok(None)
+}
+
+/// `end`, or the earliest date of the principal if that comes first. Whatever is verified offline must end by then.
+pub fn cap(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+    end: Timestamp,
+) -> Result<Timestamp, Rejection> {
+    Ok(earliest(rows, account, principal)?.map_or(end, |date| date.min(end)))
+}
+
+/// Holds a principal back whose date has passed, until its expiry is applied. Call this only after the principal, or whoever
+/// asks about it, has authenticated.
+///
+/// # Errors
+/// [`Rejection::ExpiryPending`], which ends nothing: the same request may succeed a moment later.
+pub fn check(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+    now: Timestamp,
+) -> Result<(), Rejection> {
+    let is_due = earliest(rows, account, principal)?.is_some_and(|date| date <= now);
+    if is_due { Err(Rejection::ExpiryPending) } else { Ok(()) }
+}
+
+/// Whether the date of the user has passed, applied or not. Only an administrator in person may lift that.
+pub(crate) fn has_passed(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    now: Timestamp,
+) -> Result<bool, Rejection> {
+    Ok(of_user(rows, account, user)?.is_some_and(|date| date <= now))
+}
+
+fn members_prefix(group: GroupId) -> Vec<u8> {
+    [[MEMBER_TAG].as_slice(), group.uuid().as_bytes()].concat()
+}
+
+/// Orders dates by how long they last: none is the latest.
+fn or_never(date: Option<Timestamp>) -> Timestamp {
+    date.unwrap_or(Timestamp(u64::MAX))
+}

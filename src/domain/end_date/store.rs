@@ -1,0 +1,67 @@
+//! Writes end dates, with their two indexes.
+
+use super::{Expiring, Pending, has_passed};
+use crate::leader_work::{self, Work};
+use crate::rows::tables;
+use crate::{AccountId, Context, Rejection, Rows, Timestamp, UserId, user};
+
+/// Replaces the date, also one that has been applied.
+pub(super) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestamp>) -> Result<(), Rejection> {
+    forget_expiry(context, of);
+    forget(context, of)?;
+    let Some(at) = date else { return Ok(()) };
+
+    tables::END_DATE.put(context.rows, context.account, &of.key(), &at)?;
+    index(context.rows, context.account, Pending { of, at })?;
+    note_work(context.rows, context.account)
+}
+
+/// Deletes the date of a user or membership that ends in another way.
+pub(crate) fn forget(context: &mut Context<'_>, of: Expiring) -> Result<(), Rejection> {
+    let account = context.account;
+    let Some(at) = of.stored_date(context.rows, account)? else { return Ok(()) };
+    let pending = Pending { of, at };
+
+    tables::END_DATE.delete(context.rows, account, &of.key());
+    tables::END_DATE_DUE.delete(context.rows, account, &pending.due_key());
+    tables::PRINCIPAL_END_DATE.delete(context.rows, account, &pending.principal_key());
+    note_work(context.rows, account)
+}
+
+/// Call this when somebody grants anew what has expired.
+pub(crate) fn forget_expiry(context: &mut Context<'_>, of: Expiring) {
+    if of.has_expired(context.rows, context.account) {
+        tables::EXPIRY.delete(context.rows, context.account, &of.key());
+    }
+}
+
+/// Clears the date of a user who is being enabled, if it has passed. Returns whether it has.
+pub(crate) fn clear_past(context: &mut Context<'_>, id: UserId) -> Result<bool, Rejection> {
+    let is_past = has_passed(context.rows, context.account, id, context.at)?;
+    if is_past {
+        forget(context, Expiring::User(id))?;
+        user::touch(context, id)?;
+    }
+
+    forget_expiry(context, Expiring::User(id));
+    Ok(is_past)
+}
+
+/// Tells the leader whether the account has dates.
+pub(crate) fn note_work(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
+    let has_dates = tables::END_DATE_DUE.count(rows, account, &[], 1) > 0;
+    leader_work::set(rows, account, Work::EndDates, has_dates)
+}
+
+/// Fills the emptied indexes of a new cluster. Their keys contain the dates, which may have moved.
+pub(crate) fn index_all(rows: &mut dyn Rows, account: AccountId) -> Result<(), Rejection> {
+    for (key, row) in tables::END_DATE.scan(rows, account, &[], None, usize::MAX)? {
+        index(rows, account, Pending { of: Expiring::from_key(&key)?, at: row.value })?;
+    }
+    note_work(rows, account)
+}
+
+fn index(rows: &mut dyn Rows, account: AccountId, pending: Pending) -> Result<(), Rejection> {
+    tables::END_DATE_DUE.put(rows, account, &pending.due_key(), &())?;
+    tables::PRINCIPAL_END_DATE.put(rows, account, &pending.principal_key(), &())
+}
