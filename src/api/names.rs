@@ -70,6 +70,7 @@ impl NamePatch<'_> {
                 .map(|(_, login)| login)
                 .collect(),
             language: None,
+            expires_at: None,
         })
     }
 }

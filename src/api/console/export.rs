@@ -83,7 +83,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
         format: FORMAT,
         account: account.to_string(),
         exported_at: reply::time(now),
-        user: WholeUser::new(rows, account, &found, page.caller.session(), now)?,
+        user: WholeUser::new(page.app, rows, account, &found, page.caller.session(), now)?,
     };
     let beginning = serde_json::to_string(&beginning).map_err(|_| Problem::internal())?;
     let (to, parts) = mpsc::channel(2);

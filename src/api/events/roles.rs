@@ -27,6 +27,10 @@ const EVENTS: &[Event] = &[
     Event::new("group.remove-member", "Group member removed", "group")
         .target("group/ID user/ID")
         .done("{actor} removed {user} from {the group} | {actor} removed {the child} from {the parent}"),
+    Event::new("group.set-end-date", "End date of a member changed", "group")
+        .target("group/ID user/ID")
+        .done("{actor} changed the end date of {user} in {the group}: {changes} | {actor} changed the end date of {user} in {the group}")
+        .changes(),
     Event::new("group.set-members", "Group members replaced", "group")
         .target("group/ID user/ID")
         .done("{actor} set the members of {the group} to {user} | {actor} removed all members from {the group}"),

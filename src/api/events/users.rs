@@ -124,6 +124,10 @@ const EVENTS: &[Event] = &[
         .target("user/ID")
         .done("{user} got attributes from {invitation} | {actor} changed the attributes of {other}: {changes} | {actor} changed the attributes of {other} | {actor} changed their attributes")
         .changes(),
+    Event::new("user.set-end-date", "End date changed", "user")
+        .target("user/ID")
+        .done("{actor} changed the end date of {user}: {changes} | {actor} changed the end date of {user}")
+        .changes(),
     Event::new("user.set-language", "Language changed", "user")
         .target("user/ID")
         .done("{actor} changed the language of {other} | {actor} changed their language"),

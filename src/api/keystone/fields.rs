@@ -94,6 +94,7 @@ impl Fields {
             set,
             removed: email.is_removal().then_some(Login::Email).into_iter().collect(),
             language: None,
+            expires_at: None,
         }
     }
 

@@ -167,7 +167,7 @@ async fn create(api: &Api, call: &Call) -> Answer {
 pub(super) fn created(api: &Api, id: AccountId, root: UserId, done: &Done) -> Answer {
     let Stored { revision, value } = account::find(&done.view, id)?.ok_or_else(bad_id)?;
     let root = user::find(&done.view, id, root)?.ok_or_else(bad_id)?;
-    let root = UserView::new(&done.view, id, &root.value)?;
+    let root = UserView::new(&api.app, &done.view, id, &root.value)?;
     let body = Opened { account: AccountView::new(api, &done.view, &value)?, root };
     Ok(reply::created(done.revision, revision, &format!("/v1/accounts/{id}"), &body))
 }

@@ -1,5 +1,6 @@
 //! Groups of users, service accounts and other groups.
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -7,15 +8,18 @@ use warp::http::StatusCode;
 
 use super::memberships::{Changed, PrincipalView, Reach, parse_principal};
 use super::transactions::named;
-use super::{Answer, Api, Call, Operation, find_for_writing, location, route};
+use super::{Answer, Api, Call, Operation, end_dates, find_for_writing, location, route};
 use crate::api::call::bad_id;
 use crate::api::names::given;
 use crate::api::reply::{self, Page, PageQuery, time};
 use crate::api::signed::{Lister, Reader, ReaderOf, WriteGroups, Writer, signed_command};
+use crate::app::App;
 use crate::app::permit::ReadGroups;
 use crate::domain::group::ldap_name::LdapNames;
 use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup, nested};
-use crate::domain::{AccountId, Action, GroupId, Label, Read, Rejection, Reply, Resource, Stored, directory};
+use crate::domain::{
+    AccountId, Action, GroupId, Label, Principal, Read, Rejection, Reply, Resource, Stored, directory,
+};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 
@@ -123,6 +127,10 @@ pub(super) struct GroupView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     warning: Option<String>,
+    /// Only in the groups of a user or service account: when its direct membership ends (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    expires_at: Option<String>,
 }
 
 const LDAP_WARNING: &str = "LDAP cannot tell this name from that of another group, so LDAP applications see this group under its \
@@ -139,7 +147,20 @@ impl GroupView {
             updated_at: time(group.updated_at),
             managed_by: directory::groups::manager_of(rows, account, group.id)?.map(|id| id.to_string()),
             warning: (!has_own_name).then(|| LDAP_WARNING.to_owned()),
+            expires_at: None,
         })
+    }
+
+    /// The group among those of `member`.
+    pub(super) fn of_member(
+        app: &App,
+        rows: &View,
+        account: AccountId,
+        group: &Group,
+        member: &Principal,
+    ) -> Result<Self, Rejection> {
+        let expires_at = end_dates::show_member(app, rows, account, group.id, member)?;
+        Ok(Self { expires_at, ..Self::new(rows, account, group)? })
     }
 
     fn page(
@@ -282,7 +303,7 @@ async fn remove(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -
     Ok(reply::empty(api.app.execute(&command, request).await?.revision))
 }
 
-async fn list_members(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
+async fn list_members(api: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str) -> Answer {
     let Reader { signed, permit } = by;
     let MemberQuery { transitive, limit, cursor } = call.query()?;
     let page = PageQuery { limit, cursor };
@@ -291,8 +312,21 @@ async fn list_members(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str
     let group = find_group(permit.rows(), permit.account(), group)?.value.id;
     let after = after.map(|text| parse_principal(&text).ok_or_else(bad_id)).transpose()?;
     let members_of = if transitive == Some(true) { nested::all_members_of } else { group::members_of };
-    let rows = members_of(permit.rows(), permit.account(), group, after.as_ref(), limit + 1)?;
-    let page = Page::new(rows, limit, ToString::to_string, |principal| PrincipalView::new(&principal));
+
+    let mut members = Vec::new();
+    for member in members_of(permit.rows(), permit.account(), group, after.as_ref(), limit + 1)? {
+        members.push((
+            member,
+            end_dates::show_member(&api.app, permit.rows(), permit.account(), group, &member)?,
+        ));
+    }
+
+    let page = Page::new(
+        members,
+        limit,
+        |(member, _)| member.to_string(),
+        |(member, end)| PrincipalView::new(&member).until(end),
+    );
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page))
 }
 
@@ -319,13 +353,13 @@ async fn list_nested(_: &Api, call: &Call, by: &Reader<ReadGroups>, group: &str)
 async fn nest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
     let group = resolve_for_writing(api, by, group).await?;
     let member = resolve_for_writing(api, by, member).await?;
-    change_members(api, call, by, GroupCommand::AddGroup { group, member }).await
+    change_members(api, call, by, Action::Group(GroupCommand::AddGroup { group, member })).await
 }
 
 async fn unnest(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str, member: &str) -> Answer {
     let group = resolve_for_writing(api, by, group).await?;
     let member = resolve_for_writing(api, by, member).await?;
-    change_members(api, call, by, GroupCommand::RemoveGroup { group, member }).await
+    change_members(api, call, by, Action::Group(GroupCommand::RemoveGroup { group, member })).await
 }
 
 async fn set_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
@@ -342,10 +376,10 @@ async fn set_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &s
         })
     });
     let members = members.collect::<Result<_, _>>()?;
-    change_members(api, call, by, GroupCommand::SetMembers { group, members }).await
+    change_members(api, call, by, Action::Group(GroupCommand::SetMembers { group, members })).await
 }
 
-async fn list_of(_: &Api, call: &Call, by: &ReaderOf<ReadGroups>) -> Answer {
+async fn list_of(api: &Api, call: &Call, by: &ReaderOf<ReadGroups>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
     let ids: Vec<GroupId> = if call.query::<Reach>()?.transitive == Some(true) {
         nested::all_groups_of(permit.rows(), permit.account(), about)?.ids().collect()
@@ -355,7 +389,7 @@ async fn list_of(_: &Api, call: &Call, by: &ReaderOf<ReadGroups>) -> Answer {
     let mut items = Vec::new();
     for id in ids {
         if let Some(row) = group::find(permit.rows(), permit.account(), id)? {
-            items.push(GroupView::new(permit.rows(), permit.account(), &row.value)?);
+            items.push(GroupView::of_member(&api.app, permit.rows(), permit.account(), &row.value, about)?);
         }
     }
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: None }))
@@ -371,7 +405,7 @@ async fn add(
 ) -> Answer {
     let group = resolve_for_writing(api, by, group).await?;
     let member = find_for_writing(api, call, &by.caller, collection, member).await?;
-    change_members(api, call, by, GroupCommand::AddMember { group, member }).await
+    change_members(api, call, by, Action::Group(GroupCommand::AddMember { group, member })).await
 }
 
 async fn take_out(
@@ -384,15 +418,17 @@ async fn take_out(
 ) -> Answer {
     let group = resolve_for_writing(api, by, group).await?;
     let member = find_for_writing(api, call, &by.caller, collection, member).await?;
-    change_members(api, call, by, GroupCommand::RemoveMember { group, member }).await
+    change_members(api, call, by, Action::Group(GroupCommand::RemoveMember { group, member })).await
 }
 
-async fn change_members(api: &Api, call: &Call, by: &Writer<WriteGroups>, command: GroupCommand) -> Answer {
+pub(super) async fn change_members(
+    api: &Api,
+    call: &Call,
+    by: &Writer<WriteGroups>,
+    action: Action,
+) -> Answer {
     let Writer { caller, request, .. } = by;
-    let done = api
-        .app
-        .execute(&signed_command(call, caller, request, None, Action::Group(command))?, request)
-        .await?;
+    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
     let changed = done.reply != Reply::Changed(false);
     Ok(reply::at(done.revision, StatusCode::OK, &Changed { changed }))
 }
@@ -416,7 +452,11 @@ pub(super) fn find_group(rows: &dyn Read, account: AccountId, text: &str) -> Res
 }
 
 /// This node may be behind, and a name may belong to another group by now, so the leader is asked for names.
-async fn resolve_for_writing(api: &Api, by: &Writer<WriteGroups>, text: &str) -> Result<GroupId, Problem> {
+pub(super) async fn resolve_for_writing(
+    api: &Api,
+    by: &Writer<WriteGroups>,
+    text: &str,
+) -> Result<GroupId, Problem> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }

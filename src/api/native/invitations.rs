@@ -269,6 +269,6 @@ async fn accept(api: &Api, call: &Call, account: &str) -> Answer {
     let (id, done) = api.app.accept_invitation(account, body.token.expose(), person, &request).await?;
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let location = location(account, "users", &id);
-    let body = UserView::new(&done.view, account, &stored.value)?;
+    let body = UserView::new(&api.app, &done.view, account, &stored.value)?;
     Ok(reply::created(done.revision, stored.revision, &location, &body))
 }

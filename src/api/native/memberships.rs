@@ -62,6 +62,10 @@ pub(super) struct PrincipalView {
     /// The principal's ID.
     #[schema(format = Uuid)]
     id: String,
+    /// Only in the members of a group: when the direct membership ends (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    expires_at: Option<String>,
 }
 
 impl PrincipalView {
@@ -71,7 +75,11 @@ impl PrincipalView {
             Principal::Service(_) => "service_account",
             Principal::Subject(_) => "subject",
         };
-        Self { kind, id: principal.id() }
+        Self { kind, id: principal.id(), expires_at: None }
+    }
+
+    pub(super) fn until(self, expires_at: Option<String>) -> Self {
+        Self { expires_at, ..self }
     }
 }
 

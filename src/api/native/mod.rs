@@ -26,6 +26,7 @@ mod consents;
 mod devices;
 mod directories;
 pub(super) mod effective_access;
+mod end_dates;
 pub(super) mod events;
 pub(super) mod export;
 mod factors;
@@ -155,7 +156,11 @@ pub(super) fn operations() -> Vec<Section> {
         section("Service accounts", "Machine identities and their API keys.", service_accounts::operations()),
         section("Roles", "Named sets of permissions (RBAC).", roles::operations()),
         section("Memberships", "Role assignments.", memberships::operations()),
-        section("Groups", "Named sets of users, service accounts and other groups.", groups::operations()),
+        section(
+            "Groups",
+            "Named sets of users, service accounts and other groups.",
+            [groups::operations(), end_dates::operations()].concat(),
+        ),
         section(
             "Identity providers",
             "Sign-in with Google, Entra ID, GitHub, Apple, any OpenID Provider, or a password in LDAP or Active Directory.",

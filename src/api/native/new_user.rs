@@ -5,18 +5,19 @@ use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use super::openid::language_of;
-use super::{PASSWORDS, references, user_attributes};
+use super::{PASSWORDS, end_dates, references, user_attributes};
 use crate::api::names::given;
 use crate::app::accounts::Person;
 use crate::app::mail::recipient;
 use crate::app::passwords::WantedPassword;
 use crate::app::{App, Failure, Request};
 use crate::auth::phc;
+use crate::domain::end_date::EndDateCommand;
 use crate::domain::group::GroupCommand;
 use crate::domain::user::attributes::Attributes;
 use crate::domain::user::{self, PasswordlessUser, UserChanges, UserCommand};
 use crate::domain::{
-    AccountId, Action, Email, GroupId, Label, PasswordHash, Principal, RoleName, UserId, UserName,
+    AccountId, Action, Email, GroupId, Label, PasswordHash, Principal, RoleName, Timestamp, UserId, UserName,
 };
 use crate::http::json::or_default;
 use crate::http::problem::Problem;
@@ -61,6 +62,8 @@ pub(super) struct NewUser {
     /// The user's attributes: a JSON object of at most 8 KiB. Setting them requires `iam:roles:assign`.
     #[schema(value_type = Option<Object>)]
     attributes: Option<Map<String, Value>>,
+    /// When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC.
+    expires_at: Option<String>,
 }
 
 /// A parsed new user.
@@ -71,6 +74,8 @@ pub(in crate::api) struct Newcomer {
     pub(in crate::api) groups: Vec<GroupId>,
     pub(in crate::api) attributes: Attributes,
     pub(in crate::api) language: Option<Label>,
+    /// In the time of the log.
+    pub(in crate::api) expires_at: Option<Timestamp>,
 }
 
 pub(in crate::api) enum FirstPassword {
@@ -115,12 +120,13 @@ impl NewUser {
         let roles = self.roles.iter().map(|role| RoleName::parse(role)).collect::<Result<_, _>>()?;
         let language = given(self.language.as_deref(), language_of)?;
         let attributes = self.attributes.map(user_attributes::parse).transpose()?.unwrap_or_default();
+        let expires_at = self.expires_at.map(|text| end_dates::parse(app, &text)).transpose()?;
         let groups = if self.groups.is_empty() {
             Vec::new()
         } else {
             references::initial_groups(&app.rows_for(request).await?, account, &self.groups)?
         };
-        Ok(Newcomer { names, password, roles, groups, attributes, language })
+        Ok(Newcomer { names, password, roles, groups, attributes, language, expires_at })
     }
 }
 
@@ -140,7 +146,7 @@ impl Newcomer {
         id: UserId,
         request: &Request,
     ) -> Result<Vec<Action>, Failure> {
-        let Self { names, password, roles, groups, attributes, language } = self;
+        let Self { names, password, roles, groups, attributes, language, expires_at } = self;
         let UserChanges { name, email, first_name, last_name } = names;
         let is_invited = matches!(password, FirstPassword::Invited);
         if is_invited && let Some(email) = &email {
@@ -159,6 +165,9 @@ impl Newcomer {
                 Action::User(UserCommand::CreatePasswordless(new))
             }
         }];
+        if expires_at.is_some() {
+            actions.push(Action::EndDate(EndDateCommand::SetUser { user: id, expires_at }));
+        }
         // The language comes before the email that uses it.
         actions.extend(language.map(|tag| Action::SetLanguage { user: id, language: Some(tag) }));
         if !attributes.is_empty() {

@@ -79,6 +79,6 @@ async fn register(api: &Api, call: &Call, account: &str) -> Answer {
     let (id, done) = api.app.register(account, person, &request).await?;
     let stored = user::find(&done.view, account, id)?.ok_or_else(bad_id)?;
     let location = location(account, "users", &id);
-    let body = UserView::new(&done.view, account, &stored.value)?;
+    let body = UserView::new(&api.app, &done.view, account, &stored.value)?;
     Ok(reply::created(done.revision, stored.revision, &location, &body))
 }

@@ -239,7 +239,7 @@ impl Step {
                 return Ok(newcomer.actions(&api.app, caller.account(), id, request).await?);
             }
             Self::UpdateUser { user: text, changes } => {
-                let (id, changes) = (user(&text)?, changes.parse()?);
+                let (id, changes) = (user(&text)?, changes.parse(&api.app)?);
                 // This action may remove what an earlier action of the transaction sets.
                 let is_changed = before
                     .iter()

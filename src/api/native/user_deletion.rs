@@ -36,7 +36,7 @@ async fn schedule(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -
 
     let action = Action::Console(ConsoleCommand::Deletions(DeletionCommand::Schedule { user }));
     let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
-    changed(caller, user, &api.app.execute(&command, request).await?)
+    changed(api, caller, user, &api.app.execute(&command, request).await?)
 }
 
 async fn restore(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) -> Answer {
@@ -56,5 +56,5 @@ async fn restore(api: &Api, call: &Call, by: &Writer<WriteUsers>, text: &str) ->
     if done.reply == Reply::Changed(false) {
         return Err(not_scheduled());
     }
-    changed(caller, user, &done)
+    changed(api, caller, user, &done)
 }

@@ -2,6 +2,7 @@
 
 pub(super) mod list;
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -10,7 +11,7 @@ use warp::http::StatusCode;
 use super::factors::named;
 use super::new_user::NewUser;
 use super::openid::language_of;
-use super::{Answer, Api, Call, Operation, PASSWORDS, location, route};
+use super::{Answer, Api, Call, Operation, PASSWORDS, end_dates, location, route};
 use crate::api::call::bad_id;
 use crate::api::names::NamePatch;
 use crate::api::reply::{self, time};
@@ -18,12 +19,12 @@ use crate::api::signed::{OrOwn, Reader, ReaderOf, WriteUsers, Writer, expected, 
 use crate::app::passwords::WantedPassword;
 use crate::app::permit::ReadUsers;
 use crate::app::users::NameChanges;
-use crate::app::{Caller, Done, Failure};
+use crate::app::{App, Caller, Done, Failure};
 use crate::auth::password::Password;
 use crate::domain::openid::{email, legacy_id};
 use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{
-    AccountId, Action, Label, Principal, Read, Rejection, Resource, UserId, directory, factor, language,
+    AccountId, Action, Label, Principal, Rejection, Resource, UserId, directory, end_date, factor, language,
 };
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -88,7 +89,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .gives_tagged::<UserView>(),
         route!(POST "/v1/accounts/{account}/users/{user}/enable", Writer<OrOwn<WriteUsers>> => enable_user, user)
             .write("enableUser", "Enables a user again")
-            .about("A user whom a directory has disabled stays so: `managed_elsewhere`.")
+            .about("A user whom a directory has disabled stays so: `managed_elsewhere`. An end date that has passed is removed.")
             .guarded()
             .gives_tagged::<UserView>()
             .refuses(&[409]),
@@ -149,10 +150,14 @@ pub(super) struct UserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, format = Uuid)]
     managed_by: Option<String>,
+    /// When the user is disabled (RFC 3339). A date that has passed stays until the user is enabled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    expires_at: Option<String>,
 }
 
 impl UserView {
-    pub(super) fn new(rows: &dyn Read, account: AccountId, user: &User) -> Result<Self, Rejection> {
+    pub(super) fn new(app: &App, rows: &View, account: AccountId, user: &User) -> Result<Self, Rejection> {
         let status = match user.status {
             UserStatus::Active => "active",
             UserStatus::Disabled => "disabled",
@@ -174,16 +179,17 @@ impl UserView {
             has_second_factor: factor::has_any(rows, account, user.id)?,
             managed_by: directory::users::manager_of(rows, account, user.id)?.map(|id| id.to_string()),
             deletion_due_at: deletion::find(rows, account, user.id)?.map(|deletion| time(deletion.due)),
+            expires_at: end_dates::show(app, rows, end_date::of_user(rows, account, user.id)?),
         })
     }
 }
 
-async fn show(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
+async fn show(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
     let Principal::User(id) = about else { return Err(bad_id()) };
     let found = user::find(permit.rows(), permit.account(), *id)?;
     let stored = found.filter(|row| row.value.status != UserStatus::Deleted).ok_or_else(bad_id)?;
-    let body = UserView::new(permit.rows(), permit.account(), &stored.value)?;
+    let body = UserView::new(&api.app, permit.rows(), permit.account(), &stored.value)?;
     Ok(reply::tagged(signed.rows.revision(), stored.revision, StatusCode::OK, &body))
 }
 
@@ -195,7 +201,7 @@ async fn create(api: &Api, call: &Call, by: &Writer<WriteUsers>) -> Answer {
     let done = api.app.execute(&caller.command(request, Vec::new(), action), request).await?;
     let stored = user::find(&done.view, caller.account(), id)?.ok_or_else(bad_id)?;
     let location = location(caller.account(), "users", &id);
-    let body = UserView::new(&done.view, caller.account(), &stored.value)?;
+    let body = UserView::new(&api.app, &done.view, caller.account(), &stored.value)?;
     Ok(reply::created(done.revision, stored.revision, &location, &body))
 }
 
@@ -224,10 +230,16 @@ pub(super) struct UserPatch {
     #[serde(default)]
     #[schema(value_type = Option<String>)]
     language: Patch<String>,
+    /// When the user is disabled: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. An earlier date
+    /// requires the right to disable the user; a later one, or none, the right to enable them. It never enables the user, and
+    /// nobody can extend their own.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    expires_at: Patch<String>,
 }
 
 impl UserPatch {
-    pub(super) fn parse(&self) -> Result<NameChanges, Problem> {
+    pub(super) fn parse(&self, app: &App) -> Result<NameChanges, Problem> {
         let patch = NamePatch {
             name: self.name.as_deref(),
             email: self.email.as_deref(),
@@ -238,17 +250,18 @@ impl UserPatch {
             Patch::Set(tag) => Some(language_of(tag)?),
             other @ (Patch::Keep | Patch::Remove) => other.or("").map(Label::parse).transpose()?,
         };
-        Ok(NameChanges { language, ..patch.parse()? })
+        let expires_at = end_dates::parse_change(app, &self.expires_at)?;
+        Ok(NameChanges { language, expires_at, ..patch.parse()? })
     }
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
     let Writer { caller, request, .. } = by;
-    let changes = call.json::<UserPatch>()?.parse()?;
+    let changes = call.json::<UserPatch>()?.parse(&api.app)?;
     let user = named(api, call, caller, text).await?;
     let expect = expected(call, Some(Resource::User(user)))?;
     let done = api.app.update_user(caller, user, changes, None, expect, request).await?;
-    changed(caller, user, &done)
+    changed(api, caller, user, &done)
 }
 
 async fn remove(api: &Api, call: &Call, by: &Writer<OrOwn<WriteUsers>>, text: &str) -> Answer {
@@ -295,11 +308,11 @@ async fn set_status<W>(api: &Api, call: &Call, by: &Writer<W>, text: &str, statu
     let action = Action::SetUserStatus { user, status };
     let command = signed_command(call, caller, request, Some(Resource::User(user)), action)?;
     let done = api.app.execute(&command, request).await?;
-    changed(caller, user, &done)
+    changed(api, caller, user, &done)
 }
 
-pub(super) fn changed(caller: &Caller, user: UserId, done: &Done) -> Answer {
+pub(super) fn changed(api: &Api, caller: &Caller, user: UserId, done: &Done) -> Answer {
     let stored = user::find(&done.view, caller.account(), user)?.ok_or_else(bad_id)?;
-    let body = UserView::new(&done.view, caller.account(), &stored.value)?;
+    let body = UserView::new(&api.app, &done.view, caller.account(), &stored.value)?;
     Ok(reply::tagged(done.revision, stored.revision, StatusCode::OK, &body))
 }

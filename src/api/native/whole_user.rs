@@ -13,6 +13,7 @@ use super::sessions::SessionView;
 use super::user_attributes::UserAttributes;
 use super::users::UserView;
 use crate::api::reply::time;
+use crate::app::App;
 use crate::domain::federation::identity;
 use crate::domain::openid::consent;
 use crate::domain::user::{self, User, attributes};
@@ -44,6 +45,7 @@ pub(in crate::api) struct WholeUser {
 impl WholeUser {
     /// `current` is the session of the caller.
     pub(in crate::api) fn new(
+        app: &App,
         rows: &View,
         account: AccountId,
         of: &User,
@@ -54,14 +56,14 @@ impl WholeUser {
         let mut groups = Vec::new();
         for one in group::groups_of(rows, account, &principal)? {
             if let Some(row) = group::find(rows, account, one)? {
-                groups.push(GroupView::new(rows, account, &row.value)?);
+                groups.push(GroupView::of_member(app, rows, account, &row.value, &principal)?);
             }
         }
         let factors = factor::list(rows, account, id)?;
         let sessions = session::list(rows, account, &principal, now)?;
         let consents = consent::connected(rows, account, id, now)?;
         Ok(Self {
-            user: UserView::new(rows, account, of)?,
+            user: UserView::new(app, rows, account, of)?,
             last_sign_in_at: lockout::find(rows, account, id)?.last_success.map(time),
             password_set_at: user::find_password(rows, account, id)?.map(|row| time(row.value.set_at)),
             attributes: UserAttributes::new(&attributes::of(rows, account, id)?)?,

@@ -4,6 +4,7 @@ use super::names::is_mapped;
 use crate::api::events;
 use crate::domain::Actor;
 use crate::domain::audit::AuditRecord;
+use crate::domain::end_date::EXPIRED;
 use crate::domain::federation::parse_detail;
 
 /// The phrase of a record, and whether it states a failure.
@@ -34,6 +35,7 @@ fn special(record: &AuditRecord) -> Option<(&'static str, bool)> {
         "session.open" if parse_detail(&record.detail).is_some() => ("{user} signed in with {provider}", false),
         "identity-provider.sync" if record.detail.starts_with("held") => ("The sync of {the provider} was held", true),
         "identity-provider.sync" if !record.success => ("The sync of {the provider} failed", true),
+        "user.disable" if record.detail == EXPIRED => ("{user} was disabled at their end date", false),
         "session.end" if is_own_session(record) => ("{actor} signed out", false),
         "account.update" if target == "main account" => ("{actor} made this the main account", false),
         "client.decide-device" if target == "refused" => ("{actor} denied the sign-in of a device", false),
@@ -52,6 +54,7 @@ fn word_membership(record: &AuditRecord) -> Option<&'static str> {
     Some(match (record.action.as_str(), record.detail.as_str()) {
         ("group.add-member", _) if is_mapped(record) => "{user} joined {the group} by the group mapping of {source}",
         ("group.remove-member", _) if is_mapped(record) => "{user} left {the group} by the group mapping of {source}",
+        ("group.remove-member", EXPIRED) => "The membership of {user} in {the group} expired",
         ("group.add-member", "invitation.accept") => "{user} joined {the group} by invitation",
         // A registration that verifies the address ends with the same action, and the record does not say which it was.
         ("role.assign", "invitation.accept") => "{user} got {the role} by invitation or registration",

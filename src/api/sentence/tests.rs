@@ -154,6 +154,8 @@ fn sentences_say_what_happened() {
         ("client.create", "client/1", "import; name: none -> Wiki", gone, "Ben Novak created the application Wiki (deleted)"),
         ("client.delete", "client/1", "name: Wiki -> none", known, "Ben Novak deleted the application Wiki"),
         ("webhook.delete", "webhook/1", "host: a.example -> none", gone, "Ben Novak deleted the webhook a.example"),
+        ("group.remove-member", "group/1 user/2", "expired", known, "The membership of Amara Okafor in the group On-call expired"),
+        ("user.disable", "user/2", "expired", known, "Amara Okafor was disabled at their end date"),
         ("group.add-member", "group/1 user/2", "invitation.accept", known, "Amara Okafor joined the group On-call by invitation"),
         ("group.add-member", "group/1 user/2", "identity-provider/1", known, "Amara Okafor joined the group On-call by the group mapping of Google"),
         ("group.remove-member", "group/1 user/2", "identity-provider/1", known, "Amara Okafor left the group On-call by the group mapping of Google"),

@@ -10,12 +10,13 @@ use crate::auth::hasher::Checked;
 use crate::auth::mint::{ApiKeyForm, Mint};
 use crate::auth::password::Password;
 use crate::auth::token;
+use crate::domain::end_date::EndDateCommand;
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::service::{Client, NewApiKey, NewServiceAccount};
 use crate::domain::user::{self, Login, NewUser, User, UserChanges};
 use crate::domain::{
     AccountId, Action, ApiKeyId, Expectation, Label, Lifetime, Principal, Rejection, Reply, RoleName,
-    ServiceId, UserId, UserName, directory, session,
+    ServiceId, Timestamp, UserId, UserName, directory, session,
 };
 use crate::leader::Gate;
 use crate::secret::Secret;
@@ -27,7 +28,7 @@ pub struct MintedKey {
     pub key: Secret<String>,
 }
 
-/// The changes to the names of a user.
+/// The changes to the names of a user, and to what is edited with them.
 #[derive(Clone, Debug, Default)]
 pub struct NameChanges {
     pub set: UserChanges,
@@ -35,6 +36,8 @@ pub struct NameChanges {
     pub removed: Vec<Login>,
     /// `None` keeps the language, an empty label removes it.
     pub language: Option<Label>,
+    /// `None` keeps the end date, `Some(None)` removes it. In the time of the log.
+    pub expires_at: Option<Option<Timestamp>>,
 }
 
 impl NameChanges {
@@ -43,10 +46,13 @@ impl NameChanges {
         // The language comes first, so that the emails about the other changes use it.
         let language = self.language.map(|tag| Some(tag).filter(|tag| !tag.as_str().is_empty()));
         let language = language.map(|language| Action::SetLanguage { user, language });
-        let set = (self.set != UserChanges::default() || (self.removed.is_empty() && language.is_none()))
+        let end =
+            self.expires_at.map(|expires_at| Action::EndDate(EndDateCommand::SetUser { user, expires_at }));
+        let has_others = !self.removed.is_empty() || language.is_some() || end.is_some();
+        let set = (self.set != UserChanges::default() || !has_others)
             .then_some(Action::UpdateUser { user, changes: self.set });
         let removed = self.removed.into_iter().map(|login| Action::RemoveLogin { user, login });
-        language.into_iter().chain(set).chain(removed).collect()
+        language.into_iter().chain(set).chain(removed).chain(end).collect()
     }
 
     /// Skips the removal of a login that the user does not have. Members of an older release know no removals, and an
@@ -269,8 +275,8 @@ fn proven(reply: &Reply) -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::domain::level;
     use crate::domain::user::UserStatus;
-    use crate::domain::{Timestamp, level};
 
     #[test]
     fn only_a_login_that_is_there_is_taken_away() {

@@ -133,7 +133,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
         FirstPassword::Absent => "without a password",
         FirstPassword::Invited => "and gets an email to choose a password",
     };
-    let newcomer = Newcomer { names, password, roles, groups, attributes, language };
+    let newcomer = Newcomer { names, password, roles, groups, attributes, language, expires_at: None };
     match create_user(page, newcomer, &request).await {
         Ok((id, name)) => {
             let path = format!("/console/{}/users/{id}", page.account);

@@ -8,9 +8,9 @@ use super::UserView;
 use crate::api::native::{Answer, Api, Call, references};
 use crate::api::reply::{self, Page, PageQuery};
 use crate::api::signed::Reader;
-use crate::app::Permit;
 use crate::app::permit::{ReadGroups, ReadUsers};
 use crate::app::user_list::{Part, State, Wanted};
+use crate::app::{App, Permit};
 use crate::domain::search::Search;
 use crate::domain::{Rejection, Stored, Timestamp, UserId, user};
 
@@ -97,7 +97,7 @@ pub(super) async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answ
     let now = api.app.now(rows);
 
     if search.is_none() && role.is_none() && group.is_none() {
-        let page = list_by_id(permit, &filter, page.after()?, limit, now)?;
+        let page = list_by_id(&api.app, permit, &filter, page.after()?, limit, now)?;
         return Ok(reply::at(signed.rows.revision(), StatusCode::OK, &page));
     }
 
@@ -112,13 +112,17 @@ pub(super) async fn list(api: &Api, call: &Call, by: &Reader<ReadUsers>) -> Answ
     };
 
     let Part { users, next } = api.app.list_users(permit, filter, page.after()?, limit).await?;
-    let items = users.iter().map(|row| UserView::new(rows, account, &row.value)).collect::<Result<_, _>>()?;
+    let items = users
+        .iter()
+        .map(|row| UserView::new(&api.app, rows, account, &row.value))
+        .collect::<Result<_, _>>()?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &Page { items, next: next.map(reply::cursor) }))
 }
 
 /// The users after `after` that match the filters. With a filter, a page reads a limited number of users: otherwise one
 /// request could read all users to find a few.
 fn list_by_id(
+    app: &App,
     permit: &Permit<ReadUsers>,
     filter: &Wanted,
     after: Option<UserId>,
@@ -140,7 +144,7 @@ fn list_by_id(
         }
         last = Some(user.id);
         if is_wanted {
-            items.push(UserView::new(rows, account, &user)?);
+            items.push(UserView::new(app, rows, account, &user)?);
         }
     }
     Ok(Page { items, next: last.filter(|_| has_more).map(reply::cursor) })

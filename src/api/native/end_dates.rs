@@ -1,0 +1,92 @@
+//! End dates of users and of group memberships.
+
+use conclave_cluster::state::View;
+use serde::Deserialize;
+use serde_json::json;
+use utoipa::ToSchema;
+
+use super::groups::{change_members, resolve_for_writing};
+use super::memberships::Changed;
+use super::transactions::named;
+use super::{Answer, Api, Call, Operation, route};
+use crate::api::reply::time;
+use crate::api::signed::{WriteGroups, Writer};
+use crate::app::App;
+use crate::domain::end_date::{self, EndDateCommand};
+use crate::domain::group::GroupCommand;
+use crate::domain::{AccountId, Action, GroupId, Principal, Rejection, Timestamp};
+use crate::http::Patch;
+use crate::http::problem::Problem;
+
+pub(super) fn operations() -> Vec<Operation> {
+    let member = json!({"member": "users/dev", "expires_at": "2036-03-31T17:00:00Z"});
+    vec![
+        route!(POST "/v1/accounts/{account}/groups/{group}/members", Writer<WriteGroups> => add_member, group)
+            .write("addGroupMember", "Adds a member to a group, or changes its end date")
+            .about(
+                "An earlier date requires the right to remove the member; a later one, or none, the right to add it. Nobody \
+                 can extend their own membership. A group that a directory manages or an identity provider maps has no end \
+                 dates: `managed_elsewhere`.",
+            )
+            .takes::<NewGroupMember>(member)
+            .gives::<Changed>()
+            .refuses(&[409]),
+    ]
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewGroupMember {
+    /// `users/{user}` or `service-accounts/{service}`.
+    member: String,
+    /// When the membership ends: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. `null` removes
+    /// the date. If it is absent, a member keeps its date.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    expires_at: Patch<String>,
+}
+
+async fn add_member(api: &Api, call: &Call, by: &Writer<WriteGroups>, group: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let body: NewGroupMember = call.json()?;
+    let change = parse_change(&api.app, &body.expires_at)?;
+
+    let group = resolve_for_writing(api, by, group).await?;
+    let member = named(&api.app.rows_for(request).await?, caller, &body.member)?;
+
+    let action = match change {
+        Some(expires_at) => Action::EndDate(EndDateCommand::AddMember { group, member, expires_at }),
+        None => Action::Group(GroupCommand::AddMember { group, member }),
+    };
+    change_members(api, call, by, action).await
+}
+
+/// The time to store for `expires_at`.
+pub(super) fn parse(app: &App, text: &str) -> Result<Timestamp, Problem> {
+    let date = crate::date::parse_end(text, &|_| 0).map_err(|error| {
+        Problem::bad_request("invalid_value", format!("expires_at: {error}")).with("field", "expires_at")
+    })?;
+    Ok(app.time_of(&app.cluster.view(), Timestamp(date)))
+}
+
+/// `None` keeps the date, and `Some(None)` removes it.
+#[expect(clippy::option_option, reason = "the inner one is the value of the command")]
+pub(super) fn parse_change(app: &App, patch: &Patch<String>) -> Result<Option<Option<Timestamp>>, Problem> {
+    Ok(patch.as_deref().try_map(|text| parse(app, text).map(Some))?.or(None))
+}
+
+/// A stored date as responses show it.
+pub(super) fn show(app: &App, rows: &View, stored: Option<Timestamp>) -> Option<String> {
+    stored.map(|end| time(app.date_of(rows, end)))
+}
+
+/// The same for the date of a direct membership.
+pub(super) fn show_member(
+    app: &App,
+    rows: &View,
+    account: AccountId,
+    group: GroupId,
+    member: &Principal,
+) -> Result<Option<String>, Rejection> {
+    Ok(show(app, rows, end_date::of_member(rows, account, group, member)?))
+}
