@@ -5,7 +5,9 @@ use serde_json::{Map, Value, json};
 
 use crate::api::native::{Bounds, CLIENT_BOUNDS, Shape};
 use crate::api::openid::languages;
+use crate::app::provisioning::settings::MAX_TOKEN_BYTES;
 use crate::domain::mail::text::{MAX_SUBJECT, MAX_TEXT};
+use crate::domain::provisioning;
 
 /// Excludes names that read as an id or as a reserved word: see `UserName::check_new`.
 macro_rules! no_other_meaning {
@@ -176,9 +178,18 @@ fn of(schema: &str, member: &str) -> Option<Value> {
         ("NewPasswordSource", "client_secret") | ("NewSmsGateway", "authorization" | "auth_token") => {
             Some(json!({"pattern": "^[ -~]*$", "maxLength": 4_096}))
         }
-        ("NewWebhook" | "WebhookPatch" | "NewPasswordSource" | "NewSmsGateway", "url") => {
-            Some(json!({"pattern": "^https?://[!-~]+$", "maxLength": 2_000}))
+        ("NewProvisioning" | "ProvisioningPatch", "token") => {
+            Some(json!({"pattern": "^[!-~]+$", "maxLength": MAX_TOKEN_BYTES}))
         }
+        ("NewProvisioning" | "ProvisioningPatch", "profile") => {
+            text("^(generic|aws|slack|github|atlassian)$")
+        }
+        ("NewProvisioning" | "ProvisioningPatch", "state") => text("^(active|paused|removals_only)$"),
+        (
+            "NewWebhook" | "WebhookPatch" | "NewPasswordSource" | "NewSmsGateway" | "NewProvisioning"
+            | "ProvisioningPatch",
+            "url",
+        ) => Some(json!({"pattern": "^https?://[!-~]+$", "maxLength": 2_000})),
         ("NewWebhook" | "WebhookPatch", "types") => text(r"^([a-z.-]{1,100}\*?|\*)$"),
         ("WebhookHeader", "name") => text("^[A-Za-z0-9_-]{1,64}$"),
         ("WebhookHeader", "value") => Some(json!({"pattern": "^[!-~][ -~]*$", "maxLength": 4_096})),
@@ -233,11 +244,14 @@ fn count(schema: &str, member: &str) -> Option<(usize, usize)> {
         ("NewIdentityProvider" | "IdentityProviderSettings", "urls") => Some((1, 4)),
         ("NewIdentityProvider" | "IdentityProviderSettings", "certificates") => Some((1, 10)),
         ("PasswordQuestion", "names") => Some((0, 8)),
+        ("NewProvisioning" | "ProvisioningPatch", "groups") => Some((0, provisioning::MAX_GROUPS)),
         ("SecondFactorRule", "roles")
         | ("NewIdentityProvider" | "IdentityProviderSettings", "domains" | "tenants")
         | ("SettingsPatch", "registration_domains")
         | ("OpenIdSettingsChanges", "redirect_schemes") => Some((0, 100)),
-        ("NewUser" | "NewInvitations", "groups") | ("NewWebhook" | "WebhookPatch", "types") => Some((0, 50)),
+        ("NewProvisioning" | "ProvisioningPatch", "attributes")
+        | ("NewUser" | "NewInvitations", "groups")
+        | ("NewWebhook" | "WebhookPatch", "types") => Some((0, 50)),
         _ => None,
     }
 }
@@ -268,6 +282,9 @@ pub(super) fn apply_to_parameter(path: &str, parameter: &mut Value) {
         "size" => json!({"minimum": 1}),
         "permission" => json!({"pattern": PERMISSION}),
         "role" => json!({"pattern": ROLE_NAME}),
+        "state" if path.ends_with("/provisioning/users") => {
+            json!({"pattern": "^(active|deactivated|pending|failed)$"})
+        }
         _ => return,
     };
     let schema: Option<&mut Map<String, Value>> = parameter.get_mut("schema").and_then(Value::as_object_mut);

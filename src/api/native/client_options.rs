@@ -2,7 +2,7 @@
 
 mod access;
 mod api_access;
-mod claims;
+pub(super) mod claims;
 mod compatibility;
 mod launcher;
 mod ldap;

@@ -53,6 +53,7 @@ mod password_source;
 mod passwords;
 mod phones;
 pub(super) mod providers;
+pub(super) mod provisioning;
 mod recovery;
 pub(super) mod references;
 mod registration;
@@ -186,6 +187,11 @@ pub(super) fn operations() -> Vec<Section> {
             "Clients",
             "Applications that sign their users in with OpenID Connect (OIDC).",
             client_operations(),
+        ),
+        section(
+            "Provisioning",
+            "Outbound SCIM: create and deactivate users and groups in applications.",
+            provisioning::operations(),
         ),
         section(
             "Effective access",

@@ -52,6 +52,7 @@ pub mod password_source;
 pub mod passwords;
 pub mod permit;
 mod provider_secrets;
+pub mod provisioning;
 pub mod record;
 pub mod recovery;
 pub mod refresh;

@@ -156,6 +156,10 @@ impl App {
                 uid = id.to_string();
                 super::saml::associated_data(&account, &uid)
             }
+            SealedSecret::ProvisioningToken(client, url) => {
+                uid = super::provisioning::settings::token_record(client, url);
+                super::provisioning::settings::associated_data(&account, &uid)
+            }
             SealedSecret::MailPassword => super::mail::PASSWORD,
             SealedSecret::HashKey(id) => super::password_hashes::associated_data(&account, id),
             SealedSecret::PasswordSourceSecret => super::password_source::associated_data(&account),
@@ -237,6 +241,9 @@ impl std::fmt::Display for InRow {
             }
             SealedSecret::SamlKey(owner, id) => {
                 write!(f, "SAML key {id} of {owner} of account {}", self.account)
+            }
+            SealedSecret::ProvisioningToken(client, _) => {
+                write!(f, "the provisioning token of client {client} of account {}", self.account)
             }
             SealedSecret::MailPassword => f.write_str("the credentials of the SMTP server"),
             SealedSecret::SigningKey(id) | SealedSecret::OpenIdKey(id) => {

@@ -108,14 +108,14 @@ pub(super) fn destination_names(chosen: &[Destination]) -> Vec<String> {
 }
 
 /// The value of `from`; `None` for a constant.
-pub(super) fn source_name(source: &Source) -> Option<String> {
+pub(in crate::api::native) fn source_name(source: &Source) -> Option<String> {
     if let Source::Attribute(key) = source {
         return Some(format!("attributes.{key}"));
     }
     SOURCES.iter().find(|(_, known)| known == source).map(|(name, _)| (*name).to_owned())
 }
 
-pub(super) fn source(from: &str, field: &str) -> Result<Source, Problem> {
+pub(in crate::api::native) fn source(from: &str, field: &str) -> Result<Source, Problem> {
     if let Some(key) = from.strip_prefix("attributes.") {
         return label(key, field).map(Source::Attribute);
     }

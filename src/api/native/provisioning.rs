@@ -1,0 +1,204 @@
+//! Outbound SCIM: the provisioning settings of a client, and its users and groups in the application.
+
+pub(in crate::api) mod body;
+mod links;
+
+use conclave_cluster::state::View;
+use serde::Serialize;
+use serde_json::json;
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use super::clients::client_id;
+use super::{Answer, Api, Call, Operation, route};
+use crate::api::reply::{self, time};
+use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::app::permit::{ReadClients, ReadUsers};
+use crate::domain::openid::client::ClientId;
+use crate::domain::provisioning::{self, Provisioning, ProvisioningCommand};
+use crate::domain::{AccountId, Action, Noun, ProvisioningId, Rejection, Resource, Stored};
+use crate::http::problem::Problem;
+use body::{AttributeBody, ProvisioningPatch, ProvisioningRequest};
+
+pub(super) fn operations() -> Vec<Operation> {
+    let new = json!({
+        "url": "https://scim.example.com/v2",
+        "token": "xoxp-2f6c1d0e8b7a",
+        "profile": "aws",
+        "groups": ["Platform"],
+        "attributes": [{"name": "title", "from": "attributes.title"}],
+    });
+    let settings = vec![
+        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning", Reader<ReadClients> => show, client)
+            .read("getProvisioning", "Shows the provisioning settings of an application, and their status")
+            .about("The caller also needs `iam:users:read`.")
+            .gives_tagged::<ProvisioningView>(),
+        route!(PUT "/v1/accounts/{account}/clients/{client}/provisioning", Writer<WriteClients> => replace, client)
+            .write("setProvisioning", "Sets up or replaces SCIM provisioning to an application")
+            .about(
+                "The application gets the active users whom its access rule admits; linked users who lose access are \
+                 deactivated there. New settings are `paused` unless `state` says otherwise. A new `url` forgets all \
+                 links and requires `token`. For all changes of provisioning, the caller also needs `iam:users:read`, \
+                 and `*` or a role that manages all roles and groups.",
+            )
+            .guarded()
+            .takes::<ProvisioningRequest>(new)
+            .gives_tagged::<ProvisioningView>(),
+        route!(PATCH "/v1/accounts/{account}/clients/{client}/provisioning", Writer<WriteClients> => change, client)
+            .write("updateProvisioning", "Changes, pauses or resumes the provisioning of an application")
+            .guarded()
+            .takes::<ProvisioningPatch>(json!({"state": "active"}))
+            .gives_tagged::<ProvisioningView>(),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/provisioning", Writer<WriteClients> => remove, client)
+            .write("deleteProvisioning", "Ends the provisioning of an application, and forgets its links")
+            .about("Nothing is sent: users who are active in the application stay active there.")
+            .guarded(),
+        route!(POST "/v1/accounts/{account}/clients/{client}/provisioning/sync", Writer<WriteClients> => sync, client)
+            .write("syncProvisioning", "Retries failures, and compares all links with the application")
+            .about("It has finished when `sync_pending` is `false`. A sync also runs daily, but never while paused.")
+            .accepts::<ProvisioningView>(),
+    ];
+    [settings, links::operations()].concat()
+}
+
+/// The provisioning settings of an application, and their status. The token is never shown.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Provisioning)]
+struct ProvisioningView {
+    /// The base URL of the application's SCIM API.
+    url: String,
+    /// `generic`, `aws`, `slack`, `github` or `atlassian`.
+    profile: &'static str,
+    /// `active`, `paused`, or `removals_only`, which a restore sets.
+    state: &'static str,
+    /// The IDs of the groups that are sent.
+    groups: Vec<String>,
+    /// The attributes that override or add to the default ones.
+    attributes: Vec<AttributeBody>,
+    /// When provisioning was set up (RFC 3339).
+    #[schema(format = DateTime)]
+    created_at: String,
+    /// When the settings were last changed (RFC 3339).
+    #[schema(format = DateTime)]
+    updated_at: String,
+    /// Why the application cannot be used at present. This and the following fields do not count in the `ETag`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    error: Option<String>,
+    /// When that error occurred (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    error_at: Option<String>,
+    /// When all links were last compared with the application (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    last_sync_at: Option<String>,
+    /// Whether a requested sync has not finished yet.
+    sync_pending: bool,
+    /// Since when the oldest deactivation has been waiting (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    deactivation_waiting_since: Option<String>,
+}
+
+impl ProvisioningView {
+    fn new(
+        rows: &View,
+        account: AccountId,
+        client: &ClientId,
+        settings: &Provisioning,
+    ) -> Result<Self, Rejection> {
+        let status = provisioning::status(rows, account, client)?;
+        Ok(Self {
+            url: settings.url.to_string(),
+            profile: settings.profile.name(),
+            state: settings.state.name(),
+            groups: settings.groups.iter().map(ToString::to_string).collect(),
+            attributes: settings.attributes.iter().map(AttributeBody::new).collect(),
+            created_at: time(settings.created_at),
+            updated_at: time(settings.updated_at),
+            error: status.error.as_ref().map(|error| error.detail.to_string()),
+            error_at: status.error.as_ref().map(|error| time(error.at)),
+            last_sync_at: status.last_sync.map(|last| time(last.at)),
+            sync_pending: status.is_sync_pending(),
+            deactivation_waiting_since: provisioning::oldest_waiting(rows, account, settings.id)?.map(time),
+        })
+    }
+}
+
+async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+    let rows = readable_rows(by)?;
+    reply_with_settings(rows, by.permit.account(), &client_id(client)?, rows.revision())
+}
+
+async fn replace(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
+    let body: ProvisioningRequest = call.json()?;
+    let rows = api.app.rows_for(&by.request).await?;
+
+    update(api, call, by, (&rows, &client_id(client)?), body.into()).await
+}
+
+async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
+    let body: ProvisioningPatch = call.json()?;
+    let client = client_id(client)?;
+    let rows = api.app.rows_for(&by.request).await?;
+
+    existing(&rows, by.caller.account(), &client)?;
+    update(api, call, by, (&rows, &client), body).await
+}
+
+async fn update(
+    api: &Api,
+    call: &Call,
+    by: &Writer<WriteClients>,
+    (rows, client): (&View, &ClientId),
+    body: ProvisioningPatch,
+) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let account = caller.account();
+    let wanted = body.parse(rows, account, client)?;
+    let id = ProvisioningId::new(api.app.draw_id(request)?);
+    let action = api.app.set_provisioning(rows, account, client, id, wanted)?;
+
+    let command =
+        signed_command(call, caller, request, Some(Resource::Provisioning(client.clone())), action)?;
+    let done = api.app.execute(&command, request).await?;
+    reply_with_settings(&done.view, account, client, done.revision)
+}
+
+async fn remove(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let client = client_id(client)?;
+    let action = Action::Provisioning(ProvisioningCommand::Delete { client: client.clone() });
+
+    let command = signed_command(call, caller, request, Some(Resource::Provisioning(client)), action)?;
+    Ok(reply::empty(api.app.execute(&command, request).await?.revision))
+}
+
+async fn sync(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let client = client_id(client)?;
+    let action = Action::Provisioning(ProvisioningCommand::Sync { client: client.clone() });
+    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+
+    let stored = existing(&done.view, caller.account(), &client)?;
+    let body = ProvisioningView::new(&done.view, caller.account(), &client, &stored.value)?;
+    Ok(reply::at(done.revision, StatusCode::ACCEPTED, &body))
+}
+
+fn reply_with_settings(rows: &View, account: AccountId, client: &ClientId, revision: u64) -> Answer {
+    let stored = existing(rows, account, client)?;
+    let body = ProvisioningView::new(rows, account, client, &stored.value)?;
+    Ok(reply::tagged(revision, stored.revision, StatusCode::OK, &body))
+}
+
+/// Links and errors describe users, so reading requires the permission for those too.
+fn readable_rows(by: &Reader<ReadClients>) -> Result<&View, Problem> {
+    let Reader { signed, permit } = by;
+    signed.caller.authorize::<ReadUsers>(&signed.now, &signed.rows)?;
+    Ok(permit.rows())
+}
+
+fn existing(rows: &View, account: AccountId, client: &ClientId) -> Result<Stored<Provisioning>, Rejection> {
+    provisioning::find(rows, account, client)?.ok_or(Rejection::NotFound(Noun::Provisioning))
+}

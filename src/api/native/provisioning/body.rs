@@ -1,0 +1,172 @@
+//! Parses the provisioning settings in requests, in forms of the console and in configuration files.
+
+use conclave_scim::outbound::attribute_name;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use crate::api::native::client_options::claims::{source, source_name};
+use crate::api::native::references::Names;
+use crate::app::provisioning::settings::{NewToken, SettingsUpdate};
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::mapping::Source;
+use crate::domain::provisioning::{
+    self, AttributeMapping, MAX_GROUPS, Profile, ProvisioningChanges, ProvisioningUrl, State,
+};
+use crate::domain::{AccountId, GroupId, Label, Read, Rejection};
+use crate::http::Patch;
+use crate::http::problem::Problem;
+use crate::secret::Secret;
+
+/// The provisioning settings of an application.
+#[derive(Deserialize, ToSchema)]
+#[schema(as = NewProvisioning)]
+#[serde(deny_unknown_fields)]
+pub(in crate::api) struct ProvisioningRequest {
+    /// The `https` base URL of the application's SCIM API, without `/Users`. A new URL forgets all links.
+    url: String,
+    /// The application's bearer token. It is stored encrypted and never shown. Required with a new `url`; otherwise the stored
+    /// one stays.
+    #[schema(value_type = Option<String>, format = Password)]
+    token: Option<Secret<String>>,
+    /// Whose rules the requests follow: `generic` (the default), `aws`, `slack`, `github` or `atlassian`.
+    profile: Option<String>,
+    /// `active`, `paused` or `removals_only`. Without it, new settings are `paused`, and others keep their state.
+    state: Option<String>,
+    /// The groups that are sent, by ID or name: at most 500. Members of nested groups are included.
+    groups: Option<Vec<String>>,
+    /// Attributes that override or add to the default ones: at most 50.
+    attributes: Option<Vec<AttributeBody>>,
+}
+
+/// The changes.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(in crate::api) struct ProvisioningPatch {
+    /// The `https` base URL of the application's SCIM API. A new URL forgets all links, and requires `token`.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    url: Patch<String>,
+    /// Replaces the application's bearer token.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, format = Password)]
+    token: Patch<Secret<String>>,
+    /// `generic`, `aws`, `slack`, `github` or `atlassian`.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    profile: Patch<String>,
+    /// `active` sends everything, `paused` nothing, `removals_only` deactivations and removals from groups.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    state: Patch<String>,
+    /// Replaces the groups, by ID or name. An unlisted group loses its linked members in the application.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<String>>)]
+    groups: Patch<Vec<String>>,
+    /// Replaces the attribute mappings.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<AttributeBody>>)]
+    attributes: Patch<Vec<AttributeBody>>,
+}
+
+/// Maps a SCIM attribute. It has either `from` or `value`.
+#[derive(Deserialize, Serialize, ToSchema)]
+#[schema(as = ProvisioningAttribute)]
+#[serde(deny_unknown_fields)]
+pub(in crate::api) struct AttributeBody {
+    /// An attribute of SCIM's user schema or its enterprise extension, such as `userName`, `title` or `department`.
+    name: String,
+    /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles` or `attributes.KEY`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    from: Option<String>,
+    /// A constant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<Value>,
+}
+
+/// What a replacement omits gets its default, except the token and the state.
+impl From<ProvisioningRequest> for ProvisioningPatch {
+    fn from(request: ProvisioningRequest) -> Self {
+        Self {
+            url: Patch::Set(request.url),
+            token: request.token.map_or(Patch::Keep, Patch::Set),
+            profile: request.profile.map_or(Patch::Remove, Patch::Set),
+            state: request.state.map_or(Patch::Keep, Patch::Set),
+            groups: request.groups.map_or(Patch::Remove, Patch::Set),
+            attributes: request.attributes.map_or(Patch::Remove, Patch::Set),
+        }
+    }
+}
+
+impl ProvisioningPatch {
+    /// The input of `App::set_provisioning`.
+    pub(in crate::api) fn parse(
+        self,
+        rows: &dyn Read,
+        account: AccountId,
+        client: &ClientId,
+    ) -> Result<SettingsUpdate, Problem> {
+        let groups = self.groups.try_map(|texts| parse_groups(rows, account, client, &texts))?;
+        let attributes = self.attributes.try_map(parse_attributes)?;
+        let profile = self.profile.try_map(|name| Ok(Profile::parse(&name)?))?;
+
+        let changes = ProvisioningChanges {
+            url: self.url.kept("url")?.as_deref().map(ProvisioningUrl::parse).transpose()?,
+            token: None,
+            profile: profile.or(Profile::default()),
+            state: self.state.kept("state")?.as_deref().map(State::parse).transpose()?,
+            groups: groups.or(Vec::new()),
+            attributes: attributes.or(Vec::new()),
+        };
+        let token = self.token.kept("token")?.as_ref().map(NewToken::parse).transpose()?;
+        Ok(SettingsUpdate { changes, token })
+    }
+}
+
+impl AttributeBody {
+    pub(in crate::api) fn new(mapping: &AttributeMapping) -> Self {
+        let constant = if let Source::Value(json) = &mapping.source { Some(json) } else { None };
+        Self {
+            name: mapping.name.to_string(),
+            from: source_name(&mapping.source),
+            value: constant.and_then(|json| serde_json::from_str(json).ok()),
+        }
+    }
+
+    fn parse(self) -> Result<AttributeMapping, Problem> {
+        let invalid = |rule: &str| Rejection::invalid("attributes", rule);
+        let name = attribute_name(&self.name).map_err(|error| invalid(&error.to_string()))?;
+        let source = match (self.from, self.value) {
+            (Some(from), None) => source(&from, "attributes")?,
+            (None, Some(value)) => Source::Value(value.to_string()),
+            (None, None) | (Some(_), Some(_)) => {
+                return Err(invalid("an entry has either `from` or `value`").into());
+            }
+        };
+        Ok(AttributeMapping { name: Label::parse(&name)?, source })
+    }
+}
+
+fn parse_attributes(entries: Vec<AttributeBody>) -> Result<Vec<AttributeMapping>, Problem> {
+    entries.into_iter().map(AttributeBody::parse).collect()
+}
+
+/// A listed ID is accepted without its group: a restored backup may lack that, and callers write back what they have read.
+fn parse_groups(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    texts: &[String],
+) -> Result<Vec<GroupId>, Problem> {
+    if texts.len() > MAX_GROUPS {
+        return Err(Rejection::invalid("groups", &format!("must have at most {MAX_GROUPS} entries")).into());
+    }
+
+    let listed = provisioning::find(rows, account, client)?.map(|row| row.value.groups).unwrap_or_default();
+    let names = Names { rows, account, me: None };
+    let resolve = |text: &String| {
+        let listed_id = text.parse::<GroupId>().ok().filter(|id| listed.contains(id));
+        listed_id.map_or_else(|| names.group(text, "groups"), Ok)
+    };
+    texts.iter().map(resolve).collect()
+}

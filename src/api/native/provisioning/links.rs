@@ -1,0 +1,182 @@
+//! The users and groups of a provisioned application.
+
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use warp::http::StatusCode;
+
+use super::readable_rows;
+use crate::api::native::clients::client_id;
+use crate::api::native::{Answer, Api, Call, Operation, find_user, route};
+use crate::api::reply::{self, Page, PageQuery, time};
+use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
+use crate::app::permit::ReadClients;
+use crate::app::provisioning::listing::{
+    LinkState, ProvisionedGroup, ProvisionedUser, list_provisioned_groups,
+};
+use crate::domain::provisioning::ProvisioningCommand;
+use crate::domain::{Action, GroupId, UserId};
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/users", Reader<ReadClients> => list_users, client)
+            .read("listProvisionedUsers", "Lists the users of a provisioned application")
+            .about("Those whom it should have, and those who were ever sent. The caller also needs `iam:users:read`.")
+            .query::<UserQuery>()
+            .lists::<UserView>(),
+        route!(DELETE "/v1/accounts/{account}/clients/{client}/provisioning/users/{user}", Writer<WriteClients> => forget_user, client, user)
+            .write("forgetProvisionedUser", "Forgets the link of a user to an account in the application")
+            .about(
+                "Nothing is sent, and the account there is no longer changed or deactivated. A user who has access is \
+                 searched and linked again. Name a deleted user by ID.",
+            ),
+        route!(GET "/v1/accounts/{account}/clients/{client}/provisioning/groups", Reader<ReadClients> => list_groups, client)
+            .read("listProvisionedGroups", "Lists the groups of a provisioned application")
+            .about("The caller also needs `iam:users:read`.")
+            .query::<PageQuery>()
+            .lists::<GroupView>(),
+    ]
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct UserQuery {
+    /// Only users in this state: `active`, `deactivated`, `pending` or `failed`.
+    state: Option<String>,
+    /// The page size: 1 to 200, by default 50.
+    #[param(value_type = Option<usize>)]
+    limit: Option<String>,
+    /// `next` from the previous page.
+    cursor: Option<String>,
+}
+
+/// A user in a provisioned application.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ProvisionedUser)]
+struct UserView {
+    /// The user's ID.
+    #[schema(format = Uuid)]
+    id: String,
+    /// The username, else the email address. A deleted user has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    login: Option<String>,
+    /// The `userName` that was sent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    user_name: Option<String>,
+    /// The user's ID in the application.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    remote_id: Option<String>,
+    /// `active`, `deactivated`, `pending` (something must still be sent), or `failed` (it is retried hourly).
+    state: &'static str,
+    /// Whether the user should be active in the application.
+    has_access: bool,
+    /// Since when the user's deactivation has been waiting (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    deactivation_waiting_since: Option<String>,
+    /// Why the last attempt failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    error: Option<String>,
+    /// When it failed (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    error_at: Option<String>,
+}
+
+/// A group in a provisioned application.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ProvisionedGroup)]
+struct GroupView {
+    /// The group's ID.
+    #[schema(format = Uuid)]
+    id: String,
+    /// Its name. For a deleted group, the name that was sent last.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    name: Option<String>,
+    /// The group's ID in the application.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    remote_id: Option<String>,
+    /// `active`, `pending` or `failed`. Changes of members count in the state of each user.
+    state: &'static str,
+    /// Why the last attempt failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    error: Option<String>,
+    /// When it failed (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    error_at: Option<String>,
+}
+
+impl From<ProvisionedUser> for UserView {
+    fn from(user: ProvisionedUser) -> Self {
+        Self {
+            id: user.id.to_string(),
+            login: user.login,
+            user_name: user.user_name,
+            remote_id: user.remote_id,
+            state: user.state.name(),
+            has_access: user.is_wanted,
+            deactivation_waiting_since: user.waiting_since.map(time),
+            error_at: user.error.as_ref().map(|error| time(error.at)),
+            error: user.error.map(|error| error.detail.into()),
+        }
+    }
+}
+
+impl From<ProvisionedGroup> for GroupView {
+    fn from(group: ProvisionedGroup) -> Self {
+        Self {
+            id: group.id.to_string(),
+            name: group.name.map(String::from),
+            remote_id: group.remote_id,
+            state: group.state.name(),
+            error_at: group.error.as_ref().map(|error| time(error.at)),
+            error: group.error.map(|error| error.detail.into()),
+        }
+    }
+}
+
+async fn list_users(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+    let rows = readable_rows(by)?;
+    let UserQuery { state, limit, cursor } = call.query()?;
+    let state = state.as_deref().map(LinkState::parse).transpose()?;
+    let query = PageQuery { limit, cursor };
+    let limit = query.limit()?;
+    let range = (query.after()?, limit + 1);
+    let client = client_id(client)?;
+
+    let users = api.app.list_provisioned_users(rows, by.permit.account(), &client, state, range).await?;
+    let page = Page::new(users, limit, |user| user.id.to_string(), UserView::from);
+    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+}
+
+async fn list_groups(_: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+    let rows = readable_rows(by)?;
+    let query: PageQuery = call.query()?;
+    let limit = query.limit()?;
+    let after: Option<GroupId> = query.after()?;
+
+    let mut groups = list_provisioned_groups(rows, by.permit.account(), &client_id(client)?)?;
+    groups.retain(|group| Some(group.id) > after);
+    let page = Page::new(groups, limit, |group| group.id.to_string(), GroupView::from);
+    Ok(reply::at(rows.revision(), StatusCode::OK, &page))
+}
+
+async fn forget_user(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str, user: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let client = client_id(client)?;
+    let rows = api.app.rows_for(request).await?;
+    // A link outlives its user.
+    let user = user.parse::<UserId>().or_else(|_| find_user(&rows, caller, user))?;
+
+    let action = Action::Provisioning(ProvisioningCommand::ForgetUser { client, user });
+    let done = api.app.execute(&signed_command(call, caller, request, None, action)?, request).await?;
+    Ok(reply::empty(done.revision))
+}

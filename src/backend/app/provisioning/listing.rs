@@ -1,0 +1,276 @@
+//! Lists and counts the users and groups of a provisioned client by state, for the API and the console.
+//!
+//! A state compares the link with what is wanted now. So a change shows as pending at once, also while the client is paused.
+
+use std::collections::BTreeSet;
+
+use conclave_cluster::state::View;
+
+use crate::app::{App, Failure};
+use crate::domain::openid::client::ClientId;
+use crate::domain::provisioning::{self, Fault, GroupLink, Profile, Progress, Provisioning, UserLink};
+use crate::domain::user::{self, UserStatus};
+use crate::domain::{AccountId, GroupId, Label, Noun, Rejection, Timestamp, UserId, group};
+
+/// How a user or group stands in an application.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LinkState {
+    Active,
+    Deactivated,
+    /// Something must still be sent.
+    Pending,
+    /// The last attempt has failed, and will be repeated.
+    Failed,
+}
+
+/// A user who is wanted in an application, or was sent there.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ProvisionedUser {
+    pub id: UserId,
+    /// `None` for a user who no longer exists.
+    pub login: Option<String>,
+    /// The `userName` there.
+    pub user_name: Option<String>,
+    pub remote_id: Option<String>,
+    pub state: LinkState,
+    /// Whether the user should be active there.
+    pub is_wanted: bool,
+    /// Since when a deactivation has been waiting.
+    pub waiting_since: Option<Timestamp>,
+    pub error: Option<Fault>,
+}
+
+/// A group that is listed, or still linked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ProvisionedGroup {
+    pub id: GroupId,
+    /// For a group that no longer exists, the name that was sent last, if any.
+    pub name: Option<Label>,
+    pub remote_id: Option<String>,
+    pub state: LinkState,
+    pub error: Option<Fault>,
+}
+
+/// The number of users in each state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct UserCounts {
+    pub active: usize,
+    pub deactivated: usize,
+    pub pending: usize,
+    pub failed: usize,
+    /// Those, in any state, who may have an active account there. They keep it if provisioning ends.
+    pub may_be_active: usize,
+}
+
+/// A provisioned client in one view.
+struct Listing {
+    rows: View,
+    account: AccountId,
+    client: ClientId,
+    settings: Provisioning,
+}
+
+/// How many users, and how many links, are read at once.
+const PAGE: usize = 500;
+
+impl LinkState {
+    pub const ALL: [Self; 4] = [Self::Active, Self::Deactivated, Self::Pending, Self::Failed];
+
+    /// The name in the API.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Active => "active",
+            Self::Deactivated => "deactivated",
+            Self::Pending => "pending",
+            Self::Failed => "failed",
+        }
+    }
+
+    pub fn parse(text: &str) -> Result<Self, Rejection> {
+        let found = Self::ALL.into_iter().find(|state| state.name() == text);
+        found.ok_or_else(|| Rejection::invalid("state", "must be active, deactivated, pending or failed"))
+    }
+}
+
+impl App {
+    /// At most `limit` users that follow `after`, ordered by ID; only those in `state`, if it is given.
+    pub async fn list_provisioned_users(
+        &self,
+        rows: &View,
+        account: AccountId,
+        client: &ClientId,
+        state: Option<LinkState>,
+        (after, limit): (Option<UserId>, usize),
+    ) -> Result<Vec<ProvisionedUser>, Failure> {
+        let listing = Listing::new(rows, account, client)?;
+        self.scans.run(account, move || listing.list_users(state, after, limit)).await?
+    }
+
+    /// Reads all users of the account.
+    pub async fn count_provisioned_users(
+        &self,
+        rows: &View,
+        account: AccountId,
+        client: &ClientId,
+    ) -> Result<UserCounts, Failure> {
+        let listing = Listing::new(rows, account, client)?;
+        self.scans.run(account, move || listing.count_users()).await?
+    }
+}
+
+/// All groups of a provisioned client, ordered by ID. Their number has a small limit.
+pub fn list_provisioned_groups(
+    rows: &View,
+    account: AccountId,
+    client: &ClientId,
+) -> Result<Vec<ProvisionedGroup>, Rejection> {
+    let listing = Listing::new(rows, account, client)?;
+    let links = provisioning::list_group_links(rows, account, listing.settings.id, None, usize::MAX)?;
+
+    let mut ids: BTreeSet<GroupId> = links.into_iter().map(|(id, _)| id).collect();
+    ids.extend(&listing.settings.groups);
+    ids.into_iter().map(|id| listing.describe_group(id)).collect()
+}
+
+impl Listing {
+    fn new(rows: &View, account: AccountId, client: &ClientId) -> Result<Self, Rejection> {
+        let found = provisioning::find(rows, account, client)?;
+        let settings = found.ok_or(Rejection::NotFound(Noun::Provisioning))?.value;
+        Ok(Self { rows: rows.clone(), account, client: client.clone(), settings })
+    }
+
+    fn list_users(
+        &self,
+        state: Option<LinkState>,
+        mut after: Option<UserId>,
+        limit: usize,
+    ) -> Result<Vec<ProvisionedUser>, Failure> {
+        let mut users = Vec::new();
+        loop {
+            let ids = self.next_ids(after)?;
+            if ids.is_empty() {
+                return Ok(users);
+            }
+
+            for id in ids {
+                if users.len() >= limit {
+                    return Ok(users);
+                }
+                let user = self.describe_user(id, self.find_link(id)?)?;
+                users.extend(user.filter(|user| state.is_none_or(|state| state == user.state)));
+                after = Some(id);
+            }
+        }
+    }
+
+    fn count_users(&self) -> Result<UserCounts, Failure> {
+        let mut counts = UserCounts::default();
+        let mut ids = self.next_ids(None)?;
+        while let Some(last) = ids.last().copied() {
+            for id in ids {
+                let link = self.find_link(id)?;
+                counts.may_be_active += usize::from(link.as_ref().is_some_and(UserLink::may_be_active));
+                match self.describe_user(id, link)?.map(|user| user.state) {
+                    Some(LinkState::Active) => counts.active += 1,
+                    Some(LinkState::Deactivated) => counts.deactivated += 1,
+                    Some(LinkState::Pending) => counts.pending += 1,
+                    Some(LinkState::Failed) => counts.failed += 1,
+                    None => {}
+                }
+            }
+            ids = self.next_ids(Some(last))?;
+        }
+        Ok(counts)
+    }
+
+    /// The next page of IDs that have a user or a link.
+    fn next_ids(&self, after: Option<UserId>) -> Result<Vec<UserId>, Rejection> {
+        let users = user::list(&self.rows, self.account, after, PAGE)?;
+        let links = provisioning::list_user_links(&self.rows, self.account, self.settings.id, after, PAGE)?;
+
+        let mut ids: BTreeSet<UserId> = users.into_iter().map(|row| row.value.id).collect();
+        ids.extend(links.into_iter().map(|(id, _)| id));
+        Ok(ids.into_iter().take(PAGE).collect())
+    }
+
+    fn find_link(&self, user: UserId) -> Result<Option<UserLink>, Rejection> {
+        let found = provisioning::find_user_link(&self.rows, self.account, self.settings.id, user)?;
+        Ok(found.map(|row| row.value))
+    }
+
+    /// `None` for a user who is not wanted, and about whom nothing was sent.
+    fn describe_user(&self, id: UserId, link: Option<UserLink>) -> Result<Option<ProvisionedUser>, Failure> {
+        let is_wanted = provisioning::is_wanted(&self.rows, self.account, &self.client, id)?;
+        let link = link.unwrap_or_else(|| UserLink::new(String::new()));
+        if !is_wanted && link.progress == Progress::Unsent {
+            return Ok(None);
+        }
+
+        let user = user::find(&self.rows, self.account, id)?.map(|row| row.value);
+        Ok(Some(ProvisionedUser {
+            id,
+            login: user.filter(|user| user.status != UserStatus::Deleted).map(|user| user.login()),
+            state: self.state_of_user(id, &link, is_wanted)?,
+            is_wanted,
+            waiting_since: link.waiting_since(),
+            user_name: Some(link.user_name).filter(|name| !name.is_empty()),
+            remote_id: link.remote_id,
+            error: link.error,
+        }))
+    }
+
+    fn state_of_user(&self, id: UserId, link: &UserLink, is_wanted: bool) -> Result<LinkState, Failure> {
+        if link.error.is_some() {
+            return Ok(LinkState::Failed);
+        }
+
+        Ok(match link.progress {
+            Progress::Active { .. } if self.settings.spares_user(&self.rows, self.account, id) => {
+                LinkState::Active
+            }
+            Progress::Active { digest, .. } if is_wanted && self.is_current(id, link, digest)? => {
+                LinkState::Active
+            }
+            Progress::Deactivated { .. } if !is_wanted => LinkState::Deactivated,
+            Progress::Unsent
+            | Progress::Sending { .. }
+            | Progress::Active { .. }
+            | Progress::Deactivating { .. }
+            | Progress::Deactivated { .. } => LinkState::Pending,
+        })
+    }
+
+    /// Whether the application has confirmed the user's present groups and attributes.
+    fn is_current(&self, id: UserId, link: &UserLink, digest: [u8; 16]) -> Result<bool, Failure> {
+        let wanted = self.settings.wanted_groups(&self.rows, self.account, id)?;
+        let has_groups = link.groups.len() == wanted.len()
+            && link.groups.iter().all(|member| member.is_confirmed && wanted.contains(&member.group));
+        Ok(has_groups)
+    }
+
+    fn describe_group(&self, id: GroupId) -> Result<ProvisionedGroup, Rejection> {
+        let name = group::find(&self.rows, self.account, id)?.map(|row| row.value.name);
+        let Some(row) = provisioning::find_group_link(&self.rows, self.account, self.settings.id, id)? else {
+            return Ok(ProvisionedGroup {
+                id,
+                name,
+                remote_id: None,
+                state: LinkState::Pending,
+                error: None,
+            });
+        };
+        let GroupLink { name: sent_name, remote_id, is_confirmed, error } = row.value;
+
+        // Atlassian cannot rename groups.
+        let has_name = self.settings.profile == Profile::Atlassian
+            || name.as_ref().is_none_or(|name| *name == sent_name);
+        let state = if error.is_some() {
+            LinkState::Failed
+        } else if is_confirmed && has_name && self.settings.groups.contains(&id) {
+            LinkState::Active
+        } else {
+            LinkState::Pending
+        };
+        Ok(ProvisionedGroup { id, name: name.or(Some(sent_name)), remote_id, state, error })
+    }
+}
