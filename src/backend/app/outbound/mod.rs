@@ -1,5 +1,5 @@
 //! Sends requests to URLs that clients or administrators have entered: notices of sign-outs, documents and keys of
-//! applications, events, and requests to identity providers.
+//! applications, events, SCIM requests, and requests to identity providers.
 //!
 //! # Why so many checks
 //! A URL that a client enters makes this node send a request from inside the operator's network (server-side request forgery).
@@ -40,7 +40,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use crate::config::{Destination, OutboundProxy};
 use crate::domain::AccountId;
 use address::is_public;
-pub(super) use post::{Line, Message};
+pub(super) use post::{Extent, Line, LineRequest, Message};
 pub(super) use request::OutboundRequest;
 
 /// Resolves the addresses of a host.

@@ -1,4 +1,4 @@
-//! Sends messages to a receiver, one after the other over one connection, because a new one for each would take several times
+//! Sends requests to a receiver, one after the other over one connection, because a new one for each would take several times
 //! as long.
 //!
 //! # Why this machine can be reached without TLS
@@ -10,11 +10,11 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use http_body_util::{BodyExt, Full};
-use hyper::Method;
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper::header::{CONTENT_TYPE, HeaderName, HeaderValue};
 use hyper::http::uri::Authority;
+use hyper::{HeaderMap, Method, Response};
 use hyper_util::rt::TokioIo;
 use tokio::time::timeout;
 
@@ -32,11 +32,34 @@ pub(in crate::app) struct Message {
     pub(in crate::app) json: Bytes,
 }
 
+/// A request to a URL that an administrator has entered. Its headers may contain secrets, so it has no `Debug`.
+pub(in crate::app) struct LineRequest {
+    pub(in crate::app) account: AccountId,
+    pub(in crate::app) method: Method,
+    pub(in crate::app) url: String,
+    /// They replace the defaults, such as `Accept: application/json`.
+    pub(in crate::app) headers: HeaderMap,
+    pub(in crate::app) body: Bytes,
+    /// Of a longer response, only the beginning is read.
+    pub(in crate::app) max_bytes: usize,
+    /// Whether it is sent again if a kept connection fails: the receiver may have closed that at the same moment.
+    pub(in crate::app) is_idempotent: bool,
+}
+
+/// How much of a body was read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::app) enum Extent {
+    Whole,
+    TooLong,
+    /// The connection has failed before its end.
+    Cut,
+}
+
 /// The connection to a receiver, if there is one.
 #[derive(Default)]
 pub(in crate::app) struct Line(Option<(Authority, SendRequest<Full<Bytes>>)>);
 
-/// The maximum number of bytes that are read of a response.
+/// The maximum number of bytes that are read of the response to a [`Message`].
 const MOST: usize = 64 * 1024;
 
 impl Outbound {
@@ -47,9 +70,7 @@ impl Outbound {
         message: Message,
         within: Duration,
     ) -> Result<Fetched, NotFetched> {
-        let target = Target::parse(&message.url)?.of(message.account);
-        let mut request = target.request(Method::POST, message.json)?;
-        let headers = request.headers_mut();
+        let mut headers = HeaderMap::new();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         for (name, value) in message.headers {
             let value = HeaderValue::from_str(&value).map_err(io::Error::other)?;
@@ -57,53 +78,83 @@ impl Outbound {
         }
         let has_credential = message.credential.is_some();
         headers.extend(message.credential);
+
+        let request = LineRequest {
+            account: message.account,
+            method: Method::POST,
+            url: message.url,
+            headers,
+            body: message.json,
+            max_bytes: MOST,
+            is_idempotent: false,
+        };
+        let (response, _) = self.send_on(line, request, within).await?;
+        Ok(if has_credential { Fetched { body: Bytes::new(), ..response } } else { response })
+    }
+
+    /// Sends a request over the line's connection, or over a new one. Redirects are returned, not followed.
+    pub(in crate::app) async fn send_on(
+        &self,
+        line: &mut Line,
+        outgoing: LineRequest,
+        within: Duration,
+    ) -> Result<(Fetched, Extent), NotFetched> {
+        let target = Target::parse(&outgoing.url)?.of(outgoing.account);
         let sending = async {
-            let mut sender = self.sender(line, &target, within).await?;
-            let answer = sender.send_request(request).await.map_err(io::Error::other)?;
-            let (parts, body) = answer.into_parts();
-            let (body, is_whole) = beginning(body).await;
-            if is_whole {
+            let (sender, response) = self.begin_exchange(line, &target, &outgoing, within).await?;
+            let (parts, body) = response.into_parts();
+            let (body, extent) = beginning(body, outgoing.max_bytes).await;
+            if extent == Extent::Whole {
                 line.0 = Some((target.authority.clone(), sender));
             }
-            Ok(Fetched::new(&parts, if has_credential { Bytes::new() } else { body }))
+            Ok((Fetched::new(&parts, body), extent))
         };
         timeout(within, sending).await.map_err(|_| NotFetched::TooSlow(within))?
     }
 
-    /// The connection of the last message, or a new one if the receiver has closed it.
-    async fn sender(
+    /// Waits for the head of the response, and returns it with its connection.
+    async fn begin_exchange(
         &self,
         line: &mut Line,
         target: &Target,
+        outgoing: &LineRequest,
         within: Duration,
-    ) -> Result<SendRequest<Full<Bytes>>, NotFetched> {
+    ) -> Result<(SendRequest<Full<Bytes>>, Response<Incoming>), NotFetched> {
+        let mut request = target.request(outgoing.method.clone(), outgoing.body.clone())?;
+        request.headers_mut().extend(outgoing.headers.clone());
+
         let kept = line.0.take().filter(|(to, _)| *to == target.authority);
         if let Some((_, mut sender)) = kept
             && sender.ready().await.is_ok()
         {
-            return Ok(sender);
+            let sent = sender.send_request(request.clone()).await;
+            if sent.is_ok() || !outgoing.is_idempotent {
+                return Ok((sender, sent.map_err(io::Error::other)?));
+            }
         }
+
         let stream = self.connect(target, NamedBy::Administrator, within).await?;
-        let (sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
+        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
         // The task sends and receives the data, and ends with the sender.
         drop(tokio::spawn(connection));
-        Ok(sender)
+        let response = sender.send_request(request).await.map_err(io::Error::other)?;
+        Ok((sender, response))
     }
 }
 
-/// The beginning of a body, and whether it is the whole body.
-async fn beginning(mut body: Incoming) -> (Bytes, bool) {
+/// Reads a body until it ends or exceeds `max_bytes`.
+async fn beginning(mut body: Incoming, max_bytes: usize) -> (Bytes, Extent) {
     let mut read = BytesMut::new();
     while let Some(frame) = body.frame().await {
-        let Ok(frame) = frame else { return (read.freeze(), false) };
+        let Ok(frame) = frame else { return (read.freeze(), Extent::Cut) };
         if let Some(data) = frame.data_ref() {
             read.extend_from_slice(data);
         }
-        if read.len() > MOST {
-            return (read.freeze(), false);
+        if read.len() > max_bytes {
+            return (read.freeze(), Extent::TooLong);
         }
     }
-    (read.freeze(), true)
+    (read.freeze(), Extent::Whole)
 }
 
 #[cfg(test)]
