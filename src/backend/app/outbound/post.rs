@@ -134,7 +134,8 @@ impl Outbound {
         }
 
         let stream = self.connect(target, NamedBy::Administrator, within).await?;
-        let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
+        let (mut sender, connection) =
+            http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
         // The task sends and receives the data, and ends with the sender.
         drop(tokio::spawn(connection));
         let response = sender.send_request(request).await.map_err(io::Error::other)?;

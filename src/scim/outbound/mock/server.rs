@@ -33,7 +33,7 @@ type Handled = Result<Response, Response>;
 
 impl Server {
     pub(super) fn respond(&mut self, request: &Request) -> Response {
-        let (path, query) = request.path.split_once('?').unwrap_or((&request.path, ""));
+        let (path, query) = request.path.split_once('?').unwrap_or((request.path.as_str(), ""));
         let segments: Vec<&str> = path.split('/').skip(1).collect();
         let body = request.body.as_ref().map(Value::to_string).unwrap_or_default();
 

@@ -1,0 +1,135 @@
+//! What an application is sent about a user.
+
+use std::collections::BTreeMap;
+
+use conclave_cluster::state::View;
+use conclave_scim::outbound::{Dialect, Field, MissingValue, User};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+use crate::app::Failure;
+use crate::app::openid::mapped::Subject;
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::mapping::Source;
+use crate::domain::provisioning::{Profile, Provisioning};
+use crate::domain::{AccountId, Principal, UserId};
+
+/// Where each attribute of one application's users comes from. Make it once for many users.
+#[derive(Clone, Debug)]
+pub(super) struct Template {
+    account: AccountId,
+    client: ClientId,
+    dialect: Dialect,
+    sources: BTreeMap<Field, Source>,
+}
+
+impl Template {
+    pub(super) fn new(account: AccountId, client: &ClientId, settings: &Provisioning) -> Self {
+        let dialect = dialect_of(settings.profile);
+        let mut sources = BTreeMap::from([
+            (Field::USER_NAME, if dialect.matches_by_email() { Source::Login } else { Source::Email }),
+            (Field::EMAIL, Source::Email),
+            (Field::GIVEN_NAME, Source::GivenName),
+            (Field::FAMILY_NAME, Source::FamilyName),
+            (Field::DISPLAY_NAME, Source::Name),
+        ]);
+        // Only a newer release can have stored a name that this one does not know.
+        let mapped = settings
+            .attributes
+            .iter()
+            .filter_map(|mapping| Some((Field::parse(mapping.name.as_str()).ok()?, mapping.source.clone())));
+        sources.extend(mapped);
+
+        Self { account, client: client.clone(), dialect, sources }
+    }
+
+    /// The user as the application should have them, or the required value that they lack.
+    pub(super) fn intended_user(
+        &self,
+        view: &View,
+        user: UserId,
+    ) -> Result<Result<User, MissingValue>, Failure> {
+        let subject = Subject { view, account: self.account, principal: &Principal::User(user) };
+        let mut values = BTreeMap::new();
+        for (field, source) in &self.sources {
+            let value = subject.value(&self.client, source, None)?;
+            values.insert(*field, value.and_then(|value| to_text(value, source)));
+        }
+        Ok(User::new(self.dialect, user.to_string(), values))
+    }
+}
+
+/// Changes whenever something else is to be sent. Links store it, so another formula sends all users again.
+pub(super) fn digest(user: &User) -> [u8; 16] {
+    let mut hash = Sha256::new();
+    for text in user.texts() {
+        hash.update(text.as_bytes());
+        // No UTF-8 text has this byte.
+        hash.update([0xff_u8]);
+    }
+
+    let hash: [u8; 32] = hash.finalize().into();
+    hash.first_chunk().copied().unwrap_or_default()
+}
+
+pub(super) const fn dialect_of(profile: Profile) -> Dialect {
+    match profile {
+        Profile::Generic => Dialect::Generic,
+        Profile::Aws => Dialect::Aws,
+        Profile::Slack => Dialect::Slack,
+        Profile::GitHub => Dialect::GitHub,
+        Profile::Atlassian => Dialect::Atlassian,
+    }
+}
+
+/// Each attribute holds one text. Groups and roles are joined. Of another list, such as the `phoneNumbers` that a directory
+/// has sent, the primary value counts, or else the first.
+fn to_text(value: Value, source: &Source) -> Option<String> {
+    match value {
+        Value::Null => None,
+        Value::String(text) => Some(text),
+        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+        Value::Object(mut object) => to_text(object.remove("value")?, source),
+        Value::Array(names) if matches!(source, Source::Groups | Source::Roles) => {
+            Some(names.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(", "))
+        }
+        Value::Array(items) => {
+            let primary = items.iter().position(|item| item.get("primary") == Some(&Value::Bool(true)));
+            to_text(items.into_iter().nth(primary.unwrap_or(0))?, source)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn any_value_becomes_one_text() {
+        for (value, expected) in [
+            (json!(7), Some("7")),
+            (json!(["a", "b"]), Some("a")),
+            (json!([{"value": "a"}, {"value": "b", "primary": true}]), Some("b")),
+            (json!({"en": "CEO"}), None),
+            (json!([]), None),
+        ] {
+            assert_eq!(to_text(value, &Source::Id).as_deref(), expected);
+        }
+        assert_eq!(to_text(json!(["Ops", "Sales"]), &Source::Groups).unwrap(), "Ops, Sales");
+    }
+
+    #[test]
+    fn the_digest_tells_all_values_apart() {
+        let digest_of = |given: Option<&str>, family: Option<&str>| {
+            let values =
+                [(Field::USER_NAME, Some("amara")), (Field::GIVEN_NAME, given), (Field::FAMILY_NAME, family)];
+            let values = values.map(|(field, value)| (field, value.map(str::to_owned)));
+            digest(&User::new(Dialect::Generic, "1".to_owned(), values.into()).unwrap())
+        };
+        assert_eq!(digest_of(Some("A"), None), digest_of(Some("A"), Some(" ")));
+        assert_ne!(digest_of(Some("A"), None), digest_of(None, Some("A")));
+        assert_ne!(digest_of(Some("A"), None), digest_of(Some("a"), None));
+    }
+}

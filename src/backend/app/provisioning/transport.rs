@@ -1,0 +1,245 @@
+//! Carries SCIM requests to an application, and keeps its token out of all that comes back.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use conclave_scim::MEDIA_TYPE;
+use conclave_scim::outbound::{Client, Method, NoResponse, Request, Response, Transport};
+use hyper::HeaderMap;
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
+use tokio::time::Instant;
+
+use super::resource::dialect_of;
+use crate::app::outbound::{Extent, Line, LineRequest, Outbound};
+use crate::app::{App, Failure};
+use crate::domain::AccountId;
+use crate::domain::openid::client::ClientId;
+use crate::domain::provisioning::{Provisioning, ProvisioningUrl};
+use crate::secret::Secret;
+
+/// One connection to an application, which is opened when it is needed.
+pub(super) struct HttpTransport {
+    outbound: Arc<Outbound>,
+    account: AccountId,
+    url: ProvisioningUrl,
+    token: Secret<String>,
+    line: Line,
+    used_at: Instant,
+}
+
+impl App {
+    /// A SCIM client for the application, with a connection of its own.
+    pub(super) fn provisioning_client(
+        &self,
+        account: AccountId,
+        client: &ClientId,
+        settings: &Provisioning,
+    ) -> Result<Client<HttpTransport>, Failure> {
+        let token = self.open_provisioning_token(account, client, settings)?;
+        let transport = HttpTransport::new(Arc::clone(&self.outbound), account, settings.url.clone(), token);
+        Ok(Client::new(transport, dialect_of(settings.profile)))
+    }
+}
+
+impl HttpTransport {
+    fn new(outbound: Arc<Outbound>, account: AccountId, url: ProvisioningUrl, token: Secret<String>) -> Self {
+        Self { outbound, account, url, token, line: Line::default(), used_at: Instant::now() }
+    }
+
+    fn prepare(&self, request: Request) -> Result<LineRequest, NoResponse> {
+        let bearer = Secret::new(format!("Bearer {}", self.token.expose()));
+        let mut authorization = HeaderValue::from_str(bearer.expose())
+            .map_err(|_| NoResponse("the token cannot be sent in an HTTP header".to_owned()))?;
+        authorization.set_sensitive(true);
+
+        let mut headers = HeaderMap::new();
+        headers.insert(AUTHORIZATION, authorization);
+        headers.insert(ACCEPT, HeaderValue::from_static("application/scim+json, application/json"));
+        if request.body.is_some() {
+            headers.insert(CONTENT_TYPE, HeaderValue::from_static(MEDIA_TYPE));
+        }
+
+        Ok(LineRequest {
+            account: self.account,
+            method: match request.method {
+                Method::Get => hyper::Method::GET,
+                Method::Post => hyper::Method::POST,
+                Method::Put => hyper::Method::PUT,
+                Method::Patch => hyper::Method::PATCH,
+            },
+            url: format!("{}{}", self.url, request.path),
+            headers,
+            body: request.body.map(|body| Bytes::from(body.to_string())).unwrap_or_default(),
+            max_bytes: request.max_bytes,
+            // Each PATCH of the client states a result, so a second one changes nothing.
+            is_idempotent: request.method != Method::Post,
+        })
+    }
+
+    /// The client quotes only errors, but stores IDs from any response. A short token may stand in data by chance.
+    fn remove_whole_token(&self, body: &[u8]) -> Vec<u8> {
+        let token = self.token.expose();
+        match str::from_utf8(body) {
+            Ok(text) if token.len() >= MIN_UNIQUE_BYTES => {
+                text.replace(token.as_str(), REDACTED).into_bytes()
+            }
+            Ok(_) | Err(_) => body.to_vec(),
+        }
+    }
+}
+
+impl Transport for HttpTransport {
+    async fn send(&mut self, request: Request) -> Result<Response, NoResponse> {
+        let request = self.prepare(request)?;
+        if !request.is_idempotent && self.used_at.elapsed() > MAX_IDLE_BEFORE_POST {
+            self.line = Line::default();
+        }
+
+        let sent = self.outbound.send_on(&mut self.line, request, TIMEOUT).await;
+        self.used_at = Instant::now();
+        let (fetched, extent) = sent.map_err(|error| NoResponse(error.to_string()))?;
+        if extent == Extent::Cut {
+            return Err(NoResponse("the connection was closed before the end of the body".to_owned()));
+        }
+
+        Ok(Response {
+            status: fetched.status,
+            retry_after: fetched.retry_after,
+            body: self.remove_whole_token(&fetched.body),
+            is_too_long: extent == Extent::TooLong,
+        })
+    }
+
+    fn redact(&self, text: &str) -> String {
+        redact(text, self.token.expose())
+    }
+}
+
+/// Replaces every piece of the token, because an application may echo it shortened, or escaped for JSON or a URL.
+fn redact(text: &str, token: &str) -> String {
+    let width = token.len().clamp(1, PIECE_BYTES);
+    let json = serde_json::Value::from(token).to_string().replace('/', "\\/");
+    let pieces: BTreeSet<&[u8]> =
+        [token, json.trim_matches('"')].into_iter().flat_map(|form| form.as_bytes().windows(width)).collect();
+
+    let mut redacted = String::new();
+    let mut hidden_until: Option<usize> = None;
+    for (at, character) in text.char_indices() {
+        if text.as_bytes().get(at..at + width).is_some_and(|piece| pieces.contains(piece)) {
+            if hidden_until.is_none_or(|end| end < at) {
+                redacted.push_str(REDACTED);
+            }
+            hidden_until = Some(at + width);
+        }
+        if hidden_until.is_none_or(|end| end <= at) {
+            redacted.push(character);
+        }
+    }
+    redacted
+}
+
+/// For name resolution, connection and response together.
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// A POST is not sent twice, so it avoids a connection that the server may be about to close.
+const MAX_IDLE_BEFORE_POST: Duration = Duration::from_millis(500);
+
+const REDACTED: &str = "[token]";
+/// Shorter pieces of a token are also pieces of ordinary words.
+const PIECE_BYTES: usize = 6;
+const MIN_UNIQUE_BYTES: usize = 16;
+
+#[cfg(test)]
+mod tests {
+    use conclave_scim::outbound::{Dialect, Error};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::{TcpListener, TcpStream};
+
+    use super::*;
+
+    const TOKEN: &str = "xoxp-4f9Qz/Lm2+Vb7Kd1R/t8Yw3Hs6=";
+    const NO_USERS: &str = r#"{"totalResults": 0}"#;
+
+    async fn listen() -> (TcpListener, Client<HttpTransport>) {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = ProvisioningUrl::parse(&format!("http://{}/v2", listener.local_addr().unwrap())).unwrap();
+        let outbound = Arc::new(Outbound::new(vec!["127.0.0.1".parse().unwrap()]));
+        let transport = HttpTransport::new(outbound, AccountId::DEFAULT, url, Secret::new(TOKEN.to_owned()));
+        (listener, Client::new(transport, Dialect::Generic))
+    }
+
+    async fn read_head(stream: &mut TcpStream) -> String {
+        let mut head = Vec::new();
+        while !head.ends_with(b"\r\n\r\n") {
+            head.push(stream.read_u8().await.unwrap());
+        }
+        String::from_utf8(head).unwrap()
+    }
+
+    async fn respond(stream: &mut TcpStream, status: u16, body: &str) -> String {
+        let head = read_head(stream).await;
+        let response = format!("HTTP/1.1 {status} x\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+        stream.write_all(response.as_bytes()).await.unwrap();
+        head
+    }
+
+    #[test]
+    fn no_form_of_the_token_is_left() {
+        for (text, expected) in [
+            (format!("Bad token {TOKEN}."), "Bad token [token]."),
+            (format!("Bad token {}...", &TOKEN[..9]), "Bad token [token]..."),
+            (format!("é{}é", TOKEN.replace('/', "\\/")), "é[token]é"),
+            (TOKEN.replace('/', "%2F"), "[token]%2F[token]%2F[token]"),
+            ("No such user.".to_owned(), "No such user."),
+        ] {
+            assert_eq!(redact(&text, TOKEN), expected);
+        }
+        assert_eq!(redact("abc is wrong", "abc"), "[token] is wrong");
+    }
+
+    #[tokio::test]
+    async fn the_token_is_sent_and_does_not_come_back() {
+        let (listener, mut client) = listen().await;
+        let echo = format!(r#"{{"detail": "Unknown token {}"}}"#, TOKEN.replace('4', "\\u0034"));
+        let serving = async { respond(&mut listener.accept().await.unwrap().0, 401, &echo).await };
+
+        let (head, checked) = tokio::join!(serving, client.check_connection());
+        assert_eq!(checked.unwrap_err().to_string(), "HTTP 401: Unknown token [token]");
+        let authorization = format!("authorization: Bearer {TOKEN}\r\n");
+        for text in
+            ["GET /v2/Users?filter=userName%20eq%20%22", "user-agent: conclave/", authorization.as_str()]
+        {
+            assert!(head.contains(text), "{text} in {head}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_kept_connection_that_the_server_closes_is_no_outage() {
+        let (listener, mut client) = listen().await;
+        let serving = async {
+            let mut first = listener.accept().await.unwrap().0;
+            respond(&mut first, 200, NO_USERS).await;
+            read_head(&mut first).await;
+            drop(first);
+            respond(&mut listener.accept().await.unwrap().0, 200, NO_USERS).await;
+        };
+        let checking = async { (client.check_connection().await, client.check_connection().await) };
+
+        assert_eq!(tokio::join!(serving, checking).1, (Ok(()), Ok(())));
+    }
+
+    #[tokio::test]
+    async fn a_body_that_is_cut_is_no_response() {
+        let (listener, mut client) = listen().await;
+        let serving = async {
+            let mut stream = listener.accept().await.unwrap().0;
+            read_head(&mut stream).await;
+            let response = format!("HTTP/1.1 200 OK\r\ncontent-length: 500\r\n\r\n{NO_USERS}");
+            stream.write_all(response.as_bytes()).await.unwrap();
+        };
+
+        let ((), found) = tokio::join!(serving, client.find_user("amara", None));
+        assert!(matches!(found, Err(Error::Unavailable { .. })), "{found:?}");
+    }
+}
