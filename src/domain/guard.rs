@@ -8,6 +8,7 @@
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
 //! | a new or removed grant | [`grantor::record`] |
+//! | a user who is no longer active, or is again; a changed SCIM link | [`StatusChanges`] |
 //! | a later end date of the caller | [`end_date::guard::check_own`] |
 //! | fewer administrators in `default` | [`administrators::check`] |
 //!
@@ -23,6 +24,7 @@ use crate::authority::administrators;
 use crate::credential::{origin, promotion};
 use crate::effective::Grantor;
 use crate::effective::grantor::{self, Edges};
+use crate::offboarding::StatusChanges;
 use crate::openid::revocation::Review;
 use crate::{AccountId, Context, Rejection, audit, end_date, level};
 use journal::Journal;
@@ -65,12 +67,14 @@ pub(crate) fn run<T>(
         let review = Review::of(&diff, at)?;
         let records = members::find_unrecorded(&diff, revision)?;
         let edges = Edges::of(&diff)?;
+        let offboardings = StatusChanges::of(&diff)?;
 
         review.store(context)?;
         grantor::record(context, &edges, by)?;
         for record in records {
             audit::append_beside(context, record.action, record.target, &record.cause)?;
         }
+        offboardings.store(context)?;
     }
     Ok(result)
 }

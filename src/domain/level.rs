@@ -127,6 +127,8 @@ pub const AUDIT_CHANGES: u32 = 7;
 pub const PROVISIONING: u32 = 7;
 /// Rows that are too many for one command are deleted in the background.
 pub const PURGES: u32 = 7;
+/// The applications that each user has used, the results of back-channel logouts, and offboardings.
+pub const OFFBOARDING: u32 = 7;
 /// End dates of users and memberships.
 pub const END_DATES: u32 = 7;
 
@@ -146,6 +148,9 @@ pub(super) fn raise(context: &mut Context<'_>, to: u32) -> Result<Reply, Rejecti
     }
     if to == now {
         return Ok(Reply::Changed(false));
+    }
+    if now < OFFBOARDING && OFFBOARDING <= to {
+        crate::offboarding::assumed::begin_tracking(context.rows, context.at)?;
     }
     tables::LEVEL.put(context.rows, &[], &to)?;
     Ok(Reply::Changed(true))

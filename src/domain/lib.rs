@@ -43,7 +43,7 @@ pub mod membership;
 pub mod named;
 mod nesting;
 pub mod node;
-mod offboarding;
+pub mod offboarding;
 pub mod openid;
 pub mod operator;
 pub mod password_source;
@@ -410,6 +410,8 @@ pub enum Action {
     Provisioning(provisioning::ProvisioningCommand),
     /// End dates of users and memberships.
     EndDate(end_date::EndDateCommand),
+    /// The proof that a leaver's access has ended in each application.
+    Offboarding(offboarding::OffboardingCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

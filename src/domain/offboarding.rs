@@ -1,7 +1,32 @@
-//! Ending access always succeeds, whatever else in the same request, entry or row is wrong.
+//! Offboarding: ends the access of a leaver, and proves for each application that it has ended.
 //!
-//! Directories and files send all that they know of a person at once, and repeat it unchanged after an error. If one bad value
-//! rejected the whole, a leaver would keep access until somebody read the sender's log.
+//! | module | job |
+//! |---|---|
+//! | [`uses`] | one row for each application that a user has used, with the application's last responses |
+//! | [`logouts`], `links` | copy the results of back-channel logout and of outbound SCIM into those rows |
+//! | [`assumed`] | stands in for the uses from before the upgrade |
+//! | [`items`] | derives the state of each application from the rows |
+//! | [`record`] | stores what cannot be derived: when access ended, and who confirmed what |
+//! | `changes` | the row guard that begins, resets and completes offboardings |
+//! | [`upkeep`] | erases old offboardings, and catches up with changes that affect all users at once |
+//!
+//! # Why items are derived
+//! Deleting a client, pausing its provisioning or restoring the account changes the items of any number of users. No command could
+//! rewrite them all.
+
+pub mod assumed;
+mod changes;
+mod command;
+pub mod items;
+mod links;
+pub mod logouts;
+pub mod record;
+pub mod tokens;
+pub mod upkeep;
+pub mod uses;
+
+pub(crate) use changes::StatusChanges;
+pub use command::OffboardingCommand;
 
 use crate::import::attempt;
 use crate::{Context, Rejection};
@@ -14,7 +39,10 @@ pub(crate) struct Offboarded<E, R> {
     pub(crate) rest: Result<R, Rejection>,
 }
 
-/// Runs `end_access`, and then tries `change_rest`.
+/// Runs `end_access`, and then tries `change_rest`. So ending access succeeds, whatever else in the same request, entry or row is wrong.
+///
+/// Directories and files send all that they know of a person at once, and repeat it unchanged after an error. If one bad value
+/// rejected the whole, a leaver would keep access until somebody read the sender's log.
 ///
 /// `end_access` disables a user or removes members. It must read no other value of the request, and reject only a sender who may
 /// not do that: its rejection is that of the whole call.

@@ -17,6 +17,7 @@ mod tests;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::offboarding::{self, OffboardingCommand};
 use crate::openid::expiry;
 use crate::openid::secret::ClientSecret;
 use crate::rows::{Table, tables};
@@ -67,6 +68,12 @@ pub fn find_action(rows: &dyn Read, account: AccountId, now: Timestamp) -> Resul
     if !users.is_empty() {
         return Ok(Some(DeletionCommand::EraseLogins { users }.into()));
     }
+
+    let users = offboarding::upkeep::find_outdated(rows, account, now)?;
+    if !users.is_empty() {
+        return Ok(Some(Action::Offboarding(OffboardingCommand::Reconcile { users })));
+    }
+
     Ok(find(rows, account, now)?.map(Action::ClearUp))
 }
 

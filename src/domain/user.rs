@@ -421,6 +421,7 @@ pub(super) fn rehash(context: &mut Context<'_>, id: UserId, hash: &PasswordHash)
 pub(super) fn delete(context: &mut Context<'_>, id: UserId) -> Result<Reply, Rejection> {
     let mut user = existing(context.rows, context.account, id)?;
     directory::guard::deletion(context, id)?;
+    crate::offboarding::record::keep_draft(context, &user)?;
     mail::approval::deny(context, &user)?;
     directory::users::forget(context, id)?;
     import::forget_user(context, id)?;

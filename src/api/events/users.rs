@@ -45,6 +45,9 @@ const EVENTS: &[Event] = &[
     Event::new("invitation.withdraw", "Invitation revoked", "mail")
         .target("invitation/ID")
         .done("{actor} revoked the invitation of {recipient} | {actor} revoked an invitation"),
+    Event::new("offboarding.confirm", "Access ended by hand", "user")
+        .target("client/ID user/ID")
+        .done("{actor} confirmed that {user} has no access to {client} any more"),
     Event::new("password-link.create", "Password reset link created", "lock")
         .target("user/ID")
         .done("{actor} created a password reset link for {user}"),
@@ -102,6 +105,9 @@ const EVENTS: &[Event] = &[
         .target("role/editor")
         .done("{actor} invited {recipient} with {the role} | {actor} invited {recipient} | {actor} sent an invitation with {the role} | {actor} sent an invitation")
         .changes(),
+    Event::new("user.offboarded", "Offboarding complete", "user")
+        .target("user/ID")
+        .done("The access of {user} has ended in all applications"),
     Event::new("user.prove-password", "Password confirmed", "user")
         .target("user/ID")
         .done("{user} confirmed their password"),

@@ -46,6 +46,7 @@ mod mail_texts;
 mod memberships;
 pub(super) mod new_user;
 mod nodes;
+pub(super) mod offboarding;
 mod openid;
 mod operators;
 mod passkeys;
@@ -140,6 +141,11 @@ pub(super) fn operations() -> Vec<Section> {
         ),
         section("Email links", "Password resets and email verification.", links::operations()),
         section("Users", "Users, by ID, username, email address or `me`.", user_operations()),
+        section(
+            "Offboarding",
+            "Whether a leaver's access has ended in each application.",
+            offboarding::operations(),
+        ),
         section("Invitations", "Invite users by email.", invitations::operations()),
         section(
             "MFA",

@@ -16,7 +16,7 @@ use crate::delegation::{self, Manages};
 use crate::group::{self, nested};
 use crate::openid::api_access;
 use crate::openid::{access, options};
-use crate::user::attributes;
+use crate::user::{self, UserStatus, attributes};
 use crate::{
     AccountId, GroupId, Noun, Permission, Principal, Read, Rejection, RoleName, SessionId, directory,
     effective, membership, role,
@@ -276,6 +276,17 @@ impl Me<'_> {
     /// With `strict_delegation`, disabling or deleting a principal requires the same as taking it over.
     pub(super) fn outrank_if_strict(&self, target: &Principal) -> Result<(), Rejection> {
         if self.is_bound_by_strict()? { self.outrank(target) } else { Ok(()) }
+    }
+
+    /// As for disabling the user. A deleted user has no roles any more that `strict_delegation` could compare.
+    pub(crate) fn confirm_offboarding(&self, id: UserId) -> Result<(), Rejection> {
+        self.disable_user(id)?;
+
+        let found = user::find(self.rows, self.account, id)?;
+        if found.is_none_or(|row| row.value.status == UserStatus::Deleted) && self.is_bound_by_strict()? {
+            return Err(Rejection::Forbidden("`*`, for a deleted user (`strict_delegation`)".to_owned()));
+        }
+        Ok(())
     }
 
     fn is_strict(&self) -> Result<bool, Rejection> {

@@ -12,7 +12,7 @@ use crate::{AccountId, RawRow, Read, Rejection, Rows};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [u8; 27] = [
+const WATCHED: [u8; 29] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::END_DATE.tag(),
@@ -40,6 +40,8 @@ const WATCHED: [u8; 27] = [
     tables::CLIENT_SHARED_GROUPS.tag(),
     tables::RESOURCE.tag(),
     tables::CONSENT.tag(),
+    tables::USER_LINK.tag(),
+    tables::USER_OFFBOARDING.tag(),
 ];
 
 /// Rows that keep the value of a watched row before the first write to it.

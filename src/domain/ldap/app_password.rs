@@ -13,6 +13,7 @@ use crate::factor::required::{self, Way};
 use crate::federation::{Via, exclusive, sessions};
 use crate::level;
 use crate::mail::outbox::{Notice, notify};
+use crate::offboarding::uses;
 use crate::openid::access::{self, Denial};
 use crate::openid::assurance::Assurance;
 use crate::openid::client::{self, Client, ClientId};
@@ -219,6 +220,8 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<
     let password =
         AppPassword { id, client, label, hash, assurance, created_at: context.at, via, is_by_provider_mfa };
     save(context, user, &password)?;
+    // A bind with it needs no command.
+    uses::note_sign_in(context, &Principal::User(user), &password.client, uses::Way::Checked)?;
     notify(context, user, Notice::AppPasswordCreated(password.label))?;
     Ok(Reply::Done)
 }

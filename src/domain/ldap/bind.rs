@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::credential::Basis;
 use crate::federation::{exclusive, identity, provider};
+use crate::offboarding::uses::{self, Way};
 use crate::openid::access;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
@@ -79,5 +80,10 @@ pub(super) fn decide(context: &mut Context<'_>, bind: &PasswordBind) -> Result<R
     let is_admitted = principal == Principal::User(bind.user)
         && super::of(context.rows, context.account, &bind.client)?.is_some()
         && access::admits_at(context.rows, context.account, &principal, &bind.client, Assurance::Password)?;
-    Ok(if is_admitted { Reply::Done } else { Reply::SignInRefused { locked_until: None } })
+    if !is_admitted {
+        return Ok(Reply::SignInRefused { locked_until: None });
+    }
+
+    uses::note_sign_in(context, &principal, &bind.client, Way::Checked)?;
+    Ok(Reply::Done)
 }

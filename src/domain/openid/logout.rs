@@ -22,6 +22,7 @@ use super::{notice, session as client_session};
 use crate::authority::Caller;
 use crate::federation::Via;
 use crate::leader_work::{self, Work};
+use crate::offboarding::logouts::{Delivery, note_queued, note_settled};
 use crate::purge::{Position, Step};
 use crate::rows::tables;
 use crate::session::{Session, TokenProfile};
@@ -183,6 +184,11 @@ pub fn can_continue(rows: &dyn Read, account: AccountId) -> Result<bool, Rejecti
     Ok(notice::has_any(rows, account) || next_sweep(rows, account)?.is_some())
 }
 
+/// Whether more tokens will be queued for a user whose sessions have all ended.
+pub(crate) fn is_sweeping(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    Ok(tables::LOGOUT_SWEEP.has(rows, account, &Scope::User(user).key()?))
+}
+
 /// Whether an application has not been notified yet that this browser signed out.
 pub fn awaits_sign_out(
     rows: &dyn Read,
@@ -275,15 +281,23 @@ pub(super) fn resume(context: &mut Context<'_>) -> Result<Reply, Rejection> {
     Ok(Reply::Changed(is_changed))
 }
 
-/// Removes logout tokens from the queue.
-pub(super) fn settle(context: &mut Context<'_>, logouts: &[Logout]) -> Result<Reply, Rejection> {
-    let mut is_changed = false;
-    for key in logouts.iter().map(Logout::bytes) {
-        is_changed |= tables::LOGOUT_DUE.has(context.rows, context.account, &key);
+/// Removes logout tokens from the queue, and stores how their delivery has ended.
+pub(super) fn settle<'l>(
+    context: &mut Context<'_>,
+    deliveries: impl Iterator<Item = (&'l Logout, Delivery)>,
+) -> Result<Reply, Rejection> {
+    let mut settled = Vec::new();
+    for (logout, delivery) in deliveries {
+        let key = logout.bytes();
+        if tables::LOGOUT_DUE.has(context.rows, context.account, &key) {
+            settled.push((logout, delivery));
+        }
         tables::LOGOUT_DUE.delete(context.rows, context.account, &key);
     }
+
+    note_settled(context, &settled)?;
     note_work(context)?;
-    Ok(Reply::Changed(is_changed))
+    Ok(Reply::Changed(!settled.is_empty()))
 }
 
 /// Handles one page of targets, and stores the sweep if there may be more. Returns whether it queued a token.
@@ -337,6 +351,7 @@ fn queue(
     if is_wanted {
         let logout = Logout { revision: sweep.revision, target: key };
         tables::LOGOUT_DUE.put(context.rows, context.account, &logout.bytes(), &())?;
+        note_queued(context, &logout)?;
     }
     Ok(is_wanted)
 }

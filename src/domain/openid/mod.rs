@@ -49,6 +49,7 @@ use serde::{Deserialize, Serialize};
 use super::audit::session_of;
 use super::authority::{Caller, Me, permission, system_only};
 use super::factor::FactorKind;
+use super::offboarding::logouts::Delivery;
 use super::rows::{Ungated, tables};
 use super::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use super::session::{NewSession, Succession};
@@ -214,6 +215,10 @@ pub enum OpenIdCommand {
     },
     /// Like `OpenProgram`, if the rows that the node has read are still current.
     ConfirmProgram(OptimisticProgram),
+    /// Like `SettleLogouts`, with the result of each delivery.
+    RecordLogouts {
+        deliveries: Vec<(Logout, Delivery)>,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -244,6 +249,7 @@ impl Rule for OpenIdCommand {
             Self::SignOutExpired { .. } | Self::SettleLogouts { .. } => {
                 Spec::new(level::CLIENT_SESSIONS, Callers::System)
             }
+            Self::RecordLogouts { .. } => Spec::new(level::OFFBOARDING, Callers::System),
             Self::UseAssertion { .. } | Self::RefreshWithKey { .. } | Self::ContinueLogouts => {
                 Spec::new(level::CLIENT_SESSIONS, Callers::System).standalone(UNAUDITED).unaudited()
             }
@@ -277,6 +283,7 @@ impl Rule for OpenIdCommand {
             | Self::ContinueLogouts
             | Self::ContinueRevocation
             | Self::SettleLogouts { .. }
+            | Self::RecordLogouts { .. }
             | Self::KeepAlive { .. }
             | Self::RequestDevice(_) => Err(system_only()),
             // These change only the caller's own data.
@@ -326,6 +333,7 @@ impl Rule for OpenIdCommand {
             | Self::ContinueLogouts
             | Self::ContinueRevocation
             | Self::SettleLogouts { .. }
+            | Self::RecordLogouts { .. }
             | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
             | Self::KeepAlive { .. }
@@ -361,6 +369,7 @@ impl Rule for OpenIdCommand {
             | Self::SignOutExpired { .. }
             | Self::ContinueLogouts
             | Self::SettleLogouts { .. }
+            | Self::RecordLogouts { .. }
             | Self::ContinueRevocation
             | Self::KeepAlive { .. } => vec![],
         }
@@ -401,7 +410,12 @@ impl Rule for OpenIdCommand {
             Self::KeepAlive { session } => idle::keep_alive(context, *session),
             Self::ContinueLogouts => logout::resume(context),
             Self::ContinueRevocation => revocation::resume(context),
-            Self::SettleLogouts { logouts } => logout::settle(context, logouts),
+            Self::SettleLogouts { logouts } => {
+                logout::settle(context, logouts.iter().map(|logout| (logout, Delivery::Unconfirmed)))
+            }
+            Self::RecordLogouts { deliveries } => {
+                logout::settle(context, deliveries.iter().map(|(logout, delivery)| (logout, *delivery)))
+            }
         }
     }
 
@@ -442,6 +456,9 @@ impl Rule for OpenIdCommand {
             Self::VoidTokens { session, .. } => ("client.void-tokens", format!("session/{session}")),
             Self::ForgetNotices { notices } => notified(notices.iter().map(|notice| &notice.client)),
             Self::SettleLogouts { logouts } => notified(logouts.iter().map(|logout| &logout.target.client)),
+            Self::RecordLogouts { deliveries } => {
+                notified(deliveries.iter().map(|(logout, _)| &logout.target.client))
+            }
             Self::SignOutExpired { browser, .. } => ("session.end", format!("session/{browser}")),
             Self::UseAssertion { .. }
             | Self::RefreshWithKey { .. }

@@ -15,9 +15,10 @@ use super::logout::Terms;
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
-use super::{access, api_access, consent, cutoff};
+use super::{access, api_access, consent, cutoff, proxy};
 use crate::credential::{Basis, Lapse};
 use crate::federation::sessions;
+use crate::offboarding::uses::{self, Way};
 use crate::rows::tables;
 use crate::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
 use crate::{
@@ -382,7 +383,18 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
             logout::track(context, &key, code.lifetime, own.is_offline(), Some(terms))?;
         }
     }
+    let way = way_of(context.rows, context.account, code)?;
+    uses::note_sign_in(context, &opening.principal, &code.client, way)?;
     session::open_as(context, opening, &code.refresh)
+}
+
+/// Only forward auth redeems a code for one of its callbacks without a refresh token.
+fn way_of(rows: &dyn Read, account: AccountId, code: &Redemption) -> Result<Way, Rejection> {
+    let is_forward_auth = match (&code.redirect_uri, &code.refresh) {
+        (Some(uri), NewRefresh::None) => proxy::is_callback(rows, account, &code.client, uri.as_str())?,
+        _ => false,
+    };
+    Ok(if is_forward_auth { Way::Checked } else { Way::OwnSession })
 }
 
 pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Result<Reply, Rejection> {
@@ -424,6 +436,7 @@ pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Resu
     if let Some(subject) = program.subject {
         hand_down_proof(context, subject, program.session)?;
     }
+    uses::note_sign_in(context, &principal, &program.client, Way::OwnSession)?;
     let inherited = program.subject.map(|subject| sessions::via(context.rows, context.account, subject));
     let opening = session::Opening {
         id: program.session,

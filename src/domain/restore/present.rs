@@ -21,6 +21,10 @@ use crate::ldap::app_password::AppPassword;
 use crate::lockout::{Attempts, Count, Known};
 use crate::mail::ConfirmedEmail;
 use crate::membership::Membership;
+use crate::offboarding::assumed::AssumedUse;
+use crate::offboarding::logouts::LastLogout;
+use crate::offboarding::record::{Confirmation, Offboarding};
+use crate::offboarding::uses::{RemoteUser, Use};
 use crate::openid::assertion::UsedAssertion;
 use crate::openid::client::Client;
 use crate::openid::consent::Consent;
@@ -59,6 +63,13 @@ pub fn move_back(rows: &mut dyn Rows, was: Timestamp, present: Timestamp) -> Res
     if back.by_ms == 0 {
         return Ok(());
     }
+
+    let tracked_since = tables::USES_TRACKED_SINCE.get(rows, &[])?.map(|row| row.value);
+    if let Some(mut since) = tracked_since.filter(|since| *since > present) {
+        back.time(&mut since);
+        tables::USES_TRACKED_SINCE.put(rows, &[], &since)?;
+    }
+
     let mut after = None;
     while let Some(account) = next_account(rows, after) {
         after = Some(account);
@@ -240,6 +251,10 @@ has_times! {
     Deletion { due } but { by };
     DeletedLogin { deleted_at } but { user, name, email };
     Keeping { since } but {};
+    Use { first_at, logout, remote } but { name, ways };
+    Offboarding { ended_at, assumed, confirmations } but { is_announced };
+    AssumedUse { until } but { client, ways };
+    Confirmation { at } but { client, by };
     Provider { created_at, updated_at } but {
         id, uid, name, protocol, is_enabled, domains, creates_users, link, updates_profile, groups, trusts_mfa, is_exclusive
     };
@@ -306,6 +321,23 @@ impl HasTimes for Progress {
             | Self::Active { at, .. }
             | Self::Deactivating { since: at }
             | Self::Deactivated { at, .. } => change(at),
+        }
+    }
+}
+
+impl HasTimes for LastLogout {
+    fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
+        match self {
+            Self::Acknowledged { at } | Self::GivenUp { at, .. } => change(at),
+        }
+    }
+}
+
+impl HasTimes for RemoteUser {
+    fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
+        match self {
+            Self::MayBeActive => {}
+            Self::Deactivated { at } => change(at),
         }
     }
 }

@@ -31,6 +31,7 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
+use crate::level::OFFBOARDING;
 use crate::level::PROVISIONING;
 use crate::level::{
     ADDRESSES, ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLIENT_OPTIONS, CLIENT_SESSIONS, CONFIGURATION, CONSOLE,
@@ -48,6 +49,8 @@ use crate::mail::outbox::Mail;
 use crate::mail::server::{MailServer, OAuthClient};
 use crate::mail::text::MailText;
 use crate::membership::Membership;
+use crate::offboarding::record::Offboarding;
+use crate::offboarding::uses::Use;
 use crate::openid::Base;
 use crate::openid::access::Access;
 use crate::openid::api_access::{ApiAccess, ApiSession};
@@ -331,6 +334,14 @@ tables! {
     GROUP_NAMESAKE: () = 0x8f, since GUARDS, restore FromBackup, times none;
     /// By the tag of the table that has the grant, then its key there.
     GRANTED: Granted = 0x88, since GUARDS, restore FromBackup, times shift;
+    /// By user id, then client id. It outlives the user, as the next two do.
+    APPLICATION_USE: Use = 0x89, since OFFBOARDING, restore KeepCurrent, times shift;
+    /// By user id.
+    USER_OFFBOARDING: Offboarding = 0x8a, since OFFBOARDING, restore KeepCurrent, times shift;
+    /// By user id: only while an item has not ended.
+    OPEN_OFFBOARDING: () = 0x8b, since OFFBOARDING, restore KeepCurrent, times none;
+    /// By user id, the id of the browser's session, revision (big endian) and client id: an index of `LOGOUT_DUE`.
+    USER_LOGOUT_DUE: () = 0x8d, since OFFBOARDING, restore OnlyCurrent, times dropped;
     /// By webhook id.
     WEBHOOK: Webhook = 0x84, since CONSOLE, restore KeepCurrent, times shift;
     /// By webhook id.
@@ -534,6 +545,8 @@ pub(crate) const SLUG: GlobalTable<AccountId> = GlobalTable::new(0xb2);
 pub(crate) const ACCOUNT_SLUG: GlobalTable<Slug> = GlobalTable::new(0xb3);
 /// The cluster's level; see [`crate::level`].
 pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
+/// When the cluster reached the level that stores `APPLICATION_USE`.
+pub(crate) const USES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0x10);
 
 /// Sessions have new variants that nodes of an older release cannot decode.
 fn is_session(value: &[u8], level: u32) -> bool {

@@ -22,6 +22,7 @@ use crate::ldap::LdapCommand;
 use crate::mail::link::LinkCommand;
 use crate::mail::outbox::MailCommand;
 use crate::node::NodeCommand;
+use crate::offboarding::OffboardingCommand;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::ClientSetting;
 use crate::operator::OperatorCommand;
@@ -128,6 +129,7 @@ impl Action {
             Self::LdapSource(command) => command.frees_space(),
             Self::Provisioning(command) => command.frees_space(),
             Self::Purge(command) => command.frees_space(),
+            Self::Offboarding(command) => command.frees_space(),
             Self::EndDate(command) => command.frees_space(),
         }
     }
@@ -360,6 +362,15 @@ impl NodeCommand {
     }
 }
 
+impl OffboardingCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Reconcile { .. } => true,
+            Self::Confirm { .. } => false,
+        }
+    }
+}
+
 impl OpenIdCommand {
     fn frees_space(&self) -> bool {
         match self {
@@ -372,6 +383,7 @@ impl OpenIdCommand {
             | Self::SignOutExpired { .. }
             | Self::ContinueLogouts
             | Self::SettleLogouts { .. }
+            | Self::RecordLogouts { .. }
             | Self::ContinueRevocation => true,
             Self::SetBase { .. }
             | Self::AddKeys { .. }

@@ -20,6 +20,7 @@ mod ldap;
 mod ldap_sources;
 mod mails;
 mod migration;
+mod offboarding;
 mod openid;
 mod purges;
 mod refusals;
@@ -170,6 +171,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         imports::commands().into_iter().map(Action::Import).collect(),
         ldap::commands().into_iter().map(Action::Ldap).collect(),
         purges::commands().into_iter().map(Action::Purge).collect(),
+        offboarding::commands().into_iter().map(Action::Offboarding).collect(),
     ];
     actions.concat()
 }
@@ -298,6 +300,7 @@ fn lines() -> String {
     one("Verdict/Err", &Err::<crate::Reply, _>(Rejection::Unauthenticated), &mut text);
     access_lines(&mut text);
     imports::lines(&mut text);
+    offboarding::lines(&mut text);
     rows(&mut text);
     text
 }
@@ -571,6 +574,10 @@ fn rows(text: &mut String) {
         PASSKEYS_ENABLE_MFA(&[]) = true;
         SESSION_LIMITS(&[]) = mails::session_limits();
         WAS_DISABLED(b"id") = ();
+        APPLICATION_USE(b"path") = offboarding::application_use();
+        USER_OFFBOARDING(b"id") = offboarding::stored();
+        OPEN_OFFBOARDING(b"id") = ();
+        USER_LOGOUT_DUE(b"path") = ();
         FAILED_SIGN_INS(b"id") = mails::failed_sign_ins();
         REVOCATION_SWEEP(&[]) = openid::revocation_sweeps().remove(1);
     }
@@ -640,6 +647,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("ACCOUNT_SLUG", rows, text);
     tables::LEVEL.put(rows, &[], &300).unwrap();
     put("LEVEL", rows, text);
+    tables::USES_TRACKED_SINCE.put(rows, &[], &sample::at()).unwrap();
+    put("USES_TRACKED_SINCE", rows, text);
 }
 
 /// Removes the only row and writes it to the text.

@@ -4,6 +4,7 @@
 //! is skipped.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -18,6 +19,7 @@ use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::leader_work::{self, Work};
+use crate::domain::offboarding::logouts::{Delivery, LogoutFailure};
 use crate::domain::openid::client::{self, Client, ClientId};
 use crate::domain::openid::logout::{self, Logout, TargetKey};
 use crate::domain::openid::notice::{self, BrowserState, NoticeKey};
@@ -30,6 +32,13 @@ type Due = (AccountId, Logout);
 /// The clients that gave no response in this round, each with the error. Their other tokens fail without a request, or the
 /// timeouts of one application would delay all others.
 type Unreachable = Mutex<BTreeMap<(AccountId, ClientId), String>>;
+
+/// Why a delivery has failed.
+struct Undelivered {
+    failure: LogoutFailure,
+    /// For the log and the audit log. It may name the application's host.
+    why: String,
+}
 
 /// How often a delivery has failed, and when it is tried again.
 #[derive(Clone, Copy)]
@@ -71,6 +80,12 @@ const TOKEN_SECS: u64 = 120;
 
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 
+impl Undelivered {
+    fn without_response(why: &dyn Display) -> Self {
+        Self { failure: LogoutFailure::NoResponse, why: why.to_string() }
+    }
+}
+
 impl Memory {
     fn is_ready(&self, due: &Due) -> bool {
         self.failed.get(due).is_none_or(|tries| tries.next <= Instant::now())
@@ -104,8 +119,8 @@ impl App {
                     self.run_logout_command(account, command).await;
                 }
                 let settled = self.send_all(&view, round.due, &mut memory).await;
-                for (account, logouts) in settled {
-                    self.run_logout_command(account, settling(logouts, has_queue)).await;
+                for (account, deliveries) in settled {
+                    self.run_logout_command(account, settling(deliveries, level)).await;
                 }
             } else {
                 memory = Memory::default();
@@ -150,27 +165,31 @@ impl App {
         view: &View,
         due: Vec<Due>,
         memory: &mut Memory,
-    ) -> BTreeMap<AccountId, Vec<Logout>> {
+    ) -> BTreeMap<AccountId, Vec<(Logout, Delivery)>> {
         let unreachable = &Unreachable::default();
         let sent = stream::iter(due).map(|due| async move {
-            let failure = self.deliver(view, due.0, &due.1.target, unreachable).await.err();
-            (due, failure)
+            let result = self.deliver(view, due.0, &due.1.target, unreachable).await;
+            (due, result)
         });
         let mut sent = sent.buffer_unordered(AT_ONCE);
         let mut settled: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        while let Some((due, failure)) = sent.next().await {
+        while let Some((due, result)) = sent.next().await {
             let count = memory.failed.remove(&due).map_or(0, |tries| tries.count);
             let (account, client) = (due.0, &due.1.target.client);
-            if let Some(why) = failure {
-                if let Some(pause) = AGAIN.get(count) {
-                    tracing::info!(%account, %client, why, "a back-channel logout request failed");
-                    memory.failed.insert(due, Tries { count: count + 1, next: Instant::now() + *pause });
-                    continue;
+            let delivery = match result {
+                Ok(delivery) => delivery,
+                Err(Undelivered { failure, why }) => {
+                    if let Some(pause) = AGAIN.get(count) {
+                        tracing::info!(%account, %client, why, "a back-channel logout request failed");
+                        memory.failed.insert(due, Tries { count: count + 1, next: Instant::now() + *pause });
+                        continue;
+                    }
+                    tracing::warn!(%account, %client, why, "giving up on a back-channel logout request");
+                    self.observe(account, given_up(&due.1.target, &why));
+                    Delivery::GivenUp(failure)
                 }
-                tracing::warn!(%account, %client, why, "giving up on a back-channel logout request");
-                self.observe(account, given_up(&due.1.target, &why));
-            }
-            settled.entry(account).or_default().push(due.1);
+            };
+            settled.entry(account).or_default().push((due.1, delivery));
         }
         settled
     }
@@ -182,23 +201,32 @@ impl App {
         account: AccountId,
         target: &TargetKey,
         unreachable: &Unreachable,
-    ) -> Result<(), String> {
+    ) -> Result<Delivery, Undelivered> {
         let errors = || unreachable.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(error) = errors().get(&(account, target.client.clone())) {
-            return Err(error.clone());
+            return Err(Undelivered::without_response(error));
         }
-        let client =
-            client::find(view, account, &target.client).map_err(|rejection| rejection.to_string())?;
-        let Some(client) = client.map(|row| row.value) else { return Ok(()) };
-        let Some(uri) = &client.notice_uri else { return Ok(()) };
-        let token =
-            self.logout_token(view, account, &client, target).map_err(|failure| failure.to_string())?;
+
+        let client = client::find(view, account, &target.client);
+        let client = client.map_err(|rejection| Undelivered::without_response(&rejection))?;
+        let Some(client) = client.map(|row| row.value) else { return Ok(Delivery::Unconfirmed) };
+        let Some(uri) = &client.notice_uri else { return Ok(Delivery::Unconfirmed) };
+
+        let token = self.logout_token(view, account, &client, target);
+        let token = token.map_err(|failure| Undelivered::without_response(&failure))?;
         let form = format!("logout_token={token}");
+
         let response = self.outbound.post_logout_form(account, uri.as_str(), form).await;
         match response.map(|response| response.status) {
-            Ok(200 | 204) => Ok(()),
-            Ok(status) => Err(format!("it responded with {status}")),
-            Err(error) => Err(errors().entry((account, client.id)).or_insert(error.to_string()).clone()),
+            Ok(200 | 204) => Ok(Delivery::Acknowledged),
+            Ok(status) => Err(Undelivered {
+                failure: LogoutFailure::Status(status),
+                why: format!("it responded with {status}"),
+            }),
+            Err(error) => {
+                let why = errors().entry((account, client.id)).or_insert(error.to_string()).clone();
+                Err(Undelivered { failure: LogoutFailure::NoResponse, why })
+            }
         }
     }
 
@@ -248,12 +276,17 @@ fn queued(view: &View, changed: &BTreeSet<AccountId>, memory: &Memory) -> Round 
 }
 
 /// The command that removes tokens which need no further delivery.
-fn settling(logouts: Vec<Logout>, has_queue: bool) -> OpenIdCommand {
-    if has_queue {
-        return OpenIdCommand::SettleLogouts { logouts };
+fn settling(deliveries: Vec<(Logout, Delivery)>, level: u32) -> OpenIdCommand {
+    if level >= level::OFFBOARDING {
+        return OpenIdCommand::RecordLogouts { deliveries };
+    }
+
+    let logouts = deliveries.into_iter().map(|(logout, _)| logout);
+    if level >= level::CLIENT_SESSIONS {
+        return OpenIdCommand::SettleLogouts { logouts: logouts.collect() };
     }
     let key = |Logout { target, .. }| NoticeKey { browser: target.browser, client: target.client };
-    OpenIdCommand::ForgetNotices { notices: logouts.into_iter().map(key).collect() }
+    OpenIdCommand::ForgetNotices { notices: logouts.map(key).collect() }
 }
 
 /// A record for the administrators of the application, who do not see the logs of nodes: the user may still be signed in there.

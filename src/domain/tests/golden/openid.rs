@@ -2,6 +2,7 @@
 
 use super::samples::{account, at, label, sealed, secret, session, user, uuid};
 use super::sessions::new_session;
+use crate::offboarding::logouts::Delivery;
 use crate::openid::assertion::UsedAssertion;
 use crate::openid::brand::{Brand, Logo};
 use crate::openid::client::{
@@ -144,6 +145,9 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
         OpenIdCommand::ContinueRevocation,
         OpenIdCommand::KeepAlive { session: browser() },
         OpenIdCommand::ConfirmProgram(optimistic_program()),
+        OpenIdCommand::RecordLogouts {
+            deliveries: vec![(Logout { revision: 300, target: target_key() }, Delivery::Acknowledged)],
+        },
     ]
 }
 

@@ -1,0 +1,55 @@
+//! Finds the offboardings that the guard cannot keep current: they have expired, or a restore or the deletion of a client has changed
+//! them together with any number of others.
+
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+use super::record::{self, Phase};
+use super::uses;
+use crate::rows::tables;
+use crate::{AccountId, Read, Rejection, Timestamp, UserId};
+
+/// The most users that one command reconciles.
+pub(super) const MAX_USERS: usize = 100;
+
+/// Some users for whom [`Reconcile`](super::OffboardingCommand::Reconcile) has work. Reads all users of the account.
+pub fn find_outdated(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Vec<UserId>, Rejection> {
+    let mut outdated = Vec::new();
+    for user in list_candidates(rows, account)? {
+        if is_outdated(rows, account, user, now)? {
+            outdated.push(user);
+        }
+        if outdated.len() == MAX_USERS {
+            break;
+        }
+    }
+    Ok(outdated)
+}
+
+/// All users with an offboarding, and the inactive ones with a use.
+fn list_candidates(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<UserId>, Rejection> {
+    let mut inactive = Vec::new();
+    tables::USER.visit(rows, account, &mut |row| {
+        inactive.extend(row.map(|row| (!row.value.is_active()).then_some(row.value.id)).transpose());
+        ControlFlow::Continue(())
+    });
+
+    let mut users = inactive.into_iter().collect::<Result<BTreeSet<_>, _>>()?;
+    users.retain(|user| uses::has_any(rows, account, *user));
+    for (key, _) in tables::USER_OFFBOARDING.revisions(rows, account) {
+        users.insert(record::parse_user(&key)?);
+    }
+    Ok(users)
+}
+
+fn is_outdated(rows: &dyn Read, account: AccountId, user: UserId, now: Timestamp) -> Result<bool, Rejection> {
+    let find_report = || record::find(rows, account, user, now);
+    Ok(match Phase::of(rows, account, user, now)? {
+        Phase::Active(_) => record::is_stored(rows, account, user),
+        Phase::Stored(..) => {
+            find_report()?.is_some_and(|report| report.is_complete() == record::is_open(rows, account, user))
+        }
+        Phase::Draft(_) => find_report()?.is_some_and(|report| !report.items.is_empty()),
+        Phase::Expired => true,
+    })
+}

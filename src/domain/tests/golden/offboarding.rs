@@ -1,0 +1,56 @@
+//! Samples of offboardings, and of the uses that they are derived from.
+
+use super::samples::{at, label, user};
+use super::variants_of;
+use crate::Principal;
+use crate::offboarding::OffboardingCommand;
+use crate::offboarding::assumed::AssumedUse;
+use crate::offboarding::logouts::{Delivery, LastLogout, LogoutFailure};
+use crate::offboarding::record::{Confirmation, Offboarding};
+use crate::offboarding::uses::{RemoteUser, Use, Way};
+use crate::openid::client::ClientId;
+
+const WAYS: [Way; 2] = [Way::OwnSession, Way::Checked];
+const FAILURE: LogoutFailure = LogoutFailure::Status(503);
+
+fn client() -> ClientId {
+    ClientId::parse("wiki").unwrap()
+}
+
+pub(super) fn commands() -> Vec<OffboardingCommand> {
+    vec![
+        OffboardingCommand::Confirm { user: user(), client: client() },
+        OffboardingCommand::Reconcile { users: vec![user()] },
+    ]
+}
+
+pub(super) fn application_use() -> Use {
+    Use {
+        first_at: at(),
+        name: Some(label()),
+        ways: WAYS.into(),
+        logout: Some(LastLogout::GivenUp { at: at(), failure: FAILURE }),
+        remote: Some(RemoteUser::Deactivated { at: at() }),
+    }
+}
+
+pub(super) fn stored() -> Offboarding {
+    Offboarding {
+        ended_at: at(),
+        assumed: vec![AssumedUse { client: client(), until: at(), ways: WAYS.into() }],
+        confirmations: vec![Confirmation { client: client(), by: Principal::User(user()), at: at() }],
+        is_announced: true,
+    }
+}
+
+pub(super) fn lines(text: &mut String) {
+    let deliveries = [Delivery::Acknowledged, Delivery::GivenUp(FAILURE), Delivery::Unconfirmed];
+    let logouts = [LastLogout::Acknowledged { at: at() }, LastLogout::GivenUp { at: at(), failure: FAILURE }];
+
+    variants_of("OffboardingCommand", &commands(), text);
+    variants_of("UseWay", &WAYS, text);
+    variants_of("RemoteUser", &[RemoteUser::MayBeActive, RemoteUser::Deactivated { at: at() }], text);
+    variants_of("LogoutDelivery", &deliveries, text);
+    variants_of("LogoutFailure", &[LogoutFailure::NoResponse, FAILURE], text);
+    variants_of("LastLogout", &logouts, text);
+}
