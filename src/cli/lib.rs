@@ -52,7 +52,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
-use conclave_backend::{app, auth, clock, config, replica, secret, telemetry};
+use conclave_backend::{app, auth, clock, config, date, replica, secret, telemetry};
 use conclave_domain as domain;
 use conclave_http as http;
 use futures_util::future::LocalBoxFuture;

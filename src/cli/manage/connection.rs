@@ -140,7 +140,7 @@ impl Connection {
     pub(super) async fn names(
         &mut self,
         request: Request,
-        name: fn(&Value) -> String,
+        name: impl Fn(&Value) -> String,
     ) -> Result<String, Failure> {
         let page = match self.try_send(request).await?.and_then(|response| response.json()) {
             Ok(page) => page,
@@ -162,8 +162,12 @@ impl Connection {
     /// Sends a write, and reports it.
     pub(super) async fn change(&mut self, request: Request, message: &str) -> Result<(), Failure> {
         let response = self.send(request).await?;
+        self.report_change(&response, message)
+    }
+
+    pub(super) fn report_change(&self, response: &Value, message: &str) -> Result<(), Failure> {
         let is_unchanged = response.get("changed") == Some(&Value::Bool(false));
-        self.report(&response, &format!("{message}{}", if is_unchanged { " (no change)" } else { "" }))
+        self.report(response, &format!("{message}{}", if is_unchanged { " (no change)" } else { "" }))
     }
 
     pub(super) fn report(&self, response: &Value, message: &str) -> Result<(), Failure> {

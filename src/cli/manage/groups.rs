@@ -7,12 +7,13 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::access::{self, UsersArgs};
-use super::connection::{Confirmation, Connection, Limit, get};
+use super::connection::{Confirmation, Connection, Limit, get, items};
+use super::end_dates::{ExpiresArg, with_expiry};
 use super::fields::{Body, SetArgs};
 use super::preview::{self, DryRun};
 use super::print::{self, Columns, text};
 use super::users;
-use crate::Failure;
+use crate::{BadInput, Failure};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum GroupCommand {
@@ -60,8 +61,15 @@ pub(crate) enum GroupCommand {
         #[command(flatten)]
         preview: DryRun,
     },
-    /// Add a member to a group.
-    Add(MembershipArgs),
+    /// Add a member to a group, or change the end date of a membership.
+    ///
+    /// Without `--expires`, a member keeps their end date.
+    Add {
+        #[command(flatten)]
+        membership: MembershipArgs,
+        #[command(flatten)]
+        end: ExpiresArg,
+    },
     /// Remove a member from a group.
     Remove(MembershipArgs),
 }
@@ -110,6 +118,7 @@ pub(super) struct Member {
 pub(super) const EXAMPLES: &str = "Examples:
   conclave group create Platform --description 'Runs the infrastructure'
   conclave group add Platform maya
+  conclave group add On-call tomas --expires 7d
   conclave group add Engineering --group Platform
   conclave group users Engineering
   conclave group delete Platform --dry-run";
@@ -145,7 +154,10 @@ pub(super) async fn run(api: &mut Connection, command: GroupCommand) -> Result<(
             preview::confirm(api, confirmation, action, &format!("Delete the group {group}")).await?;
             (Request::new(Method::DELETE, &["groups", &id]), format!("Deleted the group {group}"))
         }
-        GroupCommand::Add(args) => return change_member(api, args, true).await,
+        GroupCommand::Add { membership, end } if end.expires.is_some() => {
+            return add_until(api, membership, end).await;
+        }
+        GroupCommand::Add { membership, .. } => return change_member(api, membership, true).await,
         GroupCommand::Remove(args) => return change_member(api, args, false).await,
     };
     api.change(request, &message).await
@@ -166,6 +178,24 @@ async fn change_member(api: &mut Connection, args: MembershipArgs, is_added: boo
             .await;
     }
     api.change(member.request(method, &group), &message).await
+}
+
+/// Not by `PUT`, whose body an older cluster ignores: it would add the member for ever.
+async fn add_until(api: &mut Connection, args: MembershipArgs, end: ExpiresArg) -> Result<(), Failure> {
+    if args.member.group.is_some() {
+        return Err(BadInput("only users and service accounts can have an end date".to_owned()).into());
+    }
+    if args.preview.dry_run {
+        return change_member(api, args, true).await;
+    }
+
+    let member = args.member.resolve(api).await?;
+    let group = id(api, &args.parent).await?;
+    let body = json!({"member": member.reference(), "expires_at": end.expires.map(Value::from)});
+
+    let response =
+        end.send(api, Request::new(Method::POST, &["groups", &group, "members"]).json(body)).await?;
+    api.report_change(&response, &format!("Added {} to {}{}", member.name, args.parent, end.remark()))
 }
 
 impl Fields {
@@ -221,6 +251,16 @@ async fn show(api: &mut Connection, group: &str) -> Result<(), Failure> {
     };
     let roles = api.names(get(&["bindings"]).query("principal", Some(format!("groups/{id}"))), role).await?;
     let groups = api.names(get(&["groups", &id, "members", "groups"]), |group| text(group, "name")).await?;
-    let users = api.names(get(&["users"]).query("group", Some(&id)), users::name).await?;
+    let users = list_first_users(api, &id).await?;
     print::details(&group, &[("roles", roles), ("groups", groups), ("users", users)])
+}
+
+/// One list has the names, another the end dates. Both begin with the users, ordered by ID.
+async fn list_first_users(api: &mut Connection, group: &str) -> Result<String, Failure> {
+    let members = api.send(get(&["groups", group, "members"]).query("limit", Some(200))).await?;
+    let describe = |user: &Value| {
+        let membership = items(&members).iter().find(|member| member.get("id") == user.get("id"));
+        with_expiry(users::name(user), membership.unwrap_or(&Value::Null))
+    };
+    api.names(get(&["users"]).query("group", Some(group)), describe).await
 }

@@ -10,6 +10,7 @@ mod apps;
 mod audit;
 mod connection;
 mod contexts;
+mod end_dates;
 mod fields;
 mod groups;
 mod login;

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::access::{self, Filter, UserAccessArgs, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
+use super::end_dates::{ExpiresArg, local_time, with_expiry, with_local_times};
 use super::fields::{Body, SetArgs};
 use super::print::{self, Columns, plain, text};
 use super::sign_in_failures::{self, FailuresArgs};
@@ -165,6 +166,8 @@ pub(crate) struct Profile {
     #[arg(long, value_name = "NAME")]
     last_name: Option<String>,
     #[command(flatten)]
+    end: ExpiresArg,
+    #[command(flatten)]
     set: SetArgs,
 }
 
@@ -183,11 +186,13 @@ pub(super) const EXAMPLES: &str = "Examples:
   conclave user access maya
   conclave user administrators --without-mfa
   conclave user invite maya@example.com --role engineer
+  conclave user update maya --expires 2027-03-31
   conclave user disable maya
   conclave user list --json | jq -r '.[].email'";
 
 const CREATE_EXAMPLES: &str = "Examples:
   conclave user create maya --email maya@example.com --group Platform --invite
+  conclave user create ida@agency.example --invite --expires 90d
   conclave user create tomas --set attributes.department=Finance --password-stdin < password.txt";
 
 const RECOVER_EXAMPLES: &str = "Examples:
@@ -200,6 +205,7 @@ const COLUMNS: Columns = &[
     ("STATUS", |user| text(user, "status")),
     ("MFA", |user| if text(user, "has_second_factor") == "true" { "yes" } else { "no" }.to_owned()),
     ("NAME", |user| format!("{} {}", text(user, "first_name"), text(user, "last_name")).trim().to_owned()),
+    ("EXPIRES", |user| local_time(user, "expires_at")),
 ];
 
 pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<(), Failure> {
@@ -211,9 +217,10 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
         UserCommand::Create(args) => create(api, args).await,
         UserCommand::Update { user: UserArg { user }, name, profile } => {
             api.peek("user", &user).await?;
+            let end = profile.end;
             let body = profile.finish(Body::default().text("name", name))?;
-            let request = Request::new(Method::PATCH, &["users", &user]).json(body);
-            api.change(request, &format!("Updated the user {user}")).await
+            let updated = end.send(api, Request::new(Method::PATCH, &["users", &user]).json(body)).await?;
+            api.report(&updated, &format!("Updated the user {user}{}", end.remark()))
         }
         UserCommand::Delete { user, restorable: false } => {
             user_deletion::delete_permanently(api, &user).await
@@ -278,7 +285,7 @@ impl ConfirmedUser {
 impl Profile {
     fn finish(self, body: Body) -> Result<Value, Failure> {
         let body = body.text("email", self.email).text("first_name", self.first_name);
-        Ok(body.text("last_name", self.last_name).finish(&self.set)?)
+        Ok(body.text("last_name", self.last_name).with("expires_at", self.end.expires).finish(&self.set)?)
     }
 }
 
@@ -325,8 +332,8 @@ async fn show(api: &mut Connection, user: &str) -> Result<(), Failure> {
     }
     let all = |list| get(&["users", &text(&user, "id"), list]).query("transitive", Some(true));
     let roles = api.names(all("roles"), plain).await?;
-    let groups = api.names(all("groups"), |group| text(group, "name")).await?;
-    print::details(&user, &[("roles", roles), ("groups", groups)])
+    let groups = api.names(all("groups"), |group| with_expiry(text(group, "name"), group)).await?;
+    print::details(&with_local_times(&user, &["expires_at"]), &[("roles", roles), ("groups", groups)])
 }
 
 async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
@@ -343,8 +350,10 @@ async fn create(api: &mut Connection, args: CreateArgs) -> Result<(), Failure> {
         .with("password", password)
         .with("passwordless", password.is_none().then_some(true))
         .with("invite", args.invite.then_some(true));
-    let mut user = api.send(Request::new(Method::POST, &["users"]).json(args.profile.finish(body)?)).await?;
-    let mut message = format!("Created the user {}", name(&user));
+    let end = args.profile.end;
+    let mut user =
+        end.send(api, Request::new(Method::POST, &["users"]).json(args.profile.finish(body)?)).await?;
+    let mut message = format!("Created the user {}{}", name(&user), end.remark());
     if let (Some(password), Some(fields)) = (generated, user.as_object_mut()) {
         fields.insert("password".to_owned(), password.expose().as_str().into());
         message = format!("{message} with the password {}", password.expose());

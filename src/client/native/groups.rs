@@ -143,7 +143,7 @@ impl Groups {
         self.0.get(principal.below(&self.0).word("groups"))
     }
 
-    fn one(&self, group: impl Display) -> Target {
+    pub(super) fn one(&self, group: impl Display) -> Target {
         self.0.below("groups").name(group)
     }
 

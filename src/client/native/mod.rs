@@ -17,6 +17,7 @@ mod config;
 mod delegation;
 mod directories;
 mod effective_access;
+mod end_dates;
 mod events;
 mod export;
 mod factors;
@@ -85,6 +86,7 @@ pub use effective_access::{
     AccessEntry, AccessGrantor, AccessPath, AccessProfile, AccessStep, Audience, AudienceFilter,
     EffectiveAccess, UserAccess, UserWithAccess,
 };
+pub use end_dates::Expiring;
 pub use events::{Event, EventQuery, Events};
 pub use export::{Export, ExportOptions};
 pub use factors::{

@@ -86,12 +86,12 @@ pub struct UserFilter {
 }
 
 #[derive(Serialize)]
-struct UserBody<'b, U> {
+pub(super) struct UserBody<'b, U> {
     #[serde(flatten)]
-    user: &'b U,
+    pub(super) user: &'b U,
     #[serde(flatten)]
-    extras: &'b UserExtras,
-    passwordless: bool,
+    pub(super) extras: &'b UserExtras,
+    pub(super) passwordless: bool,
 }
 
 #[derive(Serialize)]

@@ -8,6 +8,7 @@ mod configuration;
 mod delegation;
 mod directories;
 mod effective_access;
+mod end_dates;
 mod imports;
 mod katamari;
 mod mails;

@@ -72,6 +72,7 @@ async fn every_operation_has_a_method_that_works() {
     mails(&client, &root).await;
     super::mails::links(&client, &root).await;
     super::onboarding::users(&root.account()).await;
+    super::end_dates::set_and_remove(&root.account()).await;
     super::webhooks::all(&root).await;
 
     let records = account.audit().list(0, Some(3)).await.unwrap().value.items;

@@ -21,7 +21,7 @@ class Commands(unittest.TestCase):
         self.says("user create tomas@example.com --password-stdin", "Created the user tomas@example.com\n", PASSWORD)
         shell.run("user update maya@example.com --first-name '' --last-name Öz --set language=de")
         shell.run("user disable maya")
-        self.assertEqual(shell.run("user list --status disabled"), "maya\tmaya@example.com\tdisabled\tno\tÖz\n")
+        self.assertEqual(shell.run("user list --status disabled"), "maya\tmaya@example.com\tdisabled\tno\tÖz\t\n")
         shell.run("user enable maya")
         self.says("user show maya", "language\tde\n")
         self.says("user invite a@example.com,b@example.com", "Invited b@example.com")
@@ -49,6 +49,27 @@ class Commands(unittest.TestCase):
         self.says("user recover maya", "--yes", code=2)
         self.says("user recover maya --email maya@example.com --generate-password --yes", "The new password is")
         self.says("user recover maya --yes", "Next: Review the audit log")
+
+    def test_end_dates(self):
+        shell, berlin = self.shell, {"TZ": "CET-1CEST,M3.5.0,M10.5.0/3"}
+        self.says("user create maya --expires 31.07.2099", "maya (expires 2099-07-31 23:59:59 +02:00) with", **berlin)
+        self.assertEqual(shell.json("user show maya")["expires_at"], "2099-07-31T21:59:59.000Z")
+        self.says("user update maya --expires 'Jan 5, 2099 5pm UTC'", "(expires 2099-01-05 18:00:00 +01:00)", **berlin)
+        self.says("user show maya", "expires_at\t2099-01-05 12:00:00 -05:00\n", TZ="EST5")
+        self.says("user list -S maya", "\t2099-01-05 18:00:00 +01:00\n", **berlin)
+        self.says("user update maya --expires 01/02/2099", "2 January 2099 or 1 February 2099", code=2)
+        self.says("user update maya --expires ''", "not a date", code=2)
+        self.says("user update maya --expires 2020-01-01", "expires_at", code=1)
+        self.says("user update maya --expires never", "(no end date)")
+
+        shell.run("group create Staff")
+        self.says("group add Staff maya --expires 30d", "Added maya to Staff (expires 20")
+        shell.run("group add Staff maya")
+        self.says("group show Staff", "users\tmaya (expires 20")
+        self.says("user show maya", "groups\tStaff (expires 20")
+        self.says("group add Staff --group Staff --expires 30d", "only users and service accounts", code=2)
+        shell.run("group add Staff maya --expires never")
+        self.assertNotIn("expires", shell.run("user show maya"))
 
     def test_audit_log(self):
         shell = self.shell
@@ -192,6 +213,10 @@ class Commands(unittest.TestCase):
         self.assertNotIn("may have", self.shell.run("group list", code=1, **env))
         proxy.canned = [(200, {"id": "1"}), (200, {"items": ["editor"]}), (400, {"field": "transitive"})]
         self.says("user show maya", "roles\teditor\ngroups\t(not available)\n", **env)
+        proxy.canned = [(200, {"id": "1"}), (200, {"items": [{"id": "2"}]}), (405, {"code": "method_not_allowed"})]
+        self.says("group add Staff maya --expires 30d", "does not support end dates", code=1, **env)
+        proxy.canned = [(400, {"code": "invalid_request", "field": "expires_at"})]
+        self.says("user create maya --expires 30d", "does not support end dates", code=1, **env)
         proxy.canned = [(404, {"code": "route_not_found"})]
         self.says("config export", "upgrade the cluster", code=1, **env)
         self.says("whoami", "does not speak TLS", code=1, **env | {"CONCLAVE_URL": URLS[0].replace("http", "https")})
