@@ -6,7 +6,7 @@ use warp::http::HeaderMap;
 use warp::http::header::AUTHORIZATION;
 
 use super::Api;
-use crate::app::App;
+use crate::app::{App, Failure};
 use crate::domain::AccountId;
 use crate::domain::slug;
 use crate::http::json::MAX_BODY_BYTES;
@@ -38,10 +38,12 @@ pub(super) fn of_native(api: &Api) -> BodyLimit {
 fn has_valid_token(app: &App, path: &str, headers: &HeaderMap) -> bool {
     let token = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.rsplit(' ').next());
     let (Some(token), view) = (token, app.cluster.view()) else { return false };
-    let is_of_application = || {
+    let as_application = || {
         let name = path.split('/').nth(3)?;
         let account = AccountId::parse(name).ok().or_else(|| slug::resolve(&view, name).ok()?)?;
-        app.application_caller(&view, account, token).ok()?
+        Some(app.application_caller(&view, account, token))
     };
-    app.authenticate(&view, token).is_ok() || is_of_application().is_some()
+    // The owner of a valid token is busy while an expiry is pending, and must learn that instead of a limit.
+    matches!(app.authenticate(&view, token), Ok(_) | Err(Failure::Busy { .. }))
+        || matches!(as_application(), Some(Ok(Some(_)) | Err(Failure::Busy { .. })))
 }

@@ -248,6 +248,8 @@ fn may_do(
     on: Option<&Target>,
 ) -> Result<CheckResult, Problem> {
     let (rows, account) = (permit.rows(), permit.account());
+    page.app.check_end_date(page.view, account, who)?;
+
     let found = verdict(permit, who, requested)?;
     let is_allowed = match on {
         Some(on) if found != Verdict::Disabled => {
@@ -365,6 +367,7 @@ fn what_may(page: &Page<'_>, who: &Principal, on: Option<&Target>) -> Result<Che
         return Ok(result("off", "Enter a permission too.".to_owned(), Vec::new()));
     }
     let (view, account) = (page.view, page.account);
+    page.app.check_end_date(view, account, who)?;
     match who.standing(view, account) {
         Ok(standing) if standing.is_root => {
             return Ok(result("", format!("{name} is the root user, who has all permissions."), Vec::new()));

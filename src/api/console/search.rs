@@ -195,7 +195,7 @@ async fn by_id(page: &Page<'_>, text: &str, now: Timestamp) -> Result<Vec<Hit>, 
     if page.holds(permission::READ_SESSIONS)?
         && let Some(Stored { value, .. }) = session::find(view, account, SessionId::new(id))?
     {
-        let is_live = session::live(view, account, value.id, now).is_ok();
+        let is_live = session::find_live(view, account, value.id, now).is_ok();
         let about = if is_live { "Active session" } else { "The session has ended" };
         hits.extend(of_principal(page, "Session", &value.principal, about)?);
     }

@@ -166,7 +166,7 @@ impl Answered {
 
 /// A principal that does not exist, or is disabled, has no permissions: the answer is no, not an error.
 fn answer(api: &Api, signed: &Signed, question: &Question) -> Result<Answered, Problem> {
-    let about = about(signed, question.user.as_deref(), question.service_account.as_deref())?;
+    let about = about(api, signed, question.user.as_deref(), question.service_account.as_deref())?;
     let resource = question.resource.as_ref().map(|one| Target::resource(&one.kind, &one.id)).transpose()?;
     let permission = Permission::parse(&question.permission)?;
     let permission = match &resource {
@@ -196,6 +196,7 @@ fn answer(api: &Api, signed: &Signed, question: &Question) -> Result<Answered, P
 
 /// The principal that a question is about: the caller if it names none, `None` if the named principal does not exist.
 pub(super) fn about(
+    api: &Api,
     signed: &Signed,
     user: Option<&str>,
     service_account: Option<&str>,
@@ -219,6 +220,9 @@ pub(super) fn about(
     // Checked before the reply shows whether the principal exists, or is ambiguous: unauthorized callers must not learn it.
     if !about.as_ref().is_ok_and(|about| *about == Some(caller.principal())) {
         caller.authorize::<Check>(&signed.now, &signed.rows)?;
+        if let Ok(Some(other)) = &about {
+            api.app.check_end_date(&signed.now, caller.account(), other)?;
+        }
     }
     about
 }

@@ -10,8 +10,8 @@ use super::{Answer, Api, Call, Operation, find_user, route};
 use crate::api::call::bad_id;
 use crate::api::reply::{self, Page};
 use crate::api::signed::{Reader, ReaderOf};
-use crate::app::Caller;
 use crate::app::permit::ReadClients;
+use crate::app::{App, Caller};
 use crate::domain::authority::permission;
 use crate::domain::openid::access::{self, Match};
 use crate::domain::openid::assurance::Assurance;
@@ -87,6 +87,7 @@ impl Decision {
     /// Decides for the user whom `login` names; 404 if there is none. The reason names a group only for a caller who may read
     /// groups.
     pub(in crate::api) fn new(
+        app: &App,
         rows: &View,
         caller: &Caller,
         client: &Client,
@@ -95,6 +96,8 @@ impl Decision {
         let account = caller.account();
         let found = user::find(rows, account, find_user(rows, caller, login)?)?;
         let user = found.filter(|row| row.value.status != UserStatus::Deleted).ok_or_else(bad_id)?.value;
+        app.check_end_date(&app.cluster.view(), account, &Principal::User(user.id))?;
+
         let denied = |reason: &str| Ok(Self { allowed: false, reason: reason.to_owned() });
         if !client.is_enabled {
             return denied("The application is disabled.");
@@ -125,12 +128,13 @@ impl Decision {
     }
 }
 
-async fn test(_: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
+async fn test(api: &Api, call: &Call, by: &Reader<ReadClients>, client: &str) -> Answer {
     let Reader { signed, permit } = by;
     let AccessQuery { user } = call.query()?;
     let client =
         client::find(permit.rows(), permit.account(), &client_id(client)?)?.ok_or_else(bad_id)?.value;
-    let decision = Decision::new(permit.rows(), &signed.caller, &client, user.as_deref().unwrap_or("me"))?;
+    let decision =
+        Decision::new(&api.app, permit.rows(), &signed.caller, &client, user.as_deref().unwrap_or("me"))?;
     Ok(reply::at(signed.rows.revision(), StatusCode::OK, &decision))
 }
 

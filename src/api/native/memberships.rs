@@ -103,8 +103,10 @@ async fn list(_: &Api, call: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
 }
 
 /// The permissions of a principal, in the form in which its roles have them.
-async fn list_permissions(_: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
+async fn list_permissions(api: &Api, _: &Call, by: &ReaderOf<ReadUsers>) -> Answer {
     let ReaderOf { signed, about, permit } = by;
+    api.app.check_end_date(&signed.now, permit.account(), about)?;
+
     let mut items: Vec<String> = Vec::new();
     // A disabled principal has no permissions, whatever its roles say. A permission check gives the same answer.
     if let Ok(standing) = about.standing(permit.rows(), permit.account()) {

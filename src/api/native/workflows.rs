@@ -89,7 +89,7 @@ async fn who(api: &Api, call: &Call, by: &Reader<Check>) -> Answer {
 
 async fn check(api: &Api, call: &Call, Asker { signed, .. }: &Asker<Check>) -> Answer {
     let body: Question = call.json()?;
-    let about = about(signed, body.user.as_deref(), body.service_account.as_deref())?;
+    let about = about(api, signed, body.user.as_deref(), body.service_account.as_deref())?;
     let steps = parse(&body.steps)?;
     let now = api.app.now(&signed.rows);
     let stop = match about {

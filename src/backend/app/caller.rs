@@ -241,7 +241,8 @@ impl Caller {
         self.is_root
     }
 
-    /// Whether the session has ended or the token was revoked, for a request that lasts.
+    /// Whether the session has ended or the token was revoked, for a request that lasts. A pending expiry stops such a
+    /// request too: the client resumes it with a new one.
     pub fn is_revoked(&self, rows: &View, now: Timestamp) -> bool {
         let is_void = |issued_at| match openid::session::find(rows, self.account, self.session) {
             Ok(Some(own)) => issued_at <= own.void_until,

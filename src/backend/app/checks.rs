@@ -1,9 +1,13 @@
 //! Answers which principals have a permission, and which roles give it. Changes nothing.
 
+use conclave_cluster::state::View;
+
 use super::permit::{Check, Permit};
 use super::{App, Failure};
 use crate::domain::group::nested;
-use crate::domain::{GroupId, Permission, Principal, Rejection, RoleName, effective, role};
+use crate::domain::{
+    AccountId, GroupId, Permission, Principal, Rejection, RoleName, effective, end_date, role,
+};
 
 /// The principals that have a permission.
 #[derive(Debug)]
@@ -47,6 +51,17 @@ impl Verdict {
 }
 
 impl App {
+    /// Rejects a check about a principal whose end date has passed, until the expiry is applied. `current` must not be the rows
+    /// of a past revision, where it stays pending for ever.
+    pub fn check_end_date(
+        &self,
+        current: &View,
+        account: AccountId,
+        about: &Principal,
+    ) -> Result<(), Rejection> {
+        end_date::check(current, account, about, self.now(current))
+    }
+
     /// All principals that have a permission, at most `most`.
     pub async fn list_holders(
         &self,

@@ -23,6 +23,7 @@ mod dates;
 pub mod directories;
 mod download;
 pub mod effective_access;
+mod end_dates;
 pub mod exports;
 pub mod factors;
 pub mod failure;

@@ -367,7 +367,11 @@ impl App {
             return Err(Rejection::BadCredentials.into());
         };
         let is_active = service::find(view, account, id)?.is_some_and(|row| row.value.is_active);
-        if is_active { Ok(id) } else { Err(Failure::Disabled) }
+        if !is_active {
+            return Err(Failure::Disabled);
+        }
+        self.check_end_date(view, account, &Principal::Service(id))?;
+        Ok(id)
     }
 
     /// Opens a session; `None` if the log refuses it because of a lock. The caller does not try again then: that would take

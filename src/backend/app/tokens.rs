@@ -17,7 +17,7 @@ use crate::domain::session::TokenProfile;
 use crate::domain::status_list::Issuer;
 use crate::domain::{
     AccountId, Action, Actor, Command, Noun, Permission, Principal, Rejection, Reply, Timestamp, authority,
-    effective, level, session, user,
+    effective, end_date, level, session, user,
 };
 use crate::secret::Secret;
 
@@ -86,6 +86,7 @@ impl App {
     ) -> Result<Tokens, Failure> {
         let grant = &session.grant;
         let expires_at = at.plus(grant.access).min(session.expires_at);
+        let expires_at = end_date::cap(view, account, &session.principal, expires_at)?;
         let ahead = if level::of(view)? >= level::DATES { self.ahead(view) } else { Ahead::NONE };
         let iat = ahead.date(at).seconds();
         let standing = session.principal.standing(view, account).map_err(gone)?;
@@ -260,7 +261,7 @@ impl App {
             id = session::pointer(view, account, &shown)?.map(|pointer| pointer.session);
         }
         let now = self.now(view);
-        Ok(id.and_then(|id| session::live(view, account, id, now).ok()).map(|live| live.session))
+        Ok(id.and_then(|id| session::find_live(view, account, id, now).ok()).map(|live| live.session))
     }
 }
 

@@ -13,7 +13,8 @@ use crate::group::nested::{self, Reached};
 use crate::openid::access::{self, Access, Match};
 use crate::openid::client::ClientId;
 use crate::{
-    AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId, operator, role, user,
+    AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId, end_date, operator, role,
+    user,
 };
 
 /// One grant: the user, or what the step before leads to, has `to`.
@@ -26,6 +27,8 @@ pub struct Step {
     pub granted_at: Option<Timestamp>,
     /// `None` if it was never recorded.
     pub granted_by: Option<Grantor>,
+    /// The end date of a membership.
+    pub expires_at: Option<Timestamp>,
 }
 
 /// From the user outwards, such as: the group Platform, the group Engineering, the application Vault.
@@ -197,10 +200,14 @@ impl<'r> Tracer<'r> {
     fn read_step(&self, edge: &Edge<'_>, to: &Entitlement) -> Result<Step, Rejection> {
         let (granted_at, granted_by) = edge.find_origin(self.rows, self.account)?;
         let is_open_to_all = matches!(edge, Edge::Rule(_, Match::Everyone));
-        Ok(Step { to: to.clone(), is_open_to_all, granted_at, granted_by })
+        let expires_at = match edge {
+            Edge::Member(group, member) => end_date::of_member(self.rows, self.account, *group, member)?,
+            Edge::Nesting(..) | Edge::Binding(_) | Edge::Rule(..) => None,
+        };
+        Ok(Step { to: to.clone(), is_open_to_all, granted_at, granted_by, expires_at })
     }
 }
 
 fn without_grantor(to: Entitlement, granted_at: Option<Timestamp>) -> Path {
-    vec![Step { to, is_open_to_all: false, granted_at, granted_by: None }]
+    vec![Step { to, is_open_to_all: false, granted_at, granted_by: None, expires_at: None }]
 }

@@ -15,9 +15,10 @@ macro_rules! tags {
 
 tags! { USER, MAPPED_MEMBER, GROUP_MEMBER, MEMBER_GROUP, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE }
 
-/// The account in the cluster. Users and memberships are merged first, then expiries, then dates, and then their indexes.
+/// The account in the cluster and in the backup. Users and memberships are merged first, then expiries, then dates, and then their indexes.
 pub(super) struct EndDates<'d> {
     pub(super) now: &'d dyn Read,
+    pub(super) backup: &'d dyn Read,
     pub(super) account: AccountId,
     /// Whether the current rows belong to the account of the backup.
     pub(super) is_known: bool,
@@ -50,7 +51,7 @@ impl EndDates<'_> {
         }
     }
 
-    /// The index rows that a merged date lacks. The indexes are merged later, and lose what belongs to no date.
+    /// The index rows of a merged date that neither side has: a restore that this one replaces may have brought the date.
     pub(super) fn index(
         &self,
         (table, rest): (u8, &[u8]),
@@ -64,7 +65,8 @@ impl EndDates<'_> {
             tables::PRINCIPAL_END_DATE.key(self.account, &pending.principal_key()),
         ];
         let empty = encode(&())?;
-        let missing = keys.into_iter().filter(|key| self.now.get(key).is_none());
+        let missing =
+            keys.into_iter().filter(|key| self.now.get(key).or_else(|| self.backup.get(key)).is_none());
         Ok(missing.map(|key| (key, Some(empty.clone()))).collect())
     }
 

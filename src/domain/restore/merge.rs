@@ -269,7 +269,7 @@ impl Merge<'_> {
         let directories = Some(Sides { now: self.now, backup: self.backup, account: self.account })
             .filter(|sides| is_known && !versions.is_empty() && sides.have_any());
         let revoked = self.revoked(mode);
-        let end_dates = EndDates { now: self.now, account: self.account, is_known };
+        let end_dates = EndDates { now: self.now, backup: self.backup, account: self.account, is_known };
         for (key, mut row) in versions.into_iter().take(limit) {
             if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
                 writes.push((tables::MAIL_DUE.key(&mail::due_key(self.account, &mail)), None));

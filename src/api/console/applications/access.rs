@@ -139,7 +139,7 @@ impl AccessTab {
 
 impl TestResult {
     fn new(page: &Page<'_>, rows: &View, client: &Client, user: UserId) -> Result<Self, Problem> {
-        let decision = Decision::new(rows, page.caller, client, &format!("by-id/{user}"))?;
+        let decision = Decision::new(page.app, rows, page.caller, client, &format!("by-id/{user}"))?;
         let somebody = Names::new(page)?.of(&Principal::User(user))?;
         Ok(Self { decision, name: somebody.name, page: somebody.page })
     }

@@ -156,9 +156,12 @@ fn kind(t: &Texts, action: &str) -> Option<(&'static str, &'static str)> {
         | "recovery-codes.create"
         | "device.remember"
         | "device.remove" => ("shield", t.factors_changed),
-        "role.assign" | "role.set" | "role.unassign" | "group.add-member" | "group.remove-member" => {
-            ("group", t.access_changed)
-        }
+        "role.assign"
+        | "role.set"
+        | "role.unassign"
+        | "group.add-member"
+        | "group.remove-member"
+        | "group.set-end-date" => ("group", t.access_changed),
         "identity.add" | "identity.remove" => ("signin", t.identities),
         "app-password.create" => ("key", t.new_app_password),
         "app-password.revoke" => ("key", t.app_password_removed),

@@ -133,6 +133,10 @@ struct StepView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     granted_by: Option<GrantorView>,
+    /// For the user's own membership in a group: when it ends (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, format = DateTime)]
+    expires_at: Option<String>,
 }
 
 /// Who granted a step, and by which means.
@@ -229,6 +233,7 @@ impl From<Step> for StepView {
             everyone: step.is_open_to_all,
             granted_at: step.granted_at.map(time),
             granted_by: step.granted_by.map(GrantorView::from),
+            expires_at: step.expires_at.map(time),
         }
     }
 }

@@ -45,6 +45,7 @@ impl AccessReader {
             is_open_to_all: step.is_open_to_all,
             granted_at: step.granted_at,
             granted_by: step.granted_by.as_ref().map(|grantor| self.name_grantor(grantor)).transpose()?,
+            expires_at: step.expires_at.map(|end| self.ahead.date(end)),
         })
     }
 

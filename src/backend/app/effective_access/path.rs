@@ -20,6 +20,8 @@ pub struct Step {
     pub granted_at: Option<Timestamp>,
     /// `None` if it was never recorded.
     pub granted_by: Option<GrantedBy>,
+    /// The end date of a membership.
+    pub expires_at: Option<Timestamp>,
 }
 
 /// Something that a user can have.
@@ -186,7 +188,13 @@ mod tests {
 
     fn step(kind: Kind, name: Option<&str>, granted_at: Option<u64>) -> Step {
         let to = Item { kind, id: None, name: name.map(str::to_owned) };
-        Step { to, is_open_to_all: false, granted_at: granted_at.map(Timestamp), granted_by: None }
+        Step {
+            to,
+            is_open_to_all: false,
+            granted_at: granted_at.map(Timestamp),
+            granted_by: None,
+            expires_at: None,
+        }
     }
 
     #[test]

@@ -32,8 +32,8 @@ use crate::domain::session::Proof;
 use crate::domain::sign_in::failures;
 use crate::domain::user::UserStatus;
 use crate::domain::{
-    AccountId, Action, Actor, AppPasswordId, Command, Origin, Rejection, Reply, SecretHash, UserId, level,
-    user,
+    AccountId, Action, Actor, AppPasswordId, Command, Origin, Principal, Rejection, Reply, SecretHash,
+    UserId, end_date, level, user,
 };
 use crate::leader::Gate;
 use crate::replica::Consistency;
@@ -276,7 +276,11 @@ impl Target {
                 let user = person.user.id;
                 let mut all = app_password::list(&tree.rows, tree.account, user)?.into_iter();
                 let Some(found) = all.find(|one| token::is_same(&one.hash, hash)) else { return Ok(None) };
-                Ok(is_valid(tree, user, &found)?.then_some(Credential::AppPassword(user, found.id)))
+                if !is_valid(tree, user, &found)? {
+                    return Ok(None);
+                }
+                check_end_date(tree, user)?;
+                Ok(Some(Credential::AppPassword(user, found.id)))
             }
             Self::Outsider(..) | Self::Nobody => Ok(None),
         }
@@ -306,8 +310,17 @@ impl Bound {
                 (*user, current.transpose()?.flatten().as_ref() == Some(state))
             }
         };
-        is_valid.then(|| tree.seen_by(user)).transpose()
+        if !is_valid {
+            return Ok(None);
+        }
+        check_end_date(&tree, user)?;
+        tree.seen_by(user).map(Some)
     }
+}
+
+/// An error leaves the connection bound, and counts as no failed bind.
+fn check_end_date(tree: &Tree, user: UserId) -> Result<(), Rejection> {
+    end_date::check(&tree.rows, tree.account, &Principal::User(user), tree.now)
 }
 
 /// The secret of a public client proves nothing. A short one from an import could be guessed, because no limit applies here.

@@ -20,7 +20,6 @@ use crate::app::{App, Failure, Request};
 use crate::auth::cache::TokenHash;
 use crate::auth::jws;
 use crate::auth::signer::ACCESS_TOKEN_TYP;
-use crate::auth::token;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session as client_session;
@@ -164,8 +163,7 @@ impl App {
         let Some((own, session)) = session_of_refresh(view, account, token)? else {
             return Ok(inactive);
         };
-        let is_good = own.client == client.row.id
-            && session::find_by_refresh(view, account, &token::refresh_hash(token), self.now(view)).is_ok();
+        let is_good = own.client == client.row.id && self.is_current_refresh(view, account, token)?;
         Ok(if is_good {
             let scopes: Vec<String> = own.scopes.iter().map(ToString::to_string).collect();
             let subject = legacy_id::subject(view, account, &client.row.id, &session.principal)?;

@@ -165,7 +165,7 @@ impl App {
         (user, browser): (&str, SessionId),
         request: &Request,
     ) -> Result<bool, Failure> {
-        match session::live(view, account, browser, self.now(view)) {
+        match session::find_live(view, account, browser, self.now(view)) {
             Ok(live) => {
                 return self.end_browser_session(account, &live.session, request).await.map(|()| true);
             }

@@ -45,6 +45,20 @@ impl App {
         Ok((opened(&done, account)?, done.at))
     }
 
+    /// Whether the refresh token is valid now. An error says nothing about the token.
+    pub(super) fn is_current_refresh(
+        &self,
+        view: &View,
+        account: AccountId,
+        token: &str,
+    ) -> Result<bool, Rejection> {
+        match session::find_by_refresh(view, account, &token::refresh_hash(token), self.now(view)) {
+            Ok(_) => Ok(true),
+            Err(Rejection::BadRefreshToken) => Ok(false),
+            Err(other) => Err(other),
+        }
+    }
+
     /// Presents a used refresh token to the log, which ends its session. Otherwise a thief who has bound a stolen token to a key
     /// would keep the session when its owner returns without that key.
     pub(super) async fn report_if_used(
@@ -55,9 +69,7 @@ impl App {
         token: &str,
         request: &Request,
     ) -> Result<(), Failure> {
-        let is_current =
-            session::find_by_refresh(view, account, &token::refresh_hash(token), self.now(view)).is_ok();
-        if is_current || session.refresh == Refresh::Fixed {
+        if self.is_current_refresh(view, account, token)? || session.refresh == Refresh::Fixed {
             return Ok(());
         }
         let (_, action) = successor(session, token, &mut self.repeatable(account, token)?)?;

@@ -27,7 +27,9 @@ use crate::domain::openid::session::{self as client_session, ClientSession};
 use crate::domain::openid::{api_access, client, idle, legacy_id, resource, settings};
 use crate::domain::session::Session;
 use crate::domain::status_list::Issuer;
-use crate::domain::{AccountId, Label, Lifetime, Principal, Rejection, SessionId, Timestamp, authority};
+use crate::domain::{
+    AccountId, Label, Lifetime, Principal, Rejection, SessionId, Timestamp, authority, end_date,
+};
 use crate::secret::Secret;
 
 /// The tokens that an application gets.
@@ -242,6 +244,8 @@ impl App {
         let expires_at = at.plus(lifetime.min(session.grant.access)).min(session.expires_at);
         let expires_at = idle::deadline(view, account, &own.client, session)?
             .map_or(expires_at, |idle| idle.min(expires_at));
+        // A lost role sets no bit in a status list.
+        let expires_at = end_date::cap(view, account, &session.principal, expires_at)?;
         let ahead = self.ahead(view);
         let scope = scopes.join(" ");
         let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;

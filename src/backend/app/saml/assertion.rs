@@ -22,7 +22,7 @@ use crate::domain::saml::SamlCommand;
 use crate::domain::saml::application::SignedPart;
 use crate::domain::saml::session::{self as saml_session, NameId, SessionIndex, SignIn};
 use crate::domain::session::Session;
-use crate::domain::{Action, Noun, Principal, Rejection, SessionId, UserId};
+use crate::domain::{Action, Noun, Principal, Rejection, SessionId, UserId, end_date};
 
 /// What an application would be told about a user who has signed in with a password.
 #[derive(Clone, Debug)]
@@ -139,6 +139,7 @@ impl App {
         let class = to.saml().and_then(|saml| saml.class(Assurance::of(&factors)));
         let (ahead, key) = (self.ahead(view), self.signing_key_of(view, application)?);
         let ends_at = session.opened_at.plus(application.settings.session).min(session.expires_at);
+        let ends_at = end_date::cap(view, account, &session.principal, ends_at)?;
         let assertion = Assertion {
             id: &new_id()?,
             audience: application.audience().map_err(|_| Rejection::BadCredentials)?,

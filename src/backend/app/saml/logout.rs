@@ -139,7 +139,7 @@ impl App {
         };
         let LogoutRequest { id: in_response_to, relay_state, .. } = message;
         let then = Then::Respond { client: application.client.id.clone(), in_response_to, relay_state };
-        let live = |id: &SessionId| session::live(view, account, *id, now);
+        let live = |id: &SessionId| session::find_live(view, account, *id, now);
         if let Some((_, browser)) = named.iter().find(|(own, _)| live(own).is_ok()) {
             self.end_browser_session(account, &live(browser)?.session, request).await?;
             return Ok(Ok(Received::SignedOut(Logout { browsers: vec![*browser], then })));

@@ -48,7 +48,7 @@ impl App {
     ) -> Result<(), Rejection> {
         let now = self.now(view);
         let Principal::User(user) = session.principal else { return Ok(()) };
-        if session::live(view, account, session.id, now).is_ok() {
+        if session::find_live(view, account, session.id, now).is_ok() {
             return Ok(());
         }
 
