@@ -42,6 +42,10 @@
 #
 # access lists the users of applications, groups and roles among USERS (300000), and exports them as CSV.
 #
+# provisioning disables users while an application is idle, and during a first sync of USERS (100000), for at most SYNC_S (90).
+#
+# end_dates lets MEMBERS (100000) memberships expire at one moment. With OLD=FILE, it also compares checks with that binary's.
+#
 # status_list revokes COUNT of SESSIONS (10000) tokens, of /v1 and then of OIDC, which the Python SDK validates offline.
 #
 # ldap compares searches with those of slapd, which gets a copy of the tree with its USERS (100000).

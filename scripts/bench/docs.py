@@ -127,7 +127,21 @@ FIGURES = {
     "console": {
         "search among 1,000,000 users": ("slowest search: p99", "p99 " + VALUE),
         "memory per event feed": ("memory of each feed, with its connection", VALUE)},
+    "provisioning": {
+        "from disabling to the SCIM request, p50": ("idle: p50", VALUE),
+        "the same, p99": ("idle: p99", VALUE),
+        "during a first sync of 100,000 users, p50": ("during a first sync: p50", VALUE),
+        "during that sync, p99": ("during a first sync: p99", VALUE),
+        "users that the sync sends": ("first sync", "{ratio}/s")},
+    "end_dates": {
+        "longest write of others while 100,000 memberships expire": ("longest write of others", VALUE),
+        "longest check of others meanwhile": ("longest check of others", VALUE),
+        "until all have expired": ("until all have expired", VALUE),
+        "allowed checks in an account without dates": ("allowed: ours", "{ratio} × the previous release"),
+        "denied checks there": ("denied: ours", "{ratio} × the previous release")},
 }
+# A run without OLD lacks these rows, and the page keeps its figures.
+REQUIRE_OLD = {"allowed: ours", "denied: ours"}
 
 
 def publish():
@@ -140,6 +154,8 @@ def publish():
         told = json.loads(file.read_text())
         rows = {row["label"]: row for row in told["rows"]}
         for text, (label, template) in figures.items():
+            if label in REQUIRE_OLD and label not in rows:
+                continue
             values = {key: shown(rows[label][key]) for key in ("throughput", "p99_ms", "ratio", "unit")}
             head = f"| `{name}` | {text} |"
             line = f"{head} {template.format(**values)} | {told['machine']['version']} |"

@@ -21,6 +21,7 @@ import configuration
 import console
 import credentials
 import docs
+import end_dates
 import factors
 import faults
 import forward_auth
@@ -37,6 +38,7 @@ import oauth
 import openid
 import passwords
 import permissions
+import provisioning
 import revocation
 import saml
 import scale
@@ -93,6 +95,8 @@ RUNS = {
     "console": (console.console, "pages of the console with USERS (1000000) against 1000; FEEDS (10000) event feeds"),
     "cli": (cli.cli, "the time of `conclave user list`, from the start of its process to its end"),
     "scim": (scim.scim, "new users by SCIM; adding a member to a group of MEMBERS (100000) against a small group"),
+    "provisioning": (provisioning.provisioning, "from disabling to the SCIM request, also in a sync of USERS (100000)"),
+    "end_dates": (end_dates.end_dates, "MEMBERS (100000) expire at once: how long others wait; checks against OLD=FILE"),
     "gap": (faults.gap, "the time without writes after kill -9 of the leader, TIMES (10) times"),
     "handover": (faults.handover, "writes while the leader steps down, TIMES times"),
     "config": (configuration.configuration, "`conclave config diff` and `apply` of 500 objects"),
