@@ -58,6 +58,7 @@ struct Line {
 /// The most permissions, the most other privileges, and the most ways to keep one.
 const MAX_ENTRIES: usize = 100;
 const MAX_WAYS: usize = 5;
+const PROVISIONED: &str = "Provisioned application";
 
 impl AccessPreview {
     /// `None` if the action will be rejected. Running it tells why.
@@ -138,6 +139,7 @@ impl Kind {
         let (icon, noun, place, name) = match privilege {
             Privilege::Administration => ("shield", "Conclave", String::new(), "Administrator rights"),
             Privilege::Application { name, .. } => ("apps", "Application", String::new(), name.as_str()),
+            Privilege::ProvisionedAccount { name, .. } => ("apps", PROVISIONED, String::new(), name.as_str()),
             Privilege::Role { on, name } if on.is_all() => ("role", "Role", String::new(), name.as_str()),
             Privilege::Role { on, name } => {
                 ("role", "Role", format!(" on {}", quoted(on.as_str())), name.as_str())
@@ -180,10 +182,17 @@ impl<'w> Wording<'w> {
         names.sort_by_cached_key(|name| name.to_lowercase());
         let (plural, object) = if names.len() == 1 { ("", "it") } else { ("s", "each") };
 
+        let [loss, gain] = if kind.noun == PROVISIONED {
+            [("get", "deactivated there"), ("get", "activated there")]
+        } else {
+            [("lose", object), ("gain", object)]
+        };
+
         let mut lines = Vec::new();
-        for (tone, verb, tally) in [("bad", "lose", &difference.lost), ("good", "gain", &difference.gained)] {
+        for (tone, predicate, tally) in [("bad", loss, &difference.lost), ("good", gain, &difference.gained)]
+        {
             if tally.count() > 0 {
-                lines.push(self.line(tone, (verb, object), tally)?);
+                lines.push(self.line(tone, predicate, tally)?);
             }
         }
 

@@ -57,7 +57,7 @@ pub fn keep_readable(mut preview: Preview, caller: &Caller, rows: &View) -> Resu
     let reads_roles = caller.holds(rows, permission::READ_ROLES)?;
 
     preview.differences.retain(|privilege, _| match privilege {
-        Privilege::Application { .. } => reads_applications,
+        Privilege::Application { .. } | Privilege::ProvisionedAccount { .. } => reads_applications,
         Privilege::Administration
         | Privilege::Role { .. }
         | Privilege::Permission(_)

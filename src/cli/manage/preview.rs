@@ -79,11 +79,17 @@ fn list_side_effects(action: &Value) -> Vec<&'static str> {
 fn describe(preview: &AccessPreview) -> Vec<String> {
     let mut lines = Vec::new();
     for difference in &preview.differences {
+        let [loss, gain] = if difference.kind == "provisioned_account" {
+            [("get", "deactivated there"), ("get", "activated there")]
+        } else {
+            [("lose", "it"), ("gain", "it")]
+        };
+
         lines.push(title(difference));
-        lines.extend(describe_tally(&difference.lost, "lose", "", preview.complete));
-        lines.extend(describe_tally(&difference.gained, "gain", "", preview.complete));
+        lines.extend(describe_tally(&difference.lost, loss, "", preview.complete));
+        lines.extend(describe_tally(&difference.gained, gain, "", preview.complete));
         for kept in &difference.kept {
-            lines.extend(describe_tally(&kept.by, "keep", &way(kept), preview.complete));
+            lines.extend(describe_tally(&kept.by, ("keep", "it"), &way(kept), preview.complete));
         }
     }
 
@@ -106,6 +112,7 @@ fn title(difference: &AccessDifference) -> String {
     match (difference.kind.as_str(), difference.on.as_deref()) {
         ("administration", _) => "Administrator rights".to_owned(),
         ("application", _) => format!("Application {name}"),
+        ("provisioned_account", _) => format!("Provisioned application {name}"),
         ("role", None | Some("*")) => format!("Role {name}"),
         ("role", Some(on)) => format!("Role {name} on {on}"),
         ("permission", _) => format!("Permission {name}"),
@@ -123,7 +130,12 @@ fn way(kept: &KeptAccess) -> String {
 }
 
 /// Such as "  7 users lose it: ann, ben and 5 more"; `None` for nobody.
-fn describe_tally(tally: &AccessTally, verb: &str, way: &str, is_complete: bool) -> Option<String> {
+fn describe_tally(
+    tally: &AccessTally,
+    (verb, object): (&str, &str),
+    way: &str,
+    is_complete: bool,
+) -> Option<String> {
     let counted = |count: u64, noun: &str| match count {
         0 => None,
         1 => Some(format!("1 {noun}")),
@@ -143,7 +155,7 @@ fn describe_tally(tally: &AccessTally, verb: &str, way: &str, is_complete: bool)
 
     let bound = if is_complete { "" } else { "At least " };
     let ending = if total == 1 { "s" } else { "" };
-    Some(format!("  {bound}{who} {verb}{ending} it{way}: {}{more}", names.join(", ")))
+    Some(format!("  {bound}{who} {verb}{ending} {object}{way}: {}{more}", names.join(", ")))
 }
 
 #[cfg(test)]

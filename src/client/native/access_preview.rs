@@ -33,7 +33,8 @@ pub struct AccessPreview {
 #[serde(default)]
 #[non_exhaustive]
 pub struct AccessDifference {
-    /// `administration`, `application`, `role`, `permission` or `resource_permission`.
+    /// `administration`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`.
+    /// Those who lose a `provisioned_account` are deactivated in that application.
     pub kind: String,
     /// The client ID of an application.
     pub id: Option<String>,

@@ -8,6 +8,7 @@
 
 mod comparison;
 mod holdings;
+mod provisioned;
 mod reach;
 mod written;
 
@@ -39,6 +40,11 @@ pub struct Preview {
 pub enum Privilege {
     Administration,
     Application {
+        name: Label,
+        id: ClientId,
+    },
+    /// An active account in a provisioned application. Whoever loses it is deactivated there.
+    ProvisionedAccount {
         name: Label,
         id: ClientId,
     },

@@ -27,8 +27,9 @@ pub(super) struct PreviewView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AccessDifference)]
 struct DifferenceView {
-    /// `administration` (being an administrator), `application`, `role`, `permission`, or `resource_permission` for a
-    /// permission on at least one type or resource.
+    /// `administration` (being an administrator), `application`, `provisioned_account` (an active account in a
+    /// provisioned application: those who lose it are deactivated there), `role`, `permission`, or `resource_permission` for
+    /// a permission on at least one type or resource.
     kind: &'static str,
     /// The client ID of an application.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -122,6 +123,9 @@ impl Names<'_> {
             Privilege::Administration => ("administration", None, None, None),
             Privilege::Application { name, id } => {
                 ("application", Some(id.as_str()), Some(name.as_str()), None)
+            }
+            Privilege::ProvisionedAccount { name, id } => {
+                ("provisioned_account", Some(id.as_str()), Some(name.as_str()), None)
             }
             Privilege::Role { on, name } => ("role", None, Some(name.as_str()), Some(on.as_str())),
             Privilege::Permission(name) => ("permission", None, Some(name.as_str()), None),

@@ -26,6 +26,13 @@ pub(super) fn describe(preview: &Preview) -> Vec<String> {
                     wording.join(difference, "access")
                 ));
             }
+            Privilege::ProvisionedAccount { id, .. } => {
+                warnings.push(format!(
+                    "{}: {}",
+                    path_of("provisioning", id.as_str()),
+                    wording.of_accounts(difference)
+                ));
+            }
             Privilege::Role { on, name } => {
                 let object = if on.is_all() {
                     "this role".to_owned()
@@ -66,6 +73,15 @@ impl Wording {
         let clauses: Vec<_> =
             self.clauses(difference).iter().map(|clause| format!("{clause} {object}")).collect();
         clauses.join(", and ")
+    }
+
+    /// Such as "18 users will be deactivated in the application".
+    fn of_accounts(self, difference: &Difference) -> String {
+        let sides = [(&difference.lost, "deactivated"), (&difference.gained, "activated")];
+        let affected = sides.into_iter().filter(|(tally, _)| tally.count() > 0);
+        let clauses: Vec<_> =
+            affected.map(|(tally, verb)| format!("{} will be {verb}", self.count(tally))).collect();
+        format!("{} in the application", clauses.join(", and "))
     }
 
     fn clauses(self, difference: &Difference) -> Vec<String> {

@@ -59,6 +59,9 @@ impl<'c> Comparison<'c> {
             for application in &self.written.applications {
                 outcomes.extend(self.compare_application(&case, application)?);
             }
+            for provisioned in &self.written.provisioned {
+                outcomes.extend(provisioned.compare(self.sides, *id)?);
+            }
         }
 
         // The root user has every permission, with any role.

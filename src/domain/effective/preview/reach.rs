@@ -31,7 +31,8 @@ pub(super) fn find_principals(
     let mut groups = written.groups.clone();
     let mut roles: BTreeSet<_> = written.roles.keys().collect();
     let mut reaches_everyone = false;
-    for entries in written.applications.iter().flat_map(|one| [&one.removed, &one.added]) {
+    let provisioned = written.provisioned.iter().map(|one| &one.application);
+    for entries in written.applications.iter().chain(provisioned).flat_map(|one| [&one.removed, &one.added]) {
         reaches_everyone |= entries.everyone;
         groups.extend(&entries.groups);
         roles.extend(&entries.roles);

@@ -7,6 +7,7 @@ use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 use super::Sides;
+use super::provisioned::Provisioned;
 use crate::binding::{BindingKey, Grantee};
 use crate::openid::access::{self, Access};
 use crate::openid::client::{self, ClientId};
@@ -30,6 +31,7 @@ pub(super) struct Written {
     pub(super) roles: BTreeMap<RoleName, BTreeSet<Permission>>,
     /// All applications, changed or not.
     pub(super) applications: Vec<Application>,
+    pub(super) provisioned: Vec<Provisioned>,
 }
 
 /// An application with its rule on both sides. Where it is disabled or does not exist, the rule admits nobody.
@@ -44,9 +46,16 @@ pub(super) struct Application {
     pub(super) added: Access,
 }
 
+impl Application {
+    pub(super) fn new(id: ClientId, name: Label, before: Access, after: Access) -> Self {
+        Self { id, name, removed: only_in(&before, &after), added: only_in(&after, &before), before, after }
+    }
+}
+
 impl Written {
     pub(super) fn read(sides: Sides<'_>, changes: &Changes) -> Result<Self, Rejection> {
-        let mut written = Self { applications: list_applications(sides)?, ..Self::default() };
+        let applications = list_applications(sides)?;
+        let mut written = Self { applications, provisioned: Provisioned::list(sides)?, ..Self::default() };
 
         for key in changed_keys(sides, changes, &tables::MEMBERSHIP) {
             written.principals.insert(membership::parse_key(&key)?.0);
@@ -140,14 +149,7 @@ fn list_applications(sides: Sides<'_>) -> Result<Vec<Application>, Rejection> {
     let applications = names.into_iter().map(|(id, name)| {
         let before = rules_before.remove(&id).unwrap_or_default();
         let after = rules_after.remove(&id).unwrap_or_default();
-        Application {
-            id,
-            name,
-            removed: only_in(&before, &after),
-            added: only_in(&after, &before),
-            before,
-            after,
-        }
+        Application::new(id, name, before, after)
     });
     Ok(applications.collect())
 }
