@@ -76,6 +76,9 @@ fn object_in_path(page: &Page<'_>) -> Option<Object> {
         "roles" => Object::Role(RoleName::parse(value("role")).ok()?),
         "groups" => Object::Group(value("group").parse().ok()?),
         "service-accounts" => Object::ServiceAccount(value("service").parse().ok()?),
+        "applications" if page.call.route.contains("/provisioning") => {
+            Object::Provisioning(ClientId::parse(value("client")).ok()?)
+        }
         "applications" => Object::Client(ClientId::parse(value("client")).ok()?),
         "identity-providers" => {
             let found = provider::find(page.view, page.account, &ProviderId::parse(value("provider")).ok()?);
@@ -103,6 +106,7 @@ fn by_kind(objects: Vec<OwnedObject>) -> Vec<KindRow> {
             Object::Directory(id) => ("SCIM clients", format!("directories/{id}")),
             Object::Webhook(id) => ("Webhooks", format!("webhooks/{id}")),
             Object::EmailTemplate(..) => ("Email templates", format!("mail/texts/{name}")),
+            Object::Provisioning(id) => ("Provisioning", format!("applications/{id}/provisioning")),
         };
         match rows.last_mut().filter(|row| row.label == label) {
             Some(row) if row.objects.len() == SHOWN => row.more += 1,

@@ -27,6 +27,7 @@ fn is_secret(path: &[&str]) -> bool {
     matches!(
         path,
         ["clients" | "identity_providers", _, "client_secret" | "private_key", ..]
+            | ["provisioning", _, "token"]
             | ["webhooks", _, "secret"]
             | ["webhooks", _, "header", "value"]
             | ["sms", "authorization" | "auth_token"]

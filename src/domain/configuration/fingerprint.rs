@@ -65,6 +65,7 @@ impl State<'_> {
                 self.add_revision(&Resource::Client(id.clone()))?;
                 self.add(&secret::list(rows, account, id)?)
             }
+            Object::Provisioning(id) => self.add_revision(&Resource::Provisioning(id.clone())),
             Object::Webhook(id) => self.add(&webhook::state(rows, account, *id)?.map(|state| state.status)),
             Object::Provider(_) | Object::Directory(_) | Object::EmailTemplate(..) => Ok(()),
         }

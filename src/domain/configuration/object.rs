@@ -12,6 +12,7 @@ use crate::mail::outbox::MailCommand;
 use crate::mail::text::TextKind;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::ClientId;
+use crate::provisioning::ProvisioningCommand;
 use crate::rows::{encode, tables};
 use crate::webhook::WebhookCommand;
 use crate::{
@@ -30,6 +31,8 @@ pub enum Object {
     Webhook(WebhookId),
     /// By kind and language.
     EmailTemplate(TextKind, Label),
+    /// The provisioning settings of a client.
+    Provisioning(ClientId),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,6 +76,7 @@ impl Object {
                 Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Delete { webhook }))
             }
             Self::EmailTemplate(kind, language) => Action::Mail(MailCommand::ResetText { kind, language }),
+            Self::Provisioning(client) => Action::Provisioning(ProvisioningCommand::Delete { client }),
         }
     }
 }

@@ -11,6 +11,7 @@ use super::{
     AttributeMapping, MAX_ATTRIBUTES, MAX_CLIENTS, MAX_GROUPS, Profile, Provisioning, ProvisioningUrl, State,
     Status, find, is_used, list, status,
 };
+use crate::configuration::{self, Object};
 use crate::leader_work::{self, Work};
 use crate::openid::client::{self, ClientId};
 use crate::openid::mapping::{MAX_BYTES, Source};
@@ -79,6 +80,7 @@ pub(super) fn delete(context: &mut Context<'_>, client: &ClientId) -> Result<Rep
     let id = existing(context, client)?.id;
 
     tables::CLIENT_PROVISIONING.delete(context.rows, context.account, client.as_str().as_bytes());
+    configuration::forget(context, &Object::Provisioning(client.clone()))?;
     forget_links(context, client, id)?;
     note_work(context.rows, context.account)?;
     Ok(Reply::Done)

@@ -18,6 +18,7 @@ const SECTIONS: &[(&str, &[&str], &[&str])] = &[
     ("groups", &["groups", "groups/{group}"], &["name"]),
     ("service_accounts", &["service-accounts"], &["name", "key_form"]),
     ("clients", &["clients", "clients/{client}"], &["id"]),
+    ("provisioning", &["clients/{client}/provisioning"], &[]),
     ("identity_providers", &["identity-providers", "identity-providers/{provider}"], &["id"]),
     ("directories", &["directories", "directories/{directory}"], &["name"]),
     ("webhooks", &["webhooks", "webhooks/{webhook}"], &["url"]),

@@ -39,6 +39,7 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
     warns(empty.apply(&export).await, "identity_providers.corp: has no `client_secret`");
     empty.must_match(&export).await;
     export["webhooks"]["https://hooks.stories.test/a"].as_object_mut().unwrap().remove("header");
+    export.as_object_mut().unwrap().remove("provisioning");
     assert_eq!(empty.export().await, export);
 
     let nulls =
@@ -50,7 +51,7 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
 
 /// Drops about half of the optional fields.
 fn thinned(runner: &mut TestRunner) -> Value {
-    const REQUIRED: [&str; 21] = [
+    const REQUIRED: [&str; 23] = [
         "type",
         "kind",
         "name",
@@ -72,6 +73,8 @@ fn thinned(runner: &mut TestRunner) -> Value {
         "subject",
         "text",
         "header",
+        "url",
+        "token",
     ];
     let mut config = everything();
     config.as_object_mut().unwrap().retain(|section, _| !["settings", "openid"].contains(&section.as_str()));

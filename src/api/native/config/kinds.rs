@@ -7,6 +7,7 @@ mod grants;
 mod groups;
 mod password_source;
 mod providers;
+mod provisioning;
 mod roles;
 mod service_accounts;
 mod settings;
@@ -16,11 +17,12 @@ mod webhooks;
 use super::kind::Kind;
 
 /// Each kind follows those that it refers to.
-pub(super) const KINDS: [&dyn Kind; 12] = [
+pub(super) const KINDS: [&dyn Kind; 13] = [
     &roles::Roles,
     &groups::Groups,
     &service_accounts::ServiceAccounts,
     &clients::Clients,
+    &provisioning::ProvisionedClients,
     &providers::Providers,
     &directories::Directories,
     &webhooks::Webhooks,
