@@ -35,7 +35,7 @@ use crate::{
     user,
 };
 pub use command::ProvisioningCommand;
-pub(crate) use command::may_change;
+pub(crate) use command::{may_change, may_set_options};
 pub use link::{
     Fault, GroupLink, Member, Progress, UserLink, find_group_link, find_user_link, group_of_remote_id,
     list_group_links, list_user_links, list_waiting, oldest_waiting, user_of_remote_id,

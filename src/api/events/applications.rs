@@ -64,6 +64,29 @@ const EVENTS: &[Event] = &[
     Event::new("consent.withdraw", "Consent revoked", "apps")
         .target("client/ID")
         .done("{actor} revoked the consent of {other} to {client} | {actor} revoked their consent to {client}"),
+    Event::new("provisioning.activate-user", "User provisioned", "apps")
+        .target("user/ID in client/ID")
+        .done("{user} was provisioned in {client}"),
+    Event::new("provisioning.deactivate-user", "User deprovisioned", "apps")
+        .target("user/ID in client/ID")
+        .done("{user} was deactivated in {client}"),
+    Event::new("provisioning.delete", "Provisioning deleted", "apps")
+        .target("client/ID")
+        .done("{actor} deleted the provisioning of {client}")
+        .changes(),
+    Event::new("provisioning.forget-user", "Provisioned user unlinked", "apps")
+        .target("user/ID in client/ID")
+        .done("{actor} unlinked {user} from their account in {client}"),
+    Event::new("provisioning.reseal", "Provisioning token re-encrypted", "key")
+        .target("client/ID")
+        .done("{actor} re-encrypted the provisioning token of {client}"),
+    Event::new("provisioning.sync", "Provisioning sync requested", "apps")
+        .target("client/ID")
+        .done("{actor} requested a provisioning sync of {client}"),
+    Event::new("provisioning.update", "Provisioning changed", "apps")
+        .target("client/ID")
+        .done("{actor} changed the provisioning of {client}: {changes} | {actor} changed the provisioning of {client}")
+        .changes(),
     Event::new("saml-key.activate", "SAML key activated", "key")
         .target("client/ID saml-key/ID")
         .done("{actor} activated a SAML key of {client} | {actor} activated a SAML key of {provider}"),

@@ -75,6 +75,7 @@ const KINDS: &str = "\
 | `sign_in_locked` | somebody entered several wrong passwords |
 | `new_sign_in` | a user has signed in from a new IP address |
 | `webhook_fails` | the endpoint of a webhook has failed for a day |
+| `deactivation_overdue` | a provisioned application has not deactivated a user for an hour |
 | `test` | an administrator tests the delivery |
 | `sign_in` | somebody asks for a code to sign in with |
 | `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages |

@@ -16,9 +16,11 @@ use crate::api::reply::time;
 use crate::app::App;
 use crate::domain::federation::identity;
 use crate::domain::openid::consent;
+use crate::domain::provisioning::{self, Progress};
 use crate::domain::user::{self, User, attributes};
 use crate::domain::{
-    AccountId, Principal, Rejection, SessionId, Timestamp, factor, group, lockout, membership, session,
+    AccountId, Principal, Rejection, SessionId, Timestamp, UserId, factor, group, lockout, membership,
+    session,
 };
 
 #[derive(Serialize)]
@@ -40,6 +42,17 @@ pub(in crate::api) struct WholeUser {
     sessions: Vec<SessionView>,
     /// The applications that the user has allowed access.
     consents: Vec<ConsentView>,
+    /// The applications to which the user was sent by SCIM.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    provisioned_accounts: Vec<ProvisionedAccount>,
+}
+
+#[derive(Serialize)]
+struct ProvisionedAccount {
+    client: String,
+    user_name: String,
+    remote_id: Option<String>,
+    active: bool,
 }
 
 impl WholeUser {
@@ -75,6 +88,21 @@ impl WholeUser {
             devices: factor::devices_of(rows, account, id, now)?.into_iter().map(DeviceView::from).collect(),
             sessions: sessions.iter().map(|session| SessionView::new(session, current)).collect(),
             consents: consents.iter().map(|(client, consent)| ConsentView::new(client, consent)).collect(),
+            provisioned_accounts: ProvisionedAccount::all_of(rows, account, id)?,
         })
+    }
+}
+
+impl ProvisionedAccount {
+    fn all_of(rows: &View, account: AccountId, user: UserId) -> Result<Vec<Self>, Rejection> {
+        let links = provisioning::links_of_user(rows, account, user)?.into_iter();
+        let sent = links.filter(|(_, link)| link.progress != Progress::Unsent);
+        let accounts = sent.map(|(client, link)| Self {
+            client: client.into(),
+            active: link.may_be_active(),
+            user_name: link.user_name,
+            remote_id: link.remote_id,
+        });
+        Ok(accounts.collect())
     }
 }

@@ -154,7 +154,7 @@ impl TextKind {
             Self::IdentityAdded => ("identity_added", Some("factor"), &[]),
             Self::AppPasswordCreated => ("app_password_created", Some("factor"), &[]),
             Self::CredentialsRemoved => ("credentials_removed", None, &[]),
-            Self::DeactivationOverdue => ("deactivation_overdue", Some("application"), &[LINK]),
+            Self::DeactivationOverdue => ("deactivation_overdue", None, &[LINK]),
             Self::ConfirmSupport => ("confirm_support", None, &[LINK]),
         }
     }

@@ -50,6 +50,7 @@ use super::audit::session_of;
 use super::authority::{Caller, Me, permission, system_only};
 use super::factor::FactorKind;
 use super::offboarding::logouts::Delivery;
+use super::provisioning;
 use super::rows::{Ungated, tables};
 use super::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use super::session::{NewSession, Succession};
@@ -293,6 +294,12 @@ impl Rule for OpenIdCommand {
             | Self::DecideDevice { .. } => me.act_in_person(),
             Self::RotateKeys { .. } => me.need(permission::WRITE_KEYS),
             Self::ChangeSettings(_) => me.need(permission::WRITE_SETTINGS),
+            // That ends its provisioning too.
+            Self::DeleteClient { client }
+                if provisioning::is_provisioned(me.rows(), me.account(), client) =>
+            {
+                provisioning::may_change(me)
+            }
             Self::CreateClient(_)
             | Self::UpdateClient { .. }
             | Self::DeleteClient { .. }
@@ -315,9 +322,11 @@ impl Rule for OpenIdCommand {
             | Self::AddSecret { .. }
             | Self::AddSecretOnTerms { .. } => true,
             Self::UpdateClient { client, settings } => step_up::is_needed(context, client, settings)?,
+            Self::DeleteClient { client } => {
+                provisioning::is_provisioned(context.rows, context.account, client)
+            }
             Self::SetBase { .. }
             | Self::AddKeys { .. }
-            | Self::DeleteClient { .. }
             | Self::RevokeSecret { .. }
             | Self::SignInBrowser { .. }
             | Self::GiveConsent { .. }
@@ -514,6 +523,9 @@ impl OpenIdCommand {
             client.map(|id| options::of(me.rows(), me.account(), id)).transpose()?.unwrap_or_default();
         let after = before.with(settings);
         after.may_replace(&before, me)?;
+        client
+            .into_iter()
+            .try_for_each(|client| provisioning::may_set_options(me, client, &before, &after))?;
         client.into_iter().try_for_each(|client| mapping::may_set_resources(me, client, settings))?;
         me.grant(scopes.iter().chain(before.api_permissions()).chain(after.api_permissions()))?;
         services.iter().try_for_each(|service| {

@@ -4,7 +4,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{ProvisioningChanges, Record, record, settings, status};
 use crate::authority::{Me, permission, system_only};
+use crate::openid::access::Access;
+use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
+use crate::openid::options::Options;
 use crate::rule::{Audited, Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::{Context, ProvisioningId, Rejection, Reply, UserId, level};
 
@@ -105,4 +108,24 @@ pub(crate) fn may_change(me: &Me<'_>) -> Result<(), Rejection> {
     me.need(permission::WRITE_CLIENTS)?;
     me.need(permission::READ_USERS)?;
     me.manage_all()
+}
+
+/// A wider access rule sends more users' data to the application, and creates accounts there. So it counts as a change of the
+/// settings. A narrower one does not: whoever can deny a sign-in can also end the account.
+pub(crate) fn may_set_options(
+    me: &Me<'_>,
+    client: &ClientId,
+    before: &Options,
+    after: &Options,
+) -> Result<(), Rejection> {
+    if !super::is_provisioned(me.rows(), me.account(), client) {
+        return Ok(());
+    }
+
+    // Provisioning does not ask for assurance.
+    let [before, after] = [before, after].map(|options| Access {
+        assurance: Assurance::default(),
+        ..options.access.clone().unwrap_or_else(Access::open)
+    });
+    if after.is_wider_than(&before) { may_change(me) } else { Ok(()) }
 }

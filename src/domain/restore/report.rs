@@ -284,6 +284,7 @@ impl Sides<'_> {
             }
             Ok(())
         })?;
+        self.list_lost_provisioning(left_out)?;
         self.each(&tables::SAML_KEY, self.backup, |key, saved| {
             if !tables::SAML_KEY.has(after, account, key) {
                 left_out.add(Item::new("saml_key", &saved.id, &saved.owner.to_string()));
@@ -301,6 +302,28 @@ impl Sides<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Settings that only the backup has, and those that go with a client which the backup lacks.
+    fn list_lost_provisioning(&self, left_out: &mut Items) -> Result<(), Rejection> {
+        let table = &tables::CLIENT_PROVISIONING;
+        let mut add = |key: &[u8], detail: &str| {
+            let client = String::from_utf8_lossy(key);
+            left_out.add(Item::new("provisioning", &client, &client).with(detail));
+        };
+
+        self.each(table, self.before, |key, _| {
+            if !table.has(self.after, self.account, key) {
+                add(key, "the backup lacks the application; its users stay active there");
+            }
+            Ok(())
+        })?;
+        self.each(table, self.backup, |key, _| {
+            if !table.has(self.before, self.account, key) {
+                add(key, "was deleted; set it up again");
+            }
+            Ok(())
+        })
     }
 
     fn name_principal(&self, principal: Principal) -> Result<Item, Rejection> {

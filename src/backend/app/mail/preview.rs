@@ -7,6 +7,7 @@ use crate::app::{App, Failure};
 use crate::domain::mail::ItemId;
 use crate::domain::mail::outbox::{Content, Mail, MailState, Notice};
 use crate::domain::mail::text::{self, MailText, TextKind};
+use crate::domain::openid::client::ClientId;
 use crate::domain::openid::settings;
 use crate::domain::{AccountId, Email, Label, Read, Rejection, level};
 
@@ -113,6 +114,9 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
         TextKind::FirstPassword => Content::FirstPassword,
         TextKind::PasswordDemanded => Content::PasswordDemanded,
         TextKind::WebhookFails => Content::Notice(Notice::WebhookFails),
+        TextKind::DeactivationOverdue => {
+            Content::Notice(Notice::DeactivationOverdue(ClientId::parse("wiki")?))
+        }
         TextKind::ApprovalRequested => Content::Notice(Notice::ApprovalRequested),
         TextKind::ApprovalPending => Content::Notice(Notice::ApprovalPending),
         TextKind::ApprovalGranted => Content::Notice(Notice::ApprovalGranted),

@@ -308,6 +308,8 @@ fn write(texts: &Texts, line: &str, values: &[(&str, &str)]) -> String {
 fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> String {
     if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if let Content::Notice(Notice::DeactivationOverdue(client)) = &mail.content {
+        format!("{}/applications/{client}/provisioning", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::ApprovalRequested) {
         format!("{}/users?state=waiting", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) && way_back.is_some() {
@@ -350,6 +352,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::CodesLocked
             | Notice::SignInLocked
             | Notice::WebhookFails
+            | Notice::DeactivationOverdue(_)
             | Notice::ApprovalRequested
             | Notice::ApprovalPending
             | Notice::ApprovalGranted

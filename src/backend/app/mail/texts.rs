@@ -177,6 +177,7 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::SignInLocked => ["sign_in_locked.subject", "sign_in_locked / try_later sign_in_locked.forgot / if_not_you", "", ""],
         K::NewSignIn => ["new_sign_in.subject", "new_sign_in / if_you taken_over", "change_password", ""],
         K::WebhookFails => ["webhook.subject", "webhook / webhook.limit", "webhook.button", ""],
+        K::DeactivationOverdue => ["deactivation.subject", "deactivation / deactivation.next", "deactivation.button", ""],
         K::ApprovalRequested => [
             "approval_requested.subject", "approval_requested", "approval_requested.button", "approval_requested.many",
         ],
