@@ -92,6 +92,8 @@ struct Progress {
     count: String,
     /// Whether the user has stopped the change while a part was running.
     is_stopped: bool,
+    /// Whether the users have left, so that the page links to their offboardings.
+    has_leavers: bool,
     skipped: usize,
     /// The users for whom the change was rejected, and why.
     refused: Vec<(UserId, String, String)>,
@@ -440,6 +442,9 @@ impl Progress {
             keepers: KeepersPanel::new(page, &run.change, &run.keepers)?,
             count: text_of(done, command.total),
             is_stopped: command.stop,
+            has_leavers: done > 0
+                && matches!(run.change, Change::Disable | Change::Delete)
+                && super::offboarding::is_available(page)?,
             skipped,
             more_refused: refused.saturating_sub(named.len()),
             refused: named.iter().filter_map(|text| refused_user(page, text)).collect::<Result<_, _>>()?,

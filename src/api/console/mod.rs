@@ -33,6 +33,7 @@ mod me;
 mod members;
 mod navigation;
 mod numbers;
+mod offboarding;
 mod overview;
 mod own_names;
 mod page;
@@ -79,6 +80,7 @@ pub fn routes() -> Vec<Route> {
         search::routes(),
         help::routes(),
         user::routes(),
+        offboarding::routes(),
         groups::routes(),
         roles::routes(),
         bindings::routes(),

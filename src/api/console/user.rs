@@ -29,6 +29,7 @@ use super::directories::managed::ManagedBy;
 use super::export::must_see;
 use super::frame::{Frame, Section};
 use super::members::{FieldInput, called, email_or_login};
+use super::offboarding::{self, OffboardingPanel};
 use super::page::{Page, page};
 use super::roles::held::HeldRoles;
 use super::time::Moment;
@@ -142,6 +143,9 @@ struct UserPage {
     activity: Option<Vec<Act>>,
     /// `None` if the signed-in user may not see them. Whoever may read the audit log may.
     failures: Option<Failures>,
+    has_offboarding: bool,
+    /// Only on its own tab.
+    offboarding: Option<OffboardingPanel>,
 }
 
 /// What the signed-in user may do with the user.
@@ -190,6 +194,7 @@ enum Tab {
     Security,
     Sessions,
     Activity,
+    Offboarding,
 }
 
 impl InvalidInput {
@@ -310,10 +315,12 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
     match tab {
         Tab::Sessions if sessions.is_none() => page.require(permission::READ_SESSIONS)?,
         Tab::Activity if failures.is_none() => page.require(permission::READ_AUDIT)?,
-        Tab::Access | Tab::Security | Tab::Sessions | Tab::Activity => {}
+        Tab::Access | Tab::Security | Tab::Sessions | Tab::Activity | Tab::Offboarding => {}
     }
     let access = if tab == Tab::Access { Access::new(&about).await? } else { Access::default() };
     let user = about.user.id;
+    let offboarding =
+        if tab == Tab::Offboarding { Some(OffboardingPanel::load(page, user).await?) } else { None };
     let mut managed_by = ManagedBy::new(page, directory::of_user(page.view, page.account, user)?)?;
     managed_by.may_change &= !about.user.is_root;
     let template = UserPage {
@@ -344,6 +351,8 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         devices: Devices::new(&about)?,
         activity,
         failures,
+        has_offboarding: !about.user.is_root && offboarding::is_available(page)?,
+        offboarding,
     };
     page.render(status, &template)
 }

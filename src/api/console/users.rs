@@ -51,6 +51,7 @@ struct Users {
     total: String,
     /// The number of open invitations, if there are any.
     invited: Option<String>,
+    has_offboardings: bool,
     q: String,
     chips: Vec<Chip>,
     /// With a filter by group or role: all members, or only direct ones.
@@ -148,6 +149,7 @@ async fn users(page: &Page<'_>) -> Answer {
             None => format!("More than {} in total", grouped(MANY as u64)),
         },
         invited: (invited > 0).then(|| counted(invited)),
+        has_offboardings: super::offboarding::is_available(page)?,
         q: filters.q.clone().unwrap_or_default(),
         chips: Chip::of_users(page, &filters, &query)?,
         segments: Segment::all(&filters, &paging, &found),

@@ -62,7 +62,7 @@ impl Candidates {
             Match::Role(name) => roles.contains(&name),
         };
 
-        let admitting = self.0.iter().flatten().filter(|(_, rule)| rule.entries().any(&admits));
+        let admitting = self.0.iter().flatten().filter(|(_, rule)| rule.entries().any(admits));
         Ok(admitting.map(|(assumed, _)| assumed.clone()).collect())
     }
 }

@@ -18,10 +18,13 @@ pub enum OffboardingCommand {
     Reconcile { users: Vec<UserId> },
 }
 
+/// The guard would discard a confirmation from the transaction that disables the user.
+const AFTER_GUARD: &str = "an offboarding begins only when the transaction has ended";
+
 impl Rule for OffboardingCommand {
     fn spec(&self) -> Spec {
         match self {
-            Self::Confirm { .. } => Spec::new(level::OFFBOARDING, Callers::SignedIn),
+            Self::Confirm { .. } => Spec::new(level::OFFBOARDING, Callers::SignedIn).standalone(AFTER_GUARD),
             Self::Reconcile { .. } => {
                 Spec::new(level::OFFBOARDING, Callers::System).standalone(UNAUDITED).unaudited()
             }

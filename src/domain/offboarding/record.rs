@@ -206,7 +206,7 @@ pub(super) fn reconcile(context: &mut Context<'_>, users: &BTreeSet<UserId>) -> 
     Ok(is_changed)
 }
 
-/// Stores the draft of a user who is about to be deleted, while the groups and roles are still there.
+/// Stores the draft of a user who is about to be deleted, while the groups and roles are still there. The guard does the rest.
 pub(crate) fn keep_draft(context: &mut Context<'_>, user: &User) -> Result<(), Rejection> {
     if context.level < level::OFFBOARDING
         || user.is_active()
@@ -214,7 +214,10 @@ pub(crate) fn keep_draft(context: &mut Context<'_>, user: &User) -> Result<(), R
     {
         return Ok(());
     }
-    reconcile(context, &BTreeSet::from([user.id])).map(drop)
+
+    let draft = Offboarding::draft(context.rows, context.account, user, &mut Candidates::default())?;
+    let has_items = !draft.assumed.is_empty() || uses::has_any(context.rows, context.account, user.id);
+    if has_items { save(context, user.id, &draft) } else { Ok(()) }
 }
 
 /// Ends the open items of one application. The guard does the rest, so that `user.offboarded` follows the record of this command.

@@ -28,7 +28,7 @@ pub fn find_outdated(rows: &dyn Read, account: AccountId, now: Timestamp) -> Res
 
 /// All users with an offboarding, and the inactive ones with a use.
 fn list_candidates(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<UserId>, Rejection> {
-    let mut inactive = Vec::new();
+    let mut inactive: Vec<Result<UserId, Rejection>> = Vec::new();
     tables::USER.visit(rows, account, &mut |row| {
         inactive.extend(row.map(|row| (!row.value.is_active()).then_some(row.value.id)).transpose());
         ControlFlow::Continue(())

@@ -14,6 +14,8 @@ use crate::domain::directory::ldap::sync;
 use crate::domain::federation::provider;
 use crate::domain::mail::outbox::{self, MailState};
 use crate::domain::mail::{invitation, is_configured};
+use crate::domain::offboarding::items::{Delay, Item, State as ItemState};
+use crate::domain::offboarding::record;
 use crate::domain::openid::{client, secret};
 use crate::domain::webhook::{self, WebhookStatus};
 use crate::domain::{AccountId, Lifetime, Rejection, Timestamp, directory, factor, sign_in, user};
@@ -63,6 +65,9 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
         checked = people.is_part.then(|| counted(USERS, "user", "users"));
         issues.extend(invitations(view, account, now)?);
         issues.extend(emails(view, account, now)?);
+
+        let rows = view.clone();
+        issues.extend(page.app.scans.run(account, move || offboardings(&rows, account, now)).await??);
     }
     if page.holds(permission::READ_CLIENTS)? {
         let rows = view.clone();
@@ -158,6 +163,17 @@ fn emails(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issu
     let title = format!("{} not delivered", at_least(count, all.len(), "email was", "emails were"));
     Ok((count > 0)
         .then(|| Issue::new("bad", "mail", title, "Rejected by the SMTP server, or expired", "mail")))
+}
+
+/// Leavers who may still have access. A request that is on its way needs nobody.
+fn offboardings(view: &View, account: AccountId, now: Timestamp) -> Result<Option<Issue>, Rejection> {
+    let needs_help = |item: &Item| !item.has_ended() && item.state != ItemState::Pending(Delay::Queued);
+    let all = record::list_incomplete(view, account, None, OTHERS, now)?;
+    let count = all.iter().filter(|report| report.items.iter().any(needs_help)).count();
+
+    let title = format!("{} incomplete", at_least(count, all.len(), "offboarding is", "offboardings are"));
+    let hint = "Leavers may still have access to an application";
+    Ok((count > 0).then(|| Issue::new("warn", "signout", title, hint, "offboardings")))
 }
 
 /// A count among `read` rows. If these are [`OTHERS`], the list was cut.

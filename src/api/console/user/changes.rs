@@ -4,6 +4,7 @@ use super::{page_of, tab_of, user_in};
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::console::frame::Undo;
+use crate::api::console::offboarding::landing_page;
 use crate::api::console::page::Page;
 use crate::api::console::undo::{Reversible, seen};
 use crate::domain::authority::permission;
@@ -14,7 +15,7 @@ use crate::http::problem::Problem;
 use crate::http::query;
 
 pub(super) async fn disable(page: &Page<'_>) -> Answer {
-    let message = "The user was disabled. All sessions have ended.";
+    let message = "The user was disabled and signed out of Conclave.";
     set_status(page, [UserStatus::Disabled, UserStatus::Active], (message, "enable")).await
 }
 
@@ -45,7 +46,9 @@ async fn set_status(
         undo: Undo { action: format!("{path}/{verb}"), fields: Vec::new() },
         resource: Some(Resource::User(user)),
     };
-    change.execute(page, &path).await
+
+    let to = if status == UserStatus::Active { path } else { landing_page(page, user, path)? };
+    change.execute(page, &to).await
 }
 
 pub(super) async fn unlock(page: &Page<'_>) -> Answer {

@@ -11,6 +11,7 @@ use crate::api::console::assets;
 use crate::api::console::forms::{ask_first, by_api};
 use crate::api::console::frame::{Frame, Section, Undo, html};
 use crate::api::console::members::{called, quoted};
+use crate::api::console::offboarding::landing_page;
 use crate::api::console::page::Page;
 use crate::api::console::time::Moment;
 use crate::api::console::undo::{Irreversible, Reversible};
@@ -156,7 +157,7 @@ pub(super) async fn delete(page: &Page<'_>) -> Answer {
         undo: Undo { action: format!("{path}/restore"), fields: Vec::new() },
         resource: Some(Resource::User(user)),
     };
-    change.execute(page, &path).await
+    change.execute(page, &landing_page(page, user, path)?).await
 }
 
 pub(super) async fn restore(page: &Page<'_>) -> Answer {
@@ -231,7 +232,7 @@ pub(super) async fn delete_now(page: &Page<'_>) -> Answer {
     }
     let users = format!("/console/{}/users", page.account);
     page.done(
-        &users,
+        &landing_page(page, id, users)?,
         "The user was deleted permanently. The username and the email address are available again.",
         None,
     )
