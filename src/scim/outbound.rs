@@ -16,6 +16,8 @@ mod members;
 #[cfg(any(test, feature = "testing"))]
 pub mod mock;
 mod search;
+#[cfg(test)]
+mod tests;
 mod user;
 mod users;
 

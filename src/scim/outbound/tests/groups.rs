@@ -1,0 +1,167 @@
+//! Groups and their members.
+
+use serde_json::json;
+
+use super::{connect, is_rejected, methods, names, respond, run};
+use crate::outbound::mock::{Application, Fault, Quirk};
+use crate::outbound::{Dialect, Error};
+
+/// The group Ops with the members `own` and `a`, and the IDs of `a` and of `b`, who is none.
+fn insert_ops(application: &Application) -> (String, [String; 2]) {
+    let group = application.insert_group("Ops");
+    let [own, a, b] = ["own", "a", "b"].map(|name| application.insert_user(name));
+    application.set_member(&group, &own, true);
+    application.set_member(&group, &a, true);
+    (group, [a, b])
+}
+
+#[test]
+fn a_group_is_created_and_found_by_its_name_only() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::IgnoresFilters]);
+    application.insert_group("Sales");
+    assert_eq!(run(client.find_group("Ops")), Ok(None));
+
+    let created = run(client.create_group("Ops", "conclave-1")).unwrap();
+    assert_eq!(run(client.find_group("OPS")), Ok(Some(created.clone())));
+    assert!(run(client.get_group(&created.id)).unwrap().has_name("ops"));
+
+    application.insert_group("ops");
+    assert!(is_rejected(&run(client.find_group("Ops"))));
+}
+
+#[test]
+fn a_group_that_no_filter_finds_is_linked_after_the_conflict() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::FindsNoGroups]);
+    for number in 0..150 {
+        application.insert_group(&format!("Team {number}"));
+    }
+
+    // The mock lists `g99` last.
+    assert_eq!(run(client.find_group("Team 98")), Ok(None));
+    assert_eq!(run(client.create_group("Team 98", "conclave-1")).unwrap().id, "g99");
+}
+
+#[test]
+fn a_renamed_group_keeps_its_members() {
+    for (dialect, quirks, name, requests) in [
+        (Dialect::Generic, &[][..], "Platform", "PATCH"),
+        (Dialect::Generic, &[Quirk::NoPatch][..], "Platform", "PATCH GET PUT"),
+        (Dialect::Aws, &[][..], "Platform", "PATCH"),
+        (Dialect::Atlassian, &[][..], "Ops", ""),
+    ] {
+        let (application, mut client) = connect(dialect, quirks);
+        let (group, _) = insert_ops(&application);
+
+        run(client.rename_group(&group, "Platform")).unwrap();
+        assert_eq!(application.members(name), names(&["own", "a"]));
+        assert_eq!(methods(&application), requests);
+    }
+}
+
+#[test]
+fn a_group_that_hides_its_members_is_never_replaced() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::NoPatch]);
+    let (group, _) = insert_ops(&application);
+    application.queue_faults([None, Some(respond(200, &json!({"id": group, "displayName": "Ops"})))]);
+
+    assert!(is_rejected(&run(client.rename_group(&group, "Platform"))));
+    assert_eq!(methods(&application), "PATCH GET");
+}
+
+#[test]
+fn large_groups_change_in_batches() {
+    for dialect in [Dialect::Generic, Dialect::Aws] {
+        let (application, mut client) = connect(dialect, &[]);
+        let group = application.insert_group("All");
+        let users: Vec<String> =
+            (0..250).map(|number| application.insert_user(&number.to_string())).collect();
+
+        run(client.add_members(&group, &users)).unwrap();
+        run(client.remove_members(&group, &users[..120])).unwrap();
+        assert_eq!(application.take_requests().len(), 3 + 2);
+        assert_eq!(run(client.list_members(&group)), Ok(users[120..].iter().cloned().collect()));
+    }
+}
+
+#[test]
+fn each_application_gets_a_removal_that_it_understands() {
+    for (dialect, quirks) in [
+        (Dialect::Generic, &[][..]),
+        (Dialect::Generic, &[Quirk::NoFilterPaths][..]),
+        (Dialect::Generic, &[Quirk::NoFilterPaths, Quirk::StrictMembers][..]),
+        (Dialect::Generic, &[Quirk::IgnoresRemovalLists, Quirk::StrictMembers][..]),
+        (Dialect::Aws, &[][..]),
+        (Dialect::Aws, &[Quirk::StrictMembers][..]),
+    ] {
+        let (application, mut client) = connect(dialect, quirks);
+        let (group, users) = insert_ops(&application);
+
+        for _ in 0..2 {
+            run(client.remove_members(&group, &users)).unwrap();
+            assert_eq!(application.members("Ops"), names(&["own"]), "{dialect:?} {quirks:?}");
+        }
+    }
+}
+
+#[test]
+fn an_unexplained_400_about_a_stranger_does_not_empty_the_group() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::IgnoresRemovalLists]);
+    let (group, users) = insert_ops(&application);
+    application.queue_faults([Some(Fault::status(400))]);
+
+    run(client.remove_members(&group, &users)).unwrap();
+    assert_eq!(application.members("Ops"), names(&["own"]));
+}
+
+#[test]
+fn an_ignored_removal_is_sent_in_the_other_form_and_then_fails() {
+    let (application, mut client) = connect(Dialect::Generic, &[]);
+    let (group, users) = insert_ops(&application);
+    let unchanged = respond(200, &json!({"id": group, "members": [{"value": users[0]}]}));
+
+    application.set_fault(Some(unchanged.clone()));
+    assert!(is_rejected(&run(client.remove_members(&group, &users[..1]))));
+
+    application.set_fault(None);
+    application.queue_faults([Some(unchanged)]);
+    run(client.remove_members(&group, &users[..1])).unwrap();
+    assert_eq!(application.members("Ops"), names(&["own"]));
+}
+
+#[test]
+fn a_member_can_be_added_again_but_an_unknown_user_cannot() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::StrictMembers]);
+    let (group, users) = insert_ops(&application);
+
+    for _ in 0..2 {
+        run(client.add_members(&group, &users)).unwrap();
+        assert_eq!(application.members("Ops"), names(&["own", "a", "b"]));
+    }
+    assert!(is_rejected(&run(client.add_members(&group, &["unknown".to_owned()]))));
+}
+
+#[test]
+fn a_group_is_gone_only_if_searches_work() {
+    let (application, mut client) = connect(Dialect::Generic, &[]);
+    let (group, users) = insert_ops(&application);
+    application.delete_group(&group);
+    assert_eq!(run(client.add_members(&group, &users)), Err(Error::NotFound));
+    assert_eq!(run(client.remove_members(&group, &users)), Err(Error::NotFound));
+    assert_eq!(run(client.rename_group(&group, "Platform")), Err(Error::NotFound));
+
+    application.set_fault(Some(Fault::status(404)));
+    assert!(is_rejected(&run(client.remove_members(&group, &users))));
+    assert!(is_rejected(&run(client.check_groups())));
+}
+
+#[test]
+fn a_cursor_that_repeats_ends_the_listing() {
+    let (application, mut client) = connect(Dialect::Aws, &[]);
+    let (group, _) = insert_ops(&application);
+    application.queue_faults([None]);
+    application
+        .set_fault(Some(respond(200, &json!({"totalResults": 9, "Resources": [], "nextCursor": "a"}))));
+
+    assert!(is_rejected(&run(client.list_members(&group))));
+    assert_eq!(methods(&application), "GET GET GET");
+}
