@@ -51,40 +51,34 @@ impl<T: Transport> Client<T> {
 
     /// Activates the user, and sets or clears all attributes of `user`. Others keep their values.
     pub async fn update_user(&mut self, id: &str, user: &User) -> Result<(), Error> {
-        self.change_user(id, true, user.operations(), |resource| user.merge_into(resource)).await
+        self.change_user(id, Change::Update(user)).await
     }
 
     /// Sets `active` to false and changes nothing else, so that no invalid value can prevent it.
     ///
     /// After [`Error::NotFound`], search for the user: they may exist under a new ID.
     pub async fn deactivate_user(&mut self, id: &str) -> Result<(), Error> {
-        let operations = vec![json!({"op": "replace", "path": "active", "value": false})];
-        self.change_user(id, false, operations, |resource| assign(resource, &["active"], Some(false.into())))
-            .await
+        self.change_user(id, Change::Deactivation).await
     }
 
     /// Sends a PATCH. If the application rejects its form or ignores it, sends the same change as a PUT.
-    async fn change_user(
-        &mut self,
-        id: &str,
-        is_active: bool,
-        operations: Vec<Value>,
-        change: impl FnOnce(&mut Object) + Send,
-    ) -> Result<(), Error> {
-        let is_ignored = |user: &Object| read_active(user) == Some(!is_active);
-        let patch_error = match self.patch(USERS, id, operations).await? {
-            Written::Shown(user) if is_ignored(&user) => ignored(is_active),
+    async fn change_user(&mut self, id: &str, change: Change<'_>) -> Result<(), Error> {
+        let patch_error = match self.patch(USERS, id, change.operations()).await? {
+            Written::Shown(user) if change.is_missing_in(&user) => {
+                Error::rejected("The application has accepted the change, but has not made it.")
+            }
             Written::Shown(_) | Written::NotShown => return Ok(()),
             Written::Rejected(rejection) if rejection.is_about_form() => rejection.into_error(),
             Written::Rejected(rejection) => return Err(self.explain(USERS, rejection).await),
         };
 
         let mut resource = self.read(USERS, id).await?;
-        change(&mut resource);
+        change.merge_into(&mut resource);
 
         match self.put(USERS, id, resource).await? {
-            Written::Shown(user) if is_ignored(&user) => Err(ignored(is_active)),
-            Written::Shown(_) | Written::NotShown => Ok(()),
+            // Values that differ after a PUT are ones that the application rewrites.
+            Written::Shown(user) => change.check_active(&user),
+            Written::NotShown => Ok(()),
             // The user exists, so the application has no PUT, and the first error says more.
             Written::Rejected(rejection) if matches!(rejection.status, 404 | 405 | 501) => Err(patch_error),
             Written::Rejected(rejection) => Err(rejection.into_error()),
@@ -92,7 +86,44 @@ impl<T: Transport> Client<T> {
     }
 }
 
-fn ignored(is_active: bool) -> Error {
-    let state = if is_active { "inactive" } else { "active" };
-    Error::rejected(&format!("The application has accepted the change, but still shows the user as {state}."))
+#[derive(Clone, Copy)]
+enum Change<'u> {
+    Update(&'u User),
+    Deactivation,
+}
+
+impl Change<'_> {
+    fn operations(self) -> Vec<Value> {
+        match self {
+            Self::Update(user) => user.operations(),
+            Self::Deactivation => vec![json!({"op": "replace", "path": "active", "value": false})],
+        }
+    }
+
+    fn merge_into(self, resource: &mut Object) {
+        match self {
+            Self::Update(user) => user.merge_into(resource),
+            Self::Deactivation => assign(resource, &["active"], Some(false.into())),
+        }
+    }
+
+    fn is_missing_in(self, resource: &Object) -> bool {
+        match self {
+            Self::Update(user) => {
+                RemoteUser::parse(resource.clone()).is_ok_and(|shown| shown.has_drifted_from(user))
+            }
+            Self::Deactivation => self.check_active(resource).is_err(),
+        }
+    }
+
+    fn check_active(self, resource: &Object) -> Result<(), Error> {
+        let state = match (self, read_active(resource)) {
+            (Self::Update(_), Some(false)) => "inactive",
+            (Self::Deactivation, Some(true)) => "active",
+            (Self::Update(_) | Self::Deactivation, _) => return Ok(()),
+        };
+        Err(Error::rejected(&format!(
+            "The application has accepted the change, but still shows the user as {state}."
+        )))
+    }
 }

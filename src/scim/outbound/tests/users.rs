@@ -131,6 +131,15 @@ fn an_update_sets_and_clears_our_attributes_and_keeps_the_others() {
 }
 
 #[test]
+fn an_ignored_update_of_an_active_user_is_sent_as_a_put() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::IgnoresPatch]);
+    let id = run(client.create_user(&amara(&[("title", "Lead")]))).unwrap().id;
+
+    run(client.update_user(&id, &amara(&[("title", "CTO")]))).unwrap();
+    assert_eq!(application.user(AMARA).unwrap()["title"], "CTO");
+}
+
+#[test]
 fn a_patch_has_plain_paths_and_begins_with_the_external_id() {
     let operations = amara(&[("department", "Sales"), ("phoneNumbers", "")]).operations();
     let paths: Vec<&str> = operations.iter().map(|operation| operation["path"].as_str().unwrap()).collect();
