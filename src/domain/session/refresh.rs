@@ -19,11 +19,11 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Live, Session, TokenProfile, live, opened, save};
+use super::{Live, Session, TokenProfile, find_live, live, opened, save};
 use crate::rows::tables;
 use crate::{
     AccountId, Action, Context, Lifetime, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, audit,
-    level, lockout,
+    end_date, level, lockout,
 };
 
 /// How the session issues new access tokens.
@@ -146,7 +146,8 @@ impl Written {
 /// The session that a refresh token belongs to, if the token is valid at `now`.
 ///
 /// # Errors
-/// [`Rejection::BadRefreshToken`] if the token is not valid, for any reason.
+/// [`Rejection::BadRefreshToken`] if the token is not valid, for any reason. [`Rejection::ExpiryPending`] if it is, but
+/// cannot be used for a moment.
 pub fn find_by_refresh(
     rows: &dyn Read,
     account: AccountId,
@@ -154,14 +155,19 @@ pub fn find_by_refresh(
     now: Timestamp,
 ) -> Result<Live, Rejection> {
     let pointer = pointer(rows, account, presented)?.ok_or(Rejection::BadRefreshToken)?;
-    let live = live(rows, account, pointer.session, now).map_err(bad_refresh_token)?;
+    let live = find_live(rows, account, pointer.session, now).map_err(bad_refresh_token)?;
     let is_current = match live.session.refresh {
         Refresh::None => false,
         Refresh::Fixed => pointer.generation == 0,
         Refresh::Rotating { generation } => pointer.generation == generation,
         Refresh::Family(family) => presented.whole == family.good,
     };
-    if is_current { Ok(live) } else { Err(Rejection::BadRefreshToken) }
+    if !is_current {
+        return Err(Rejection::BadRefreshToken);
+    }
+
+    end_date::check(rows, account, &live.session.principal, now)?;
+    Ok(live)
 }
 
 /// The session of a refresh token, whether the token is valid or used.
