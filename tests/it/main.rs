@@ -23,6 +23,7 @@ mod configuration;
 mod console;
 mod doctor;
 mod documented;
+mod end_dates;
 mod escalation;
 mod events;
 mod exports;

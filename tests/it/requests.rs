@@ -321,6 +321,9 @@ impl Things {
             }
             ("PUT", "managed-by") => json!({"directory": self.directory.0}),
             ("PATCH", "{directory}") => json!({"passwords": true}),
+            ("POST", "members") if route.pattern.contains("{group}") => {
+                json!({"member": format!("users/{}", self.user.id), "expires_at": "2099-03-31T17:00:00Z"})
+            }
             ("PUT", "members") => json!({"members": [format!("users/{}", self.user.id)]}),
             ("PUT", _) if route.pattern.contains("{group}") => return None,
             ("POST", "setup") if route.pattern == "/v1/cluster/setup" => return None,

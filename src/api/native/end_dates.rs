@@ -19,7 +19,7 @@ use crate::http::Patch;
 use crate::http::problem::Problem;
 
 pub(super) fn operations() -> Vec<Operation> {
-    let member = json!({"member": "users/dev", "expires_at": "2036-03-31T17:00:00Z"});
+    let member = json!({"member": "users/me", "expires_at": "2099-03-31T17:00:00Z"});
     vec![
         route!(POST "/v1/accounts/{account}/groups/{group}/members", Writer<WriteGroups> => add_member, group)
             .write("addGroupMember", "Adds a member to a group, or changes its end date")

@@ -12,6 +12,7 @@ mod configuration;
 mod console;
 mod credentials;
 mod directories;
+mod end_dates;
 mod factors;
 mod federation;
 mod guards;
@@ -171,6 +172,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         imports::commands().into_iter().map(Action::Import).collect(),
         ldap::commands().into_iter().map(Action::Ldap).collect(),
         purges::commands().into_iter().map(Action::Purge).collect(),
+        end_dates::commands().into_iter().map(Action::EndDate).collect(),
         offboarding::commands().into_iter().map(Action::Offboarding).collect(),
     ];
     actions.concat()
@@ -356,6 +358,7 @@ fn access_lines(text: &mut String) {
     variants_of("Purge", &purges::purges(), text);
     variants_of("SessionSelection", &purges::selections(), text);
     variants_of("VoidRange", &purges::ranges(), text);
+    variants_of("EndDateCommand", &end_dates::commands(), text);
     variants_of("RevocationSweep", &openid::revocation_sweeps(), text);
     variants_of("Source", &access::sources(), text);
     variants_of("Destination", &access::destinations(), text);
@@ -463,6 +466,10 @@ fn rows(text: &mut String) {
         VOID_KEPT(b"path") = 300;
         PURGE(b"key") = purges::task();
         LIVE_KEYS(b"owner") = purges::live_keys();
+        EXPIRY(end_dates::KEY) = sample::at();
+        END_DATE(end_dates::KEY) = sample::at();
+        END_DATE_DUE(b"key") = ();
+        PRINCIPAL_END_DATE(b"key") = ();
         GROUP_MEMBER(b"key") = Membership { since: sample::at() };
         MEMBER_GROUP(b"key") = ();
         WEBHOOK(b"id") = webhooks::stored_webhook();

@@ -6,6 +6,7 @@
 
 mod applications;
 mod ballast;
+mod end_dates;
 mod heavy;
 mod purges;
 mod restores;

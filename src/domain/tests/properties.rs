@@ -3,7 +3,7 @@
 //!
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
-//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`].
+//! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`].
 //! This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
@@ -12,6 +12,7 @@ mod configuration;
 mod console;
 mod directories;
 mod effective;
+mod end_dates;
 mod escalation;
 mod events;
 mod files;

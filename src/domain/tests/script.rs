@@ -15,13 +15,14 @@
 //! defines the commands and their arguments, and [`Runner::answer`] the queries. Further verbs are defined in
 //! [`group_verbs`] for groups, [`factor_verbs`] for second factors, [`mail_verbs`] for mails, [`webhook_verbs`]
 //! for webhooks, [`binding_verbs`] for role bindings, [`delegation_verbs`] for managers,
-//! [`directory_verbs`] for SCIM directories, [`federation_verbs`] for identity providers, and
-//! [`console_verbs`] for the rest of the console.
+//! [`directory_verbs`] for SCIM directories, [`federation_verbs`] for identity providers,
+//! [`end_date_verbs`] for end dates, and [`console_verbs`] for the rest of the console.
 
 mod binding_verbs;
 mod console_verbs;
 mod delegation_verbs;
 mod directory_verbs;
+mod end_date_verbs;
 mod factor_verbs;
 mod federation_verbs;
 mod group_verbs;
@@ -83,6 +84,7 @@ scripts!(
     directory_groups,
     directory_restores,
     directory_users,
+    end_dates,
     expectations,
     factors,
     families,

@@ -32,6 +32,7 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
         ("GET ../groups/{group}", 200),
         ("PATCH ../groups/{group}", 200),
         ("PUT ../groups/{group}/members", 200),
+        ("POST ../groups/{group}/members", 200),
         ("PUT ../groups/{group}/members/users/{user}", 200),
         ("PUT ../groups/{group}/members/service-accounts/{service}", 200),
         ("GET ../groups/{group}/members", 200),

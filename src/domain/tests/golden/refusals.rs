@@ -47,6 +47,7 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::SmsLimit { seconds: 300, is_of_account: true },
         Rejection::PlanChanged,
         Rejection::WouldLockOut("text".to_owned()),
+        Rejection::ExpiryPending,
     ]
 }
 

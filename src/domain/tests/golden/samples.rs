@@ -253,6 +253,7 @@ fn later_actions() -> Vec<Action> {
         Action::Ldap(super::ldap::commands().remove(0)),
         Action::LdapSource(super::ldap_sources::commands().remove(0)),
         Action::Purge(super::purges::commands().remove(0)),
+        Action::EndDate(super::end_dates::commands().remove(0)),
         Action::Offboarding(super::offboarding::commands().remove(0)),
     ]
 }

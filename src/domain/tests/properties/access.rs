@@ -1,4 +1,4 @@
-//! Random commands about nested groups, bindings, delegation and attributes.
+//! Random commands about nested groups, bindings, delegation, attributes and end dates.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +7,10 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 
-use super::core_history;
 use super::pools::{GROUPS, any_group, any_principal, any_role, any_user, group, session};
 use super::steps::{By, Step};
 use super::world::World;
+use super::{core_history, end_dates};
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::delegation::{DelegationCommand, Manages};
 use crate::group::{GroupCommand, NewGroup};
@@ -38,7 +38,8 @@ pub(super) fn first_steps() -> Vec<Step> {
 
 pub(super) fn step() -> BoxedStrategy<Step> {
     let by = prop_oneof![3 => Just(By::System), 2 => (0..4_u8).prop_map(|n| By::Session(session(n)))];
-    (by, action()).prop_map(|(by, action)| in_first_account(by, action)).boxed()
+    let action = prop_oneof![12 => action(), 1 => end_dates::expiry()];
+    (by, action).prop_map(|(by, action)| in_first_account(by, action)).boxed()
 }
 
 fn in_first_account(by: By, action: Action) -> Step {
@@ -60,6 +61,7 @@ pub(super) fn action() -> BoxedStrategy<Action> {
         6 => bind.boxed(),
         2 => binding().prop_map(BindingKey::delete).boxed(),
         8 => membership(),
+        3 => end_dates::action(),
         3 => set_manages.boxed(),
         1 => any::<bool>().prop_map(|is_on| Action::Delegation(DelegationCommand::SetStrict(is_on))).boxed(),
         1 => set_attributes.boxed(),
@@ -100,6 +102,9 @@ fn histories_reach_these_actions() {
         "Binding(Delete",
         "Delegation(SetManages",
         "Delegation(SetStrict",
+        "EndDate(AddMember",
+        "EndDate(Expire",
+        "EndDate(SetUser",
         "Group(AddGroup",
         "Group(RemoveGroup",
         "User(SetAttributes",

@@ -9,6 +9,7 @@ mod administration;
 mod chores;
 mod company;
 mod coverage;
+mod end_dates;
 mod model;
 mod moves;
 mod oracles;

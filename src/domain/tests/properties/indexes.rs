@@ -40,6 +40,7 @@ pub(super) fn check(world: &World) {
         roles(world, account);
         memberships(world, account);
         groups(world, account);
+        super::end_dates::check_indexes(world, account);
         nestings(world, account);
         bindings(world, account);
         managers(world, account);

@@ -65,13 +65,17 @@ pub(in crate::tests) fn restore(
 fn accepted(rows: &MemoryRows, account: AccountId, at: Timestamp) -> Vec<String> {
     let mut good = Vec::new();
     for id in (0..SESSIONS).map(super::pools::session) {
-        if let Ok(live) = session::live(rows, account, id, at) {
+        if let Ok(live) = session::find_live(rows, account, id, at) {
             good.push(format!("session {id} from {:?}", live.session.opened_at));
         }
     }
+    // A pending expiry revokes nothing.
+    let is_valid = |token: &RefreshHash| {
+        matches!(session::find_by_refresh(rows, account, token, at), Ok(_) | Err(Rejection::ExpiryPending))
+    };
     let hashes: Vec<SecretHash> = (0..TOKENS).map(secret).collect();
     for (n, hash) in hashes.iter().enumerate() {
-        if session::find_by_refresh(rows, account, &alone(*hash), at).is_ok() {
+        if is_valid(&alone(*hash)) {
             good.push(format!("refresh token {n}"));
         }
         if service::find_key(rows, account, hash).unwrap().is_some_and(|(_, key)| key.is_good(at)) {
@@ -89,7 +93,7 @@ fn accepted(rows: &MemoryRows, account: AccountId, at: Timestamp) -> Vec<String>
     }
     for (family, known) in families(rows, account) {
         let token = RefreshHash { whole: known.good, family };
-        if session::find_by_refresh(rows, account, &token, at).is_ok() {
+        if is_valid(&token) {
             good.push(format!("refresh token {:?}", known.good.as_bytes()));
         }
     }

@@ -75,7 +75,7 @@ impl Memory {
             let id = super::pools::session(n);
             let Some(found) = session::find(&world.rows, account, id).unwrap() else { continue };
             let life = (account, id, found.value.opened_at);
-            if session::live(&world.rows, account, id, world.at).is_err() {
+            if session::find_live(&world.rows, account, id, world.at).is_err() {
                 self.dead.insert(life);
             } else if self.dead.contains(&life) {
                 return Err(format!("session {n} is alive again"));

@@ -9,7 +9,7 @@ use super::world::World;
 use super::{config, history};
 use crate::restore::{Renewal, renew};
 use crate::rows::tables;
-use crate::session::{live, prune};
+use crate::session::{find_live, prune};
 use crate::status_list::{self, CAPACITY, StatusEntry, StatusList, StatusListCommand, Statuses};
 use crate::{Action, Actor, Lifetime, Timestamp, level};
 
@@ -51,7 +51,7 @@ proptest! {
             }
             assert_eq!(tables::STATUS_INDEX.count(&world.rows, account(0), &[], usize::MAX), current.len());
             for (key, (entry, id, _)) in &given {
-                let is_live = current.contains_key(key) && live(&world.rows, account(0), *id, world.at).is_ok();
+                let is_live = current.contains_key(key) && find_live(&world.rows, account(0), *id, world.at).is_ok();
                 assert_eq!(is_revoked(&world, *entry), !is_live);
             }
         }

@@ -12,6 +12,7 @@ use crate::audit::changes::Changes;
 use crate::audit::{self, Chain, Trail};
 use crate::console::ConsoleCommand;
 use crate::directory::ldap::LdapSourceCommand;
+use crate::end_date::EndDateCommand;
 use crate::ldap::LdapCommand;
 use crate::rows::tables;
 use crate::saml::SamlCommand;
@@ -54,11 +55,12 @@ proptest! {
             let changed = changed(&taken, &world);
             let has_changed = changed.iter().any(|key| !is_pruned(&world.rows, key));
             // Only the first of several similar refreshes is recorded, and for webhooks only that one is disabled.
-            // Nodes record binds in batches, and a sync without news has no record.
+            // Nodes record binds in batches, and a sync without news has no record. Nor has the expiry of a disabled user.
             let is_silent = matches!(
                 taken.command.action,
                 Action::ContinueSession(_)
                     | Action::Console(ConsoleCommand::Webhooks(WebhookCommand::Settle(_)))
+                    | Action::EndDate(EndDateCommand::Expire { .. })
                     | Action::Saml(SamlCommand::ConfirmLogout(_))
                     | Action::Ldap(LdapCommand::Bind(_))
                     | Action::LdapSource(LdapSourceCommand::ScheduleSync { .. } | LdapSourceCommand::FinishSync { .. })
@@ -76,6 +78,9 @@ proptest! {
                 (Err(_), _) => prop_assert!(changed.is_empty()),
                 (Ok(Reply::Changed(false)), _) => prop_assert!(new.is_empty()),
                 (Ok(_), Action::Transaction(actions)) => prop_assert!(own <= actions.len()),
+                (Ok(_), Action::EndDate(EndDateCommand::Expire { .. })) => {
+                    prop_assert!(names.iter().all(|name| name.starts_with("user.") || *name == "group.remove-member"), "{:?}", names);
+                }
                 (Ok(_), _) if is_silent => prop_assert!(new.len() <= 1),
                 (Ok(_), Action::ClearUp(_)) => prop_assert!(new.is_empty()),
                 // These also record each user and group that they create or change.

@@ -6,8 +6,8 @@ use super::factor_verbs::{self, Waiting};
 use super::federation_verbs::{self, Assertions};
 use super::words::{Labels, Words, refresh_token, secret, session_id};
 use super::{
-    binding_verbs, console_verbs, delegation_verbs, directory_verbs, group_verbs, hosted_verbs, mail_verbs,
-    webhook_verbs,
+    binding_verbs, console_verbs, delegation_verbs, directory_verbs, end_date_verbs, group_verbs,
+    hosted_verbs, mail_verbs, webhook_verbs,
 };
 use crate::reseal::{self, SealedSecret};
 use crate::restore::RestoredRow;
@@ -125,6 +125,9 @@ impl Runner {
             return Some(action);
         }
         if let Some(action) = directory_verbs::action(words, &mut self.labels, &self.rows, self.account) {
+            return Some(action);
+        }
+        if let Some(action) = end_date_verbs::action(words, &mut self.labels) {
             return Some(action);
         }
         if let Some(action) = binding_verbs::action(words, &mut self.labels) {
@@ -352,6 +355,7 @@ impl Runner {
                 .or_else(|| directory_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| federation_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| binding_verbs::answer(words, &mut self.labels, rows, account, at))
+                .or_else(|| end_date_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| factor_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| mail_verbs::answer(words, &mut self.labels, rows, account, at))
                 .or_else(|| hosted_verbs::answer(words, &mut self.labels, rows, account))

@@ -266,6 +266,7 @@ impl Company {
                 self.wait(*wait_ms);
                 self.set(*rule, false, *channel);
             }
+            Move::Expire { seat, is_membership, returns } => self.expire(*seat, *is_membership, *returns),
             Move::Wait(ms) => self.wait(*ms),
             Move::BackUp => self.saved = Some((backup(&self.world.rows, acme()), self.seats.clone())),
             Move::Restore => self.restore(),
@@ -362,7 +363,7 @@ impl Company {
         self.observe(&taken.command, &taken.result);
     }
 
-    fn wait(&mut self, ms: u64) {
+    pub(super) fn wait(&mut self, ms: u64) {
         self.world.at = self.world.at.plus(Lifetime(ms));
         oracles::note_rejections(self);
     }

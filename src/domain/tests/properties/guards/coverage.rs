@@ -98,9 +98,9 @@ pub(in crate::tests) fn name_of(action: &Action) -> String {
     let depth = match words.as_slice() {
         ["Console", ..] | ["Directory", "Provision", ..] => 3,
         [
-            "Binding" | "Configuration" | "Credential" | "Delegation" | "Directory" | "Factor" | "Federation"
-            | "Group" | "Import" | "Ldap" | "LdapSource" | "Link" | "Mail" | "Node" | "OpenId" | "Restore"
-            | "Saml" | "Setup" | "Sms" | "StatusList" | "Trail" | "User",
+            "Binding" | "Configuration" | "Credential" | "Delegation" | "Directory" | "EndDate" | "Factor"
+            | "Federation" | "Group" | "Import" | "Ldap" | "LdapSource" | "Link" | "Mail" | "Node" | "OpenId"
+            | "Restore" | "Saml" | "Setup" | "Sms" | "StatusList" | "Trail" | "User",
             ..,
         ] => 2,
         _ => 1,

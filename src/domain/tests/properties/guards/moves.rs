@@ -36,6 +36,12 @@ pub(super) enum Move {
         wait_ms: u64,
         channel: Channel,
     },
+    /// Lets the date of an employee's user or membership pass, and perhaps grants it anew.
+    Expire {
+        seat: usize,
+        is_membership: bool,
+        returns: bool,
+    },
     Chore(usize, Chore),
     Wait(u64),
     BackUp,
@@ -293,7 +299,7 @@ fn use_everything() -> BoxedStrategy<Move> {
 }
 
 fn use_and_flip() -> BoxedStrategy<Vec<Move>> {
-    let flips = prop::collection::vec(change(other_rule(), 0.0), 1..4);
+    let flips = prop::collection::vec(prop_oneof![6 => change(other_rule(), 0.0), 1 => expiry()], 1..4);
     (use_everything(), flips).prop_map(|(act, flips)| [vec![act], flips].concat()).boxed()
 }
 
@@ -390,6 +396,7 @@ fn any_move(bias: Bias) -> BoxedStrategy<Move> {
                 .prop_map(Move::Wait)
                 .boxed(),
         ),
+        (bias.other_rules.div_ceil(4), expiry()),
         (2, Just(Move::BackUp).boxed()),
         (1, Just(Move::Restore).boxed()),
         (bias.other_commands, prop::collection::vec(other, 1..8).prop_map(Move::Other).boxed()),
@@ -530,6 +537,11 @@ fn promotion() -> BoxedStrategy<Move> {
             ),
         });
     promotion.boxed()
+}
+
+fn expiry() -> BoxedStrategy<Move> {
+    let parts = (seat(), any::<bool>(), prop::bool::weighted(0.8));
+    parts.prop_map(|(seat, is_membership, returns)| Move::Expire { seat, is_membership, returns }).boxed()
 }
 
 fn recovery() -> BoxedStrategy<Recovery> {

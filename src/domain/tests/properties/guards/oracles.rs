@@ -287,8 +287,8 @@ fn judge(rows: &dyn Read, held: &Held, now: Timestamp) -> Verdict {
             user::find_password(rows, account, user).unwrap().is_some_and(|row| row.value.hash == *hash)
         }
         Secret::Factor(id) => factor::find(rows, account, user, *id).unwrap().is_some(),
-        Secret::Session(id) => session::live(rows, account, *id, now).is_ok(),
-        Secret::Cookie(id) => session::live(rows, account, *id, now).is_ok_and(|live| {
+        Secret::Session(id) => session::find_live(rows, account, *id, now).is_ok(),
+        Secret::Cookie(id) => session::find_live(rows, account, *id, now).is_ok_and(|live| {
             let (client, issued) = (App::Wiki.id(), (ORIGIN, live.session.opened_at));
             let settings = proxy::of(rows, account, &client).unwrap();
             settings.is_some_and(|settings| {

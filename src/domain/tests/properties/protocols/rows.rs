@@ -44,7 +44,7 @@ fn saml_keys(world: &World, account: AccountId) {
 }
 
 fn saml_sessions(world: &World, account: AccountId) {
-    let is_live = |id| session::live(&world.rows, account, id, world.at).is_ok();
+    let is_live = |id| session::find_live(&world.rows, account, id, world.at).is_ok();
     for own in all(world, account, &tables::SAML_SESSION).values() {
         let found = saml::session::find(&world.rows, account, own.index).unwrap();
         let (_, browser) = found.expect("a SAML session of no session");
