@@ -15,7 +15,8 @@ macro_rules! tags {
 
 tags! { USER, MAPPED_MEMBER, GROUP_MEMBER, MEMBER_GROUP, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE }
 
-/// The account in the cluster and in the backup. Users and memberships are merged first, then expiries, then dates, and then their indexes.
+/// The account in the cluster and in the backup. Users and memberships are merged first, then expiries, then dates, and then
+/// their indexes.
 pub(super) struct EndDates<'d> {
     pub(super) now: &'d dyn Read,
     pub(super) backup: &'d dyn Read,
