@@ -184,6 +184,32 @@ pub fn check(
     if is_due { Err(Rejection::ExpiryPending) } else { Ok(()) }
 }
 
+/// Whether the members of a group can have dates.
+pub fn is_allowed_in(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<bool, Rejection> {
+    match guard::check_unmanaged(rows, account, group) {
+        Err(Rejection::ManagedElsewhere) => Ok(false),
+        checked => checked.map(|()| true),
+    }
+}
+
+/// The first dates up to `until`, each with its principal, and with its group if it is that of a membership.
+pub fn list_next(
+    rows: &dyn Read,
+    account: AccountId,
+    until: Timestamp,
+    limit: usize,
+) -> Result<Vec<(Timestamp, Principal, Option<GroupId>)>, Rejection> {
+    let mut next = Vec::new();
+    for (key, _) in tables::END_DATE_DUE.scan(rows, account, &[], None, limit)? {
+        let Pending { of, at } = Pending::from_due_key(&key)?;
+        if at <= until && of.exists(rows, account)? {
+            let group = if let Expiring::Member(group, _) = of { Some(group) } else { None };
+            next.push((at, of.principal(), group));
+        }
+    }
+    Ok(next)
+}
+
 /// Whether the date of the user has passed, applied or not. Only an administrator in person may lift that.
 pub(crate) fn has_passed(
     rows: &dyn Read,

@@ -3,6 +3,7 @@
 mod form;
 mod role_form;
 
+use super::end_field;
 use super::groups::{GroupLink, links};
 use super::members::{Names, Somebody};
 use super::page::{Page, page};
@@ -129,7 +130,7 @@ impl Scope {
         let now = page.now();
         Self {
             on: binding.key.on.clone(),
-            expires: binding.validity.expires_at.map(|at| Moment::new(at, now)),
+            expires: binding.validity.expires_at.map(|time| end_field::show(page, time)),
             has_expired: binding.validity.has_expired(now),
         }
     }

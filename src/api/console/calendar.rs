@@ -1,4 +1,4 @@
-//! Formats dates and times of day, in UTC.
+//! Formats dates and times of day, by default in UTC.
 
 use crate::api::reply;
 use crate::domain::{Lifetime, Timestamp};
@@ -67,6 +67,22 @@ impl Date {
         format!("{}, {} UTC", self.day_and_year(), self.part(11, 19))
     }
 
+    /// `2026-11-12 14:30:07 UTC`, which the field for a date reads back.
+    pub(super) fn typed(&self) -> String {
+        format!("{} {} UTC", self.iso(), self.part(11, 19))
+    }
+
+    /// `2026-11-12 16:30 UTC+02:00`, in the zone that is this many minutes east of Greenwich.
+    pub(super) fn in_zone(at: Timestamp, east_minutes: i16) -> String {
+        let local = Self::new(Timestamp(at.0.saturating_add_signed(i64::from(east_minutes) * 60_000)));
+        let sign = if east_minutes < 0 { '-' } else { '+' };
+        let offset = match east_minutes.unsigned_abs() {
+            0 => String::new(),
+            minutes => format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60),
+        };
+        format!("{} {} UTC{offset}", local.iso(), local.clock())
+    }
+
     /// The heading of a day in a list: `Today, November 12`, `November 10`, or with the year if that is not the current one.
     pub(super) fn heading(&self, now: Timestamp) -> String {
         let (today, day) = (Self::new(now), format!("{} {}", self.long_month(), self.day_of_month()));
@@ -106,6 +122,15 @@ impl Date {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_time_names_its_zone() {
+        let at = Timestamp(1_800_000_000_000);
+        assert_eq!(
+            [0, 330, -570].map(|minutes| Date::in_zone(at, minutes)),
+            ["2027-01-15 08:00 UTC", "2027-01-15 13:30 UTC+05:30", "2027-01-14 22:30 UTC-09:30"]
+        );
+    }
 
     #[test]
     fn a_heading_has_the_year_only_if_it_is_another_one() {

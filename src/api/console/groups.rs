@@ -4,6 +4,7 @@
 //! earlier releases, which a browser can still send during an upgrade.
 
 mod form;
+pub(super) mod member;
 mod related;
 
 use askama::Template;
@@ -15,11 +16,10 @@ use super::directories::managed::ManagedBy;
 use super::effective_access::{AssignedApplications, MemberCounts, MembersHeader};
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, MAX_ROWS};
-use super::members::{BATCH, Cursor, FieldInput, MemberInput, Members, Names, find, find_role, quoted};
+use super::members::{BATCH, Cursor, FieldInput, Members, find, find_role};
 use super::page::{Page, page};
-use super::preview::Question;
+use super::picker;
 use super::time::Moment;
-use super::undo::Reversible;
 use crate::api::call::{Call, bad_id};
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadGroups;
@@ -27,9 +27,12 @@ use crate::app::{Failure, Permit};
 use crate::domain::authority::permission;
 use crate::domain::effective::Entitlement;
 use crate::domain::group::ldap_name::LdapNames;
-use crate::domain::group::{self, Group, GroupCommand, nested};
-use crate::domain::{Action, GroupId, MAX_TRANSACTION, Principal, RoleName, Stored, directory, membership};
+use crate::domain::group::{self, Group, nested};
+use crate::domain::{
+    Action, GroupId, MAX_TRANSACTION, Principal, RoleName, Stored, directory, end_date, membership,
+};
 use crate::http::problem::Problem;
+use member::{Membership, StartPage};
 use related::Nesting;
 pub(super) use related::{GroupLink, links};
 
@@ -40,6 +43,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/{account}/groups/{group}/users", or_manager(permission::READ_GROUPS) => all_users),
         page!(POST "/console/{account}/groups/{group}/add", or_manager(permission::WRITE_GROUPS) => change_member, true),
         page!(POST "/console/{account}/groups/{group}/remove", or_manager(permission::WRITE_GROUPS) => change_member, false),
+        page!(GET "/console/{account}/groups/{group}/end-date", or_manager(permission::WRITE_GROUPS) => member::end_form),
+        page!(POST "/console/{account}/groups/{group}/end-date", or_manager(permission::WRITE_GROUPS) => member::save_end),
         page!(POST "/console/{account}/groups/{group}/add-group", or_manager(permission::WRITE_GROUPS) => related::change_child, true),
         page!(POST "/console/{account}/groups/{group}/remove-group", or_manager(permission::WRITE_GROUPS) => related::change_child, false),
         page!(POST "/console/{account}/groups/{group}/add-role", permission::ASSIGN_ROLES => add_role),
@@ -194,7 +199,10 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
     let managed_by = ManagedBy::new(page, directory::of_group(page.view, page.account, group.id)?)?;
     let may_change_members = managed_by.name.is_none() && page.holds_or_manages(permission::WRITE_GROUPS)?;
     let member = may_change_members.then(|| member.unwrap_or_default());
+    let takes_dates = end_date::is_allowed_in(page.view, page.account, group.id)?;
+    let end = member::picker_field(page)?.filter(|_| takes_dates);
     let members = Members::new(page, page_of(page, group.id), found, member).await?;
+    let members = members.with_ends(page, group.id, end)?;
     let grants = page.holds(permission::READ_ROLES)?.then(|| grants_of_group(page, group.id)).transpose()?;
     let roles = grants.map(|grants| Assignments::new(page, grants, Some(&members.of))).transpose()?;
     let header = MembersHeader::of_group(page, &group).await?;
@@ -216,25 +224,14 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
 }
 
 async fn change_member(page: &Page<'_>, is_added: bool) -> Answer {
-    let Stored { value: Group { id: group, name, .. }, .. } = existing(&page.current_permit()?, page.call)?;
-    let MemberInput { who } = page.form()?;
-    let member = match find(page, &who)? {
+    let group = existing(&page.current_permit()?, page.call)?.value.id;
+    let member = match find(page, &picker::chosen(page, &["members", "who"])?)? {
         Ok(member) => member,
         Err(input) => return show_group(page, Some(InvalidInput::Member(input))).await,
     };
-    let (who, name) = (quoted(&Names::new(page)?.of(&member)?.name), quoted(name.as_str()));
-    let join = Action::Group(GroupCommand::AddMember { group, member });
-    let leave = Action::Group(GroupCommand::RemoveMember { group, member });
-    let (action, opposite, message, verb) = if is_added {
-        (join, leave, format!("{who} was added to {name}."), "remove")
-    } else {
-        (leave, join, format!("{who} was removed from {name}."), "add")
-    };
-    let path = page_of(page, group);
-    let fields = vec![("members".to_owned(), member.to_string())];
-    let undo = Undo { action: format!("{path}/{verb}"), fields };
-    let question = Question::about_member(Section::Groups, path, (&name, &who), is_added);
-    Reversible { action, message, opposite, undo, resource: None }.confirm_and_execute(page, question).await
+
+    let membership = Membership::new(page, StartPage::Group, group, member)?;
+    if is_added { membership.add().await } else { membership.remove().await }
 }
 
 async fn add_role(page: &Page<'_>) -> Answer {

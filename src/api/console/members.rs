@@ -1,12 +1,16 @@
 //! The members of a role or a group, and the lookup of names from forms.
 
+use std::collections::BTreeMap;
+
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::end_field::{self, EndField};
 use super::numbers::grouped;
 use super::page::Page;
 use super::picker::{self, Pick, Picker, Texts};
 use super::search::users_named;
+use super::time::Moment;
 use super::users::with;
 use crate::api::permissions::nearest;
 pub(super) use crate::api::sentence::names::called;
@@ -17,7 +21,7 @@ use crate::domain::role::{self, Role};
 use crate::domain::search::Search;
 use crate::domain::service::{self, ServiceAccount};
 use crate::domain::user::{self, User, UserStatus};
-use crate::domain::{AccountId, Principal, RoleName, Stored};
+use crate::domain::{AccountId, GroupId, Principal, RoleName, Stored, end_date};
 use crate::http::problem::Problem;
 
 /// A user or service account in a list.
@@ -61,6 +65,8 @@ pub(super) struct Members {
     pub(super) next: Option<String>,
     /// `None` if the user may not change the members.
     pub(super) picker: Option<Picker>,
+    /// The end dates in `list`, by the key of the member.
+    pub(super) ends: BTreeMap<String, Moment>,
 }
 
 /// The query of a page of members.
@@ -198,7 +204,15 @@ impl Members {
             Some(input) => {
                 let picks = candidates(page, find.as_deref().unwrap_or(&input.text), &found).await?;
                 let search = Some(format!("{of}?find="));
-                Some(Picker { to: format!("{of}/add"), texts: &MEMBER, input, picks, search, cut: None })
+                Some(Picker {
+                    to: format!("{of}/add"),
+                    texts: &MEMBER,
+                    input,
+                    picks,
+                    search,
+                    cut: None,
+                    end: None,
+                })
             }
             None => None,
         };
@@ -225,7 +239,32 @@ impl Members {
             of,
             list,
             picker,
+            ends: BTreeMap::new(),
         })
+    }
+
+    /// Adds the end dates of a group's members. `field` is for the picker, if the group can have dates.
+    pub(super) fn with_ends(
+        mut self,
+        page: &Page<'_>,
+        group: GroupId,
+        field: Option<EndField>,
+    ) -> Result<Self, Problem> {
+        for member in self.list.iter().filter_map(|one| by_key(&one.key)) {
+            let end = end_date::of_member(page.view, page.account, group, &member)?;
+            self.ends.extend(end.map(|time| (member.to_string(), end_field::show(page, time))));
+        }
+
+        self.picker = self.picker.map(|picker| Picker { end: field, ..picker });
+        Ok(self)
+    }
+
+    pub(super) fn end_of(&self, key: &str) -> Option<&Moment> {
+        self.ends.get(key)
+    }
+
+    pub(super) fn may_set_ends(&self) -> bool {
+        self.picker.as_ref().is_some_and(|picker| picker.end.is_some())
     }
 }
 

@@ -19,6 +19,7 @@ mod configurations;
 mod controls;
 mod directories;
 mod effective_access;
+mod end_field;
 mod enter;
 mod export;
 mod forms;

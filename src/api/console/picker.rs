@@ -3,6 +3,7 @@
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
+use super::end_field::EndField;
 use super::members::{FieldInput, quoted};
 use super::page::Page;
 use crate::app::permit::{ReadGroups, ReadRoles};
@@ -12,6 +13,7 @@ use crate::domain::role::{self, Role};
 use crate::domain::search::Search;
 use crate::domain::{GroupId, Rejection, Stored, directory};
 use crate::http::problem::Problem;
+use crate::http::query::all_pairs;
 
 /// A form with one field. After an error, the page shows it in place, because only a script could open the dialog.
 pub(super) struct Picker {
@@ -24,6 +26,8 @@ pub(super) struct Picker {
     pub(super) search: Option<String>,
     /// The notice that the list lacks some groups or roles.
     pub(super) cut: Option<&'static str>,
+    /// The end date of a new membership. The picks then belong to the form of the fields.
+    pub(super) end: Option<EndField>,
 }
 
 /// The query with which a picker of groups or roles asks its page for other picks.
@@ -89,6 +93,12 @@ pub(super) fn roles_cut(page: &Page<'_>) -> Result<Option<&'static str>, Problem
 /// The text for which a picker asks for picks; empty if it does not.
 pub(super) fn typed_text(page: &Page<'_>) -> Result<String, Problem> {
     Ok(page.call.query::<Typed>()?.pick.unwrap_or_default())
+}
+
+/// What was chosen in a picker whose field has one of these names. A pick follows the text that was typed to find it.
+pub(super) fn chosen(page: &Page<'_>, names: &[&str]) -> Result<String, Problem> {
+    let mut pairs = all_pairs(page.call.form_text()?).into_iter();
+    Ok(pairs.rfind(|(name, _)| names.contains(&name.as_str())).map(|(_, text)| text).unwrap_or_default())
 }
 
 /// The first rows whose names match a text. `read` gets the number of rows to read.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::calendar::Date;
 use crate::api::reply;
 use crate::domain::Timestamp;
 
@@ -33,6 +34,11 @@ impl Moment {
             _ => exact.chars().take(10).collect(),
         };
         Self { text, exact }
+    }
+
+    /// The day, the time and the zone, for a date at which access ends. The script converts all three.
+    pub(super) fn with_zone(date: Timestamp) -> Self {
+        Self { text: Date::in_zone(date, 0), exact: reply::time(date) }
     }
 
     pub(super) fn exact(&self) -> &str {

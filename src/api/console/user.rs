@@ -9,6 +9,7 @@ mod attributes;
 mod changes;
 mod credentials;
 mod edit;
+mod end;
 mod failures;
 mod identities;
 mod language;

@@ -10,11 +10,11 @@ use askama::Template;
 use serde::Deserialize;
 
 use super::bulk::{self, Offer};
-use super::effective_access;
 use super::frame::{Frame, Section};
 use super::numbers::grouped;
 use super::page::{Page, page};
 use super::roles::{COUNTED, counted};
+use super::{effective_access, end_field};
 use crate::api::{Answer, Route};
 use crate::app::Permit;
 use crate::app::permit::ReadUsers;
@@ -23,7 +23,7 @@ use crate::domain::authority::permission;
 use crate::domain::mail::invitation;
 use crate::domain::user::User;
 use crate::domain::user::list::Place;
-use crate::domain::{AccountId, Read, Stored, Timestamp};
+use crate::domain::{AccountId, Read, Stored, Timestamp, end_date};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 pub(super) use fields::{LanguageField, RoleFields};
@@ -159,7 +159,8 @@ async fn users(page: &Page<'_>) -> Answer {
         hidden: filters.pairs(),
         offers: bulk::offers(page)?,
         export: with(&format!("{path}.csv"), &filters.pairs()),
-        list: List::new((permit.rows(), permit.account()), &path, &filters, &paging, found, now)?,
+        list: List::new((permit.rows(), permit.account()), &path, &filters, &paging, found, now)?
+            .with_ends(page)?,
     };
     page.show(&template)
 }
@@ -259,6 +260,14 @@ impl Segment {
 }
 
 impl List {
+    fn with_ends(mut self, page: &Page<'_>) -> Result<Self, Problem> {
+        for row in &mut self.rows {
+            let end = end_date::of_user(page.view, page.account, row.id)?.filter(|time| page.now() < *time);
+            row.end = end.map(|time| end_field::show(page, time));
+        }
+        Ok(self)
+    }
+
     fn new(
         (rows, account): (&dyn Read, AccountId),
         path: &str,

@@ -72,7 +72,7 @@ async fn a_role_on_a_resource_counts_only_there_and_undo_keeps_its_expiry() {
         ("writer", "record", "", "id=\"on-error\""),
         ("writer", "user/1", "", "is reserved"),
         ("writer", "*", "2099-03-31", "can expire"),
-        ("writer", "record/42", "soon", "Enter a date"),
+        ("writer", "record/42", "soon", "This is not a date"),
         ("writer", "record/42", "2020-01-01", "must be in the future"),
     ] {
         ada.post(&bind, &fields(role, on, day)).await.answers(422, error);

@@ -4,7 +4,9 @@ use askama::Template;
 use serde::Deserialize;
 use warp::reply::Response;
 
+use crate::api::Answer;
 use crate::api::call::bad_id;
+use crate::api::console::end_field::{self, EndField, EndTexts};
 use crate::api::console::forms::{Errors, rule};
 use crate::api::console::frame::{Frame, Section, Undo};
 use crate::api::console::groups::GroupLink;
@@ -13,9 +15,7 @@ use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Pick};
 use crate::api::console::preview::{Question, Review, ask_if_access_changes, confirmed};
 use crate::api::console::undo::offered;
-use crate::api::{Answer, reply};
 use crate::app::Done;
-use crate::clock::parse_rfc3339;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, Binding, BindingKey, Grantee, Target};
 use crate::domain::{Principal, Reply, RoleName, Timestamp, group};
@@ -27,6 +27,7 @@ struct BindingForm {
     frame: Frame,
     owner: Owner,
     input: BindingInput,
+    end: EndField,
     errors: Errors,
     /// Roles to choose from.
     roles: Vec<Pick>,
@@ -49,12 +50,11 @@ pub(super) struct BindingInput {
     pub(super) principal: String,
     /// Empty for all resources.
     pub(super) on: String,
-    /// The last day, or for "Undo" the exact time.
-    pub(super) expires_at: String,
 }
 
-const FIELDS: [&str; 3] = ["role", "on", "expires_at"];
-const BAD_DATE: &str = "Enter a date such as 2027-03-31.";
+const FIELDS: [&str; 3] = ["role", "on", end_field::FIELD];
+pub(super) const END: EndTexts =
+    EndTexts { id: end_field::FIELD, label: "Expires on", hint: "Only for a role on a type or a resource." };
 const NEEDS_RESOURCE: &str =
     "Only a role on a type or on a resource can expire. Enter one, or clear the date.";
 
@@ -117,7 +117,7 @@ impl Owner {
             Some(_) if key.on.as_str().trim() != key.on.as_str() => return None,
             Some(before) => {
                 let end = before.validity.expires_at;
-                fields.extend(end.map(|at| ("expires_at".to_owned(), reply::time(at))));
+                fields.extend(end_field::undo_fields(page, end, None));
                 ("bind", key.clone().create(end).ok()?)
             }
         };
@@ -133,6 +133,7 @@ impl BindingForm {
             frame: Frame::new(page, owner.section, title)?,
             owner,
             input,
+            end: EndField::read(page, &END)?,
             errors: Errors::default(),
             roles: picker::assignable_roles(page)?,
         })
@@ -143,7 +144,7 @@ impl BindingForm {
         let role = find_role(page.view, page.account, &self.input.role)?;
         let role =
             self.errors.check("role", role.map(|row| row.value.name).map_err(|input| input.sentence()));
-        let scope = self.input.validate_scope(self.owner.is_group(), &mut self.errors);
+        let scope = self.input.validate_scope(page, &self.end, self.owner.is_group(), &mut self.errors);
         let grantee = self.owner.grantee;
         Ok(role.zip(scope).map(|(role, (on, end))| (BindingKey { grantee, on, role }, end)))
     }
@@ -153,6 +154,8 @@ impl BindingInput {
     /// The resource and the end, if both are valid. Only a group's binding may be on all resources by default.
     pub(super) fn validate_scope(
         &self,
+        page: &Page<'_>,
+        end: &EndField,
         is_group: bool,
         errors: &mut Errors,
     ) -> Option<(Target, Option<Timestamp>)> {
@@ -162,18 +165,13 @@ impl BindingInput {
         };
         let on = errors.check("on", on);
 
-        let end = match self.expires_at.trim() {
-            "" => Ok(None),
-            _ if on.as_ref().is_some_and(Target::is_all) => Err(NEEDS_RESOURCE),
-            text => end_of(text).map(Some).ok_or(BAD_DATE),
+        let end = if !end.text.is_empty() && on.as_ref().is_some_and(Target::is_all) {
+            Err(NEEDS_RESOURCE.to_owned())
+        } else {
+            end.parse(page).map(|end| end.map(|end| end.time))
         };
-        on.zip(errors.check("expires_at", end))
+        on.zip(errors.check(end_field::FIELD, end))
     }
-}
-
-/// The last second of a day in UTC, or an exact time.
-fn end_of(text: &str) -> Option<Timestamp> {
-    parse_rfc3339(text).or_else(|| parse_rfc3339(&format!("{text}T23:59:59Z"))).map(|at| Timestamp(at.0))
 }
 
 /// `The role editor on “record/42”`

@@ -2,8 +2,9 @@
 
 use askama::Template;
 
-use super::form::{BindingInput, Owner, create_binding, delete_binding};
+use super::form::{BindingInput, END, Owner, create_binding, delete_binding};
 use crate::api::Answer;
+use crate::api::console::end_field::EndField;
 use crate::api::console::forms::Errors;
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::groups::GroupLink;
@@ -20,6 +21,7 @@ struct RoleBindingForm {
     frame: Frame,
     role: RoleName,
     input: BindingInput,
+    end: EndField,
     errors: Errors,
     /// Groups to choose from.
     groups: Vec<Pick>,
@@ -35,6 +37,7 @@ impl RoleBindingForm {
             frame: Frame::new(page, Section::Roles, format!("Assign the role {}", role.value.name))?,
             role: role.value.name,
             input,
+            end: EndField::read(page, &END)?,
             errors: Errors::default(),
             groups: picker::listed_groups(page)?,
         })
@@ -87,7 +90,7 @@ pub(super) async fn bind(page: &Page<'_>, role: &str) -> Answer {
     let mut form = RoleBindingForm::new(page, role, page.form()?)?;
     let grantee = form.errors.check("principal", find_grantee(page, &form.input.principal)?);
     let is_principal = matches!(grantee, Some(Grantee::Principal(_)));
-    let scope = form.input.validate_scope(!is_principal, &mut form.errors);
+    let scope = form.input.validate_scope(page, &form.end, !is_principal, &mut form.errors);
     let Some((grantee, (on, end))) = grantee.zip(scope) else { return page.invalid(&form) };
 
     let key = BindingKey { grantee, on, role: form.role.clone() };

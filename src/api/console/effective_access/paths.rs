@@ -23,6 +23,8 @@ struct ShownPath {
     grants: Vec<Grant>,
     /// The grant that completed the path, and so gave the access. It stands for all until they are unfolded.
     newest: Option<Grant>,
+    /// When the membership ends with which the path begins.
+    end: Option<Moment>,
 }
 
 struct Tag {
@@ -55,6 +57,14 @@ impl Paths {
         Self::new(page, paths, most, |steps| steps.iter().map(|step| Tag::new(page, &step.to)).collect())
     }
 
+    /// For a table that has a column for the end date of a direct membership.
+    pub(in crate::api::console) fn without_direct_end(mut self) -> Self {
+        for path in self.paths.iter_mut().filter(|path| path.grants.len() == 1) {
+            path.end = None;
+        }
+        self
+    }
+
     fn new(page: &Page<'_>, paths: &[Path], most: usize, tags: impl Fn(&[Step]) -> Vec<Tag>) -> Self {
         let show = |path: &Path| {
             let previous = std::iter::once(None).chain(path.steps.iter().map(Some));
@@ -64,6 +74,7 @@ impl Paths {
                 tags: tags(&path.steps),
                 grants: steps.clone().map(grant).collect(),
                 newest: steps.find(|(step, _)| Some(*step) == path.latest_step()).map(grant),
+                end: path.steps.iter().find_map(|step| step.expires_at).map(Moment::with_zone),
             }
         };
         Self { paths: paths.iter().take(most).map(show).collect(), more: paths.len().saturating_sub(most) }

@@ -87,7 +87,11 @@ impl Nesting {
         let (to, input) = (format!("{}/add-group", page_of(page, group)), input.unwrap_or_default());
         let cut = picker::groups_cut(page)?;
         let search = cut.map(|_| format!("{}?pick=", page_of(page, group)));
-        Ok(Self { children, parents, picker: Some(Picker { to, texts: &CHILD, input, picks, search, cut }) })
+        Ok(Self {
+            children,
+            parents,
+            picker: Some(Picker { to, texts: &CHILD, input, picks, search, cut, end: None }),
+        })
     }
 }
 

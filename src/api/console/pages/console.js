@@ -35,9 +35,24 @@ const showTimes = (root) => {
     if (/^\d{4}-\d\d-\d\d$/.test(time.textContent)) {
       // The Swedish locale has the same date format.
       time.textContent = at.toLocaleDateString("sv");
+    } else if (/^\d{4}-.* UTC$/.test(time.textContent)) {
+      time.textContent = at.toLocaleString("sv", { timeZoneName: "shortOffset" }).replace(/:\d\d GMT/, " UTC");
     }
   }
+  for (const zone of root.querySelectorAll("[data-zone]")) {
+    zone.textContent = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  }
 };
+
+// A typed date is in that time zone too, whose offset depends on the date.
+document.addEventListener("submit", ({ target }) => {
+  const { expires_at: date, utc_offset: offset } = target.elements;
+  if (date && offset) {
+    const text = date.value.replace(/(\d+)\.(\d+)\.(\d+)/, "$3-$2-$1").replace(/ \d+ ?[ap]m/i, "");
+    const at = new Date(text.includes(":") ? text : `${text} 23:59`);
+    offset.value = -(at > Date.now() ? at : new Date()).getTimezoneOffset();
+  }
+});
 
 // Tells users of screen readers what a list contains now. An open dialog has its own element for that, which is the
 // last.
@@ -125,6 +140,7 @@ const ask = async (address) => {
   });
   document.querySelector("dialog[open]")?.close();
   document.body.append(dialog);
+  showTimes(dialog);
   dialog.showModal();
   // Does not focus the button of an irreversible command.
   dialog.querySelector("input:not([type=hidden]), .actions a")?.focus();

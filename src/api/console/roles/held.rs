@@ -32,8 +32,15 @@ impl HeldRoles {
 
         let cut = picker::roles_cut(page)?;
         let search = cut.map(|_| format!("{path}?pick="));
-        let picker =
-            Picker { to: format!("{path}/add-role"), texts: &picker::ROLE, input, picks, search, cut };
+        let picker = Picker {
+            to: format!("{path}/add-role"),
+            texts: &picker::ROLE,
+            input,
+            picks,
+            search,
+            cut,
+            end: None,
+        };
         Ok(Self { assignments, picker: Some(picker) })
     }
 }

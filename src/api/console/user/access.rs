@@ -31,6 +31,7 @@ pub(super) struct Held {
     pub(super) protocols: String,
     /// Where a role applies.
     pub(super) on: Target,
+    /// When a role on a resource expires, or a direct membership ends.
     pub(super) expires: Option<Moment>,
 }
 
@@ -59,15 +60,17 @@ impl Access {
 impl Held {
     fn new(page: &Page<'_>, holding: &Holding) -> Self {
         let protocols = holding.application.iter().flat_map(|details| &details.protocols);
+        let direct =
+            holding.paths.iter().find_map(|path| path.steps.first().filter(|_| path.steps.len() == 1));
         Self {
             id: holding.item.id.clone().unwrap_or_default(),
             name: name_of(&holding.item),
             page: page_of(page, &holding.item),
-            paths: Paths::to_one(page, &holding.paths, PATHS),
-            is_direct: holding.paths.iter().any(|path| path.steps.len() == 1),
+            paths: Paths::to_one(page, &holding.paths, PATHS).without_direct_end(),
+            is_direct: direct.is_some(),
             protocols: protocols.map(|protocol| label(*protocol)).collect::<Vec<_>>().join(", "),
             on: holding.on.clone().unwrap_or_else(Target::all),
-            expires: holding.expires_at.map(|at| Moment::new(at, page.now())),
+            expires: holding.expires_at.or(direct.and_then(|step| step.expires_at)).map(Moment::with_zone),
         }
     }
 

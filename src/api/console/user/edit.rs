@@ -1,4 +1,4 @@
-//! Changes the names and the address of a user. If another user has saved in the meantime, the form shows both versions.
+//! Changes the names, the address and the end date of a user. If another user has saved in the meantime, the form shows both versions.
 //!
 //! Where the cluster sends emails, a user's own new address takes effect only with its link or code.
 
@@ -6,8 +6,10 @@ use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
 
+use super::end::{self, EndChange};
 use super::{About, language};
 use crate::api::Answer;
+use crate::api::console::end_field::{self, EndField};
 use crate::api::console::forms::Errors;
 use crate::api::console::frame::{Frame, Section, Undo};
 use crate::api::console::members::{called, quoted};
@@ -32,6 +34,7 @@ struct EditPage {
     fields: Vec<Field>,
     /// Tag, name, and whether it is selected. Empty during a rolling upgrade.
     languages: Vec<(&'static str, &'static str, bool)>,
+    end: Option<EndField>,
     /// Whether the form has a field for a new password: for users who have no address for a link.
     takes_password: bool,
     password_error: Option<String>,
@@ -162,6 +165,10 @@ impl Refusal {
         Errors::of_user(failure).map(Self::Invalid)
     }
 
+    fn of_end(error: String) -> Self {
+        Self::Invalid(Errors::one(end_field::FIELD, error))
+    }
+
     fn at(&self, name: &str) -> Option<String> {
         match self {
             Self::Invalid(errors) => errors.at(name).map(str::to_owned),
@@ -204,6 +211,7 @@ fn edit_page(about: &About<'_>, input: Option<(&Form, &Refusal)>) -> Answer {
         back: about.path.clone(),
         fields: fields.into(),
         languages: language::options(about, input.and_then(|(form, _)| form.language.as_deref()))?,
+        end: end::field(about)?.map(|field| field.with_error(error_at(end_field::FIELD))),
         takes_password: takes_password(about),
         password_error,
         revision: edited.unwrap_or(about.revision),
@@ -222,11 +230,18 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
     let (old_language, language) =
         (language::stored(&about)?, language::change(&about, form.language.as_deref())?);
     let is_own_language = about.is_own() && language.is_some();
+    let end = match EndChange::read(&about)? {
+        Ok(end) => end,
+        Err(error) => return edit_page(&about, Some((&form, &Refusal::of_end(error)))),
+    };
+
     let mut address = None;
-    let changed = match apply(&about, &form, language, &request, &mut address).await {
+    let changed = match apply(&about, &form, (language, end.as_ref()), &request, &mut address).await {
         Ok(changed) => changed,
         Err(failure) => {
-            let Some(mut refusal) = Refusal::of(&failure) else { return Err(page.problem(failure)) };
+            let of_end = end.as_ref().map(|end| end.explain(&about, &failure)).transpose()?.flatten();
+            let refusal = of_end.map(Refusal::of_end).or_else(|| Refusal::of(&failure));
+            let Some(mut refusal) = refusal else { return Err(page.problem(failure)) };
             if let (Refusal::Invalid(errors), Some(_)) = (&mut refusal, address) {
                 errors.check::<()>(
                     "email",
@@ -236,17 +251,28 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
             return edit_page(&about, Some((&form, &refusal)));
         }
     };
+
+    let about_end = end.as_ref().map(EndChange::describe).unwrap_or_default();
     let response = if let Some(address) = address {
-        let text =
-            format!("Saved. Your email address changes when you confirm {}.", readable(address.as_str()));
+        let text = format!(
+            "Saved.{about_end} Your email address changes when you confirm {}.",
+            readable(address.as_str())
+        );
         page.done(&about.path, &text, None)
     } else {
         let before = stored(&about.user).map(|(field, _, text)| (field.to_owned(), text));
-        let fields = before.into_iter().chain([("language".to_owned(), old_language)]).collect();
-        let undo = Undo { action: format!("{}/edit", about.path), fields };
-        let undo = offered(page, &changed.view, &nothing(user), undo, Some(&resource));
+        let before = before.into_iter().chain([("language".to_owned(), old_language)]);
+        let (opposite, old_end) = match &end {
+            Some(end) => (end.opposite(&about), end.undo_fields(&about)),
+            None => (nothing(user), Some(Vec::new())),
+        };
+        let undo = old_end.and_then(|old_end| {
+            let undo =
+                Undo { action: format!("{}/edit", about.path), fields: before.chain(old_end).collect() };
+            offered(page, &changed.view, &opposite, undo, Some(&resource))
+        });
         // A replaced password cannot be restored.
-        page.done(&about.path, "Saved.", undo.filter(|_| form.password.is_none()))
+        page.done(&about.path, &format!("Saved.{about_end}"), undo.filter(|_| form.password.is_none()))
     };
     if is_own_language { language::forget_chosen(page, response?) } else { response }
 }
@@ -255,13 +281,13 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
 async fn apply(
     about: &About<'_>,
     form: &Form,
-    language: Option<Label>,
+    (language, end): (Option<Label>, Option<&EndChange>),
     request: &Request,
     sent_to: &mut Option<Email>,
 ) -> Result<Done, Failure> {
     let (app, caller, user) = (about.page.app, about.page.caller, about.user.id);
     let (names, address) = form.changes(&about.user, limits_of(about)?)?;
-    let names = NameChanges { language, ..names };
+    let names = NameChanges { language, expires_at: end.map(EndChange::time), ..names };
     let password = form.new_password(about)?;
     // An outdated form is rejected below, or was sent twice and has had its link.
     let is_current = form.revision.is_none_or(|revision| revision == about.revision);

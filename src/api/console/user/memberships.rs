@@ -4,22 +4,26 @@ use super::{About, InvalidInput, page_of, show_user, user_in};
 use crate::api::Answer;
 use crate::api::call::{Call, bad_id};
 use crate::api::console::frame::{Section, Undo};
-use crate::api::console::groups::{GroupLink, groups_of};
+use crate::api::console::groups::groups_of;
+use crate::api::console::groups::member::{self, Membership, StartPage};
 use crate::api::console::members::{FieldInput, Names, find_role, quoted};
 use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Picker, find_group};
 use crate::api::console::preview::Question;
 use crate::api::console::undo::Reversible;
 use crate::domain::authority::permission;
-use crate::domain::group::GroupCommand;
 use crate::domain::named::{self, NotNamed};
-use crate::domain::{Action, GroupId, Principal, Resource, RoleName, UserId, directory, membership};
+use crate::domain::{
+    Action, GroupId, Principal, Resource, RoleName, UserId, directory, end_date, membership,
+};
 use crate::http::problem::Problem;
 use crate::http::query;
 
 pub(super) struct Groups {
     /// The user's groups whose members a directory sets.
     managed: Vec<GroupId>,
+    /// Those in which the membership can have an end date.
+    datable: Vec<GroupId>,
     /// `None` if the signed-in user may not change them.
     pub(super) picker: Option<Picker>,
 }
@@ -34,14 +38,18 @@ impl Groups {
             return Ok(None);
         }
         let list = groups_of(about.page, &about.principal())?;
-        let mut managed = Vec::new();
+        let end = member::picker_field(about.page)?;
+        let (mut managed, mut datable) = (Vec::new(), Vec::new());
         for (id, _) in &list {
+            if end.is_some() && end_date::is_allowed_in(about.page.view, about.page.account, *id)? {
+                datable.push(*id);
+            }
             managed.extend(
                 directory::groups::manager_of(about.page.view, about.page.account, *id)?.map(|_| *id),
             );
         }
         if !about.page.holds(permission::WRITE_GROUPS)? {
-            return Ok(Some(Self { managed, picker: None }));
+            return Ok(Some(Self { managed, datable, picker: None }));
         }
         let mut picks = picker::joinable_matching(about.page, &picker::typed_text(about.page)?)?;
         picks.retain(|pick| list.iter().all(|(_, name)| *name != pick.name));
@@ -50,12 +58,17 @@ impl Groups {
         let search = cut.map(|_| format!("{}?pick=", about.path));
         Ok(Some(Self {
             managed,
-            picker: Some(Picker { to, texts: &picker::GROUP, input, picks, search, cut }),
+            datable,
+            picker: Some(Picker { to, texts: &picker::GROUP, input, picks, search, cut, end }),
         }))
     }
 
     pub(super) fn is_managed(&self, id: &str) -> bool {
         id.parse::<GroupId>().is_ok_and(|id| self.managed.contains(&id))
+    }
+
+    pub(super) fn may_set_end(&self, id: &str) -> bool {
+        self.picker.is_some() && id.parse::<GroupId>().is_ok_and(|id| self.datable.contains(&id))
     }
 }
 
@@ -143,31 +156,17 @@ async fn replace_roles(page: &Page<'_>, roles: Vec<RoleName>, message: String) -
 }
 
 pub(super) async fn add_group(page: &Page<'_>) -> Answer {
-    match find_group(page, &field(page.call, "group")?)? {
-        Ok(group) => set_group(page, group.id, true).await,
+    match find_group(page, &picker::chosen(page, &["group"])?)? {
+        Ok(group) => membership_in(page, group.id)?.add().await,
         Err(input) => show_user(page, Some(InvalidInput { field: "group", input })).await,
     }
 }
 
 pub(super) async fn remove_group(page: &Page<'_>) -> Answer {
     let group = field(page.call, "group")?.parse().map_err(|_| bad_id())?;
-    set_group(page, group, false).await
+    membership_in(page, group)?.remove().await
 }
 
-async fn set_group(page: &Page<'_>, group: GroupId, is_joined: bool) -> Answer {
-    let user = user_in(page.call)?;
-    let member = Principal::User(user);
-    let join = Action::Group(GroupCommand::AddMember { group, member });
-    let leave = Action::Group(GroupCommand::RemoveMember { group, member });
-    let (action, opposite, verb, message) = if is_joined {
-        (join, leave, "remove-group", "The user was added to the group.")
-    } else {
-        (leave, join, "add-group", "The user was removed from the group.")
-    };
-    let (path, message) = (page_of(page, user), message.to_owned());
-    let fields = vec![("group".to_owned(), group.to_string())];
-    let undo = Undo { action: format!("{path}/{verb}"), fields };
-    let name = quoted(&GroupLink::new(page, group)?.name);
-    let question = Question::about_member(Section::Users, path, (&name, &name_of(page, user)?), is_joined);
-    Reversible { action, message, opposite, undo, resource: None }.confirm_and_execute(page, question).await
+fn membership_in<'p>(page: &'p Page<'p>, group: GroupId) -> Result<Membership<'p>, Problem> {
+    Membership::new(page, StartPage::User, group, Principal::User(user_in(page.call)?))
 }

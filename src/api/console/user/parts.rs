@@ -5,6 +5,7 @@ use warp::http::header::USER_AGENT;
 use warp::http::{HeaderMap, HeaderValue};
 
 use super::{About, activity};
+use crate::api::console::end_field;
 use crate::api::console::time::Moment;
 use crate::api::openid::{named_languages, suggested_name};
 use crate::app::Permit;
@@ -14,7 +15,9 @@ use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey, Re
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::session::{Session, TokenProfile};
 use crate::domain::user::{self, UserStatus};
-use crate::domain::{Action, DeviceId, FactorId, Origin, SessionId, UserId, level, lockout, mail, openid};
+use crate::domain::{
+    Action, DeviceId, FactorId, Origin, SessionId, UserId, end_date, level, lockout, mail, openid,
+};
 use crate::http::problem::Problem;
 
 /// A command that runs at once: the last part of the form's URL, and the label of the button.
@@ -34,6 +37,7 @@ pub(super) struct Profile {
     pub(super) language: Option<&'static str>,
     pub(super) is_root: bool,
     pub(super) created: Moment,
+    pub(super) end: Option<Moment>,
 }
 
 /// What is known about the owner of an email address.
@@ -157,6 +161,7 @@ impl Profile {
             name: user.name.as_ref().map(ToString::to_string),
             is_root: user.is_root,
             created: about.moment(user.created_at),
+            end: end_date::of_user(rows, account, user.id)?.map(|time| end_field::show(about.page, time)),
         })
     }
 }

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use super::{GroupFields, LanguageField, RoleFields};
 use crate::api::Answer;
 use crate::api::console::attribute_rows::AttributeRows;
+use crate::api::console::end_field::{self, EndField, EndTexts};
 use crate::api::console::forms::{Errors, rule};
 use crate::api::console::frame::{Frame, Section};
 use crate::api::console::members::{called, quoted};
@@ -37,6 +38,8 @@ struct UserForm {
     has_mail: bool,
     /// `None` during a rolling upgrade, until all nodes can store a language.
     language: Option<LanguageField>,
+    /// The same for the end date.
+    end: Option<EndField>,
 }
 
 /// The page never contains the password or its hash.
@@ -52,6 +55,12 @@ struct UserInput {
     passwordless: bool,
     invite: bool,
 }
+
+const END: EndTexts = EndTexts {
+    id: end_field::FIELD,
+    label: "End date",
+    hint: "The user is disabled then, as at the end of a contract.",
+};
 
 impl UserForm {
     /// `text` is a submitted form, or empty.
@@ -69,6 +78,7 @@ impl UserForm {
             may_set_attributes: level >= level::ATTRIBUTES && page.holds(permission::ASSIGN_ROLES)?,
             has_mail: mail::is_configured(page.view)?,
             language: (level >= level::HOSTED_FLOWS).then(|| LanguageField::new(text)),
+            end: (level >= level::END_DATES).then(|| EndField::read(page, &END)).transpose()?,
         })
     }
 
@@ -122,24 +132,29 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
     let language = form.language.as_ref().map(LanguageField::resolve).transpose()?.flatten();
     let policy = PasswordPolicy::of_pages(&sign_in::of(page.view, page.account)?);
     let groups = form.groups.resolve(page)?;
+    let end = form.errors.check(end_field::FIELD, EndField::read(page, &END)?.parse(page));
     let valid = form
         .names()
         .zip(form.password(policy))
         .zip(form.attributes.resolve())
+        .zip(end)
         .filter(|_| form.roles.is_valid() && form.groups.error.is_none());
-    let Some(((names, password), attributes)) = valid else { return page.invalid(&form) };
+    let Some((((names, password), attributes), end)) = valid else { return page.invalid(&form) };
     let outcome = match password {
         FirstPassword::Clear(_) | FirstPassword::Hashed(_) => "and can sign in now",
         FirstPassword::Absent => "without a password",
         FirstPassword::Invited => "and gets an email to choose a password",
     };
-    let newcomer = Newcomer { names, password, roles, groups, attributes, language, expires_at: None };
+    let expires_at = end.as_ref().map(|end| end.time);
+    let until = end.map(|end| format!(" The end date is {}.", end.text)).unwrap_or_default();
+    let newcomer = Newcomer { names, password, roles, groups, attributes, language, expires_at };
     match create_user(page, newcomer, &request).await {
         Ok((id, name)) => {
             let path = format!("/console/{}/users/{id}", page.account);
-            page.done(&path, &format!("{} was created {outcome}.", quoted(&name)), None)
+            page.done(&path, &format!("{} was created {outcome}.{until}", quoted(&name)), None)
         }
-        Err(failure) => match Errors::of_user(&failure) {
+        Err(failure) => match Errors::of(&failure, &[end_field::FIELD]).or_else(|| Errors::of_user(&failure))
+        {
             Some(errors) => page.invalid(&UserForm { errors, ..form }),
             None => Err(page.problem(failure)),
         },

@@ -21,6 +21,8 @@ pub(in crate::api::console) struct Row {
     /// The icon and the name of the strongest factor.
     pub(super) factor: Option<(&'static str, &'static str)>,
     pub(super) last: Option<Moment>,
+    /// The end date, unless it has passed. Only the list of users fills it in.
+    pub(super) end: Option<Moment>,
 }
 
 /// Whether a user can sign in.
@@ -76,6 +78,7 @@ impl Row {
                 _ => Some(("key", "Security key")),
             },
             last: lockout::find(rows, account, user.id)?.last_success.map(|at| Moment::new(at, now)),
+            end: None,
         })
     }
 

@@ -20,14 +20,15 @@ use crate::auth::mint::ApiKeyForm;
 use crate::auth::password::Password;
 use crate::domain::audit::search::{By, Order, Pattern, page};
 use crate::domain::audit::{self, AuditHead, Trail};
+use crate::domain::end_date::{self, EndDateCommand};
 use crate::domain::group::Group;
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::user::list::changed_at;
 use crate::domain::user::{self, User, UserStatus};
 use crate::domain::{
-    AccountId, Action, Actor, GroupId, MAX_TRANSACTION, PasswordHash, Rejection, Resource, RoleName,
-    SessionId, Timestamp, UserId, level, mail,
+    AccountId, Action, Actor, GroupId, MAX_TRANSACTION, PasswordHash, Principal, Rejection, Resource,
+    RoleName, SessionId, Timestamp, UserId, level, mail,
 };
 use crate::replica::Consistency;
 use judge::{Judge, no_password};
@@ -291,8 +292,9 @@ impl App {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let (permit, now) = (caller.authorize::<ReadUsers>(&view, &view)?, self.now(&view));
         let mut skipped = Vec::new();
+        let mut rejoining = BTreeMap::new();
         let (users, others) = if let Whom::Changed(changed) = &run.whom {
-            self.changed(&permit, caller, changed, &mut skipped, request.deadline).await?
+            self.changed(&permit, caller, changed, &mut skipped, &mut rejoining, request.deadline).await?
         } else {
             let (whom, permit, most) = (run.whom.clone(), permit.clone(), run.change.at_once());
             self.scans.run(caller.account(), move || whom.split(&permit, most, now)).await??
@@ -318,7 +320,10 @@ impl App {
                 skipped.push(why);
                 continue;
             }
-            let mut action = judge.action(&run.change, user.id, &password)?;
+            let mut action = match rejoining.remove(&user.id) {
+                Some(action) => action,
+                None => judge.action(&run.change, user.id, &password)?,
+            };
             if sends_demand {
                 let email = Action::Link(LinkCommand::DemandPassword { user: user.id });
                 action = Action::Transaction(vec![action, email]);
@@ -345,13 +350,15 @@ impl App {
         Ok(())
     }
 
-    /// The next users of an earlier change, and the others. Users who were changed after it are skipped.
+    /// The next users of an earlier change, and the others. Users who were changed after it are skipped. `rejoining` gets the
+    /// actions of those who return to a group with an end date.
     async fn changed(
         &self,
         permit: &Permit<ReadUsers>,
         caller: &Caller,
         changed: &Changed,
         skipped: &mut Vec<Why>,
+        rejoining: &mut BTreeMap<UserId, Action>,
         deadline: Instant,
     ) -> Result<(Vec<User>, Whom), Failure> {
         let (rows, account) = (permit.rows(), permit.account());
@@ -383,6 +390,8 @@ impl App {
                 skipped.push(Why::ChangedSince);
             } else {
                 users.extend(existing(permit, vec![id])?);
+                let action = rejoin_until_end(permit, &changed.change, id, record.revision)?;
+                rejoining.extend(action.map(|action| (id, action)));
             }
         }
         Ok((users, others))
@@ -454,6 +463,29 @@ impl App {
         });
         join_all(each).await.into_iter().try_for_each(|done| done.map(drop))
     }
+}
+
+/// The action that undoes the removal at `revision` from a group, if the membership had an end date. Once the history lacks that
+/// revision, this fails: the user must not return for good.
+fn rejoin_until_end(
+    permit: &Permit<ReadUsers>,
+    change: &Change,
+    user: UserId,
+    revision: u64,
+) -> Result<Option<Action>, Failure> {
+    let Change::Leave(from) = change else { return Ok(None) };
+    if level::of(permit.rows())? < level::END_DATES {
+        return Ok(None);
+    }
+
+    let (group, member) = (from.id, Principal::User(user));
+    let before = permit.rows().as_of(revision.saturating_sub(1))?;
+    let expires_at = end_date::of_member(&before, permit.account(), group, &member)?;
+    Ok(expires_at.is_some().then_some(Action::EndDate(EndDateCommand::AddMember {
+        group,
+        member,
+        expires_at,
+    })))
 }
 
 /// Whether a rejection may concern only some of the users, and not the caller.

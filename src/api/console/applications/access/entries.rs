@@ -215,5 +215,6 @@ pub(super) async fn picker(
         picks,
         search: Some(format!("{here}/assign?find=")),
         cut: picker::groups_cut(page)?.or(picker::roles_cut(page)?),
+        end: None,
     })
 }
