@@ -4,6 +4,7 @@ mod commands;
 mod coverage;
 mod errors;
 mod ownership;
+mod provisioning;
 mod rights;
 mod round_trip;
 mod secrets;

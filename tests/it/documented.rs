@@ -12,6 +12,7 @@ mod mail;
 mod nodes;
 mod password_source;
 mod providers;
+mod provisioning;
 mod sign_in;
 mod sms;
 mod token_service;
@@ -165,6 +166,7 @@ async fn a_node_answers_as_the_document_says() {
     mail::ask_all(&mut asker).await;
     links::ask_all(&mut asker).await;
     webhooks::ask_all(&mut asker).await;
+    provisioning::ask_all(&mut asker).await;
     refusals(&mut asker).await;
     sign_in::ask_all(&mut asker).await;
     root_and_iam_users(&mut asker).await;

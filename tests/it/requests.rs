@@ -127,6 +127,10 @@ impl Things {
             self.saml = saml_provider(client, &self.account).await;
             return;
         }
+        if route.pattern.contains("{client}/provisioning") {
+            self.renew_provisioning(client, route).await;
+            return;
+        }
         if route.method == "GET" {
             return;
         }
@@ -199,6 +203,20 @@ impl Things {
         if route.pattern.ends_with("{account}/register") {
             let open = json!({"registration": {"open": true}});
             account.send(client, 0, "PATCH", "/settings", open).await.is(200);
+        }
+    }
+
+    async fn renew_provisioning(&mut self, client: &Client, route: &Route) {
+        let path = |application: &str| format!("/clients/{application}/provisioning");
+        // An account has at most 50.
+        self.account.ask(client, 0, "DELETE", &path(&self.application.0)).await;
+        self.application = new_application(client, &self.account).await;
+        self.account
+            .send(client, 0, "PUT", &path(&self.application.0), provisioning_settings())
+            .await
+            .is(200);
+        if route.pattern.contains("{user}") {
+            self.user = person(client, &self.account).await;
         }
     }
 
@@ -291,6 +309,8 @@ impl Things {
             ("PATCH", "identity-providers/{provider}") => json!({"create": true}),
             ("POST", "users/{user}/identities") => json!({"provider": self.provider.0, "subject": email}),
             ("POST", "users/{user}/app-passwords") => json!({"client": "mail", "label": "Phone"}),
+            ("PUT", "clients/{client}/provisioning") => provisioning_settings(),
+            ("PATCH", "clients/{client}/provisioning") => json!({"state": "removals_only"}),
             ("POST", "invitations") => json!({"emails": [email]}),
             ("POST", "invitations/accept") => json!({"token": "none", "password": PASSWORD}),
             _ => return None,
@@ -303,6 +323,9 @@ impl Things {
         let email = format!("{name}@stories.test");
         let account = &self.account;
         let credentials = json!({"email": account.email, "password": PASSWORD});
+        if route.pattern.contains("/provisioning/") {
+            return None;
+        }
         let verb = route.pattern.rsplit('/').next().unwrap();
         Some(match (route.method, verb) {
             ("GET" | "DELETE", _)
@@ -490,6 +513,11 @@ const SELDOM: &str = "account.reopen";
 
 pub(crate) fn receiver() -> String {
     format!("https://{}/", RECEIVER.local_addr().unwrap())
+}
+
+/// They are paused. The URL is new each time, so that the token is required.
+fn provisioning_settings() -> Value {
+    json!({"url": format!("{}scim/{}", receiver(), unique()), "token": format!("a-token-of-the-application-{}", unique())})
 }
 
 async fn new_webhook(client: &Client, account: &Account) -> String {

@@ -13,6 +13,7 @@ use conclave::config::{Config, Flags};
 use conclave::domain::audit::{self, AuditRecord, Trail};
 use conclave::domain::openid::OpenIdCommand;
 use conclave::domain::openid::client::ClientId;
+use conclave::domain::provisioning::{self, Entry, Progress, ProvisioningCommand, Record, UserLink};
 use conclave::domain::{self, AccountId, Action, Actor, Label, Origin, Principal};
 use conclave::node::Node;
 use conclave::telemetry::Metrics;
@@ -32,12 +33,13 @@ async fn records(node: usize, account: &str, trail: Trail, after: u64) -> Vec<Au
 }
 
 /// Routes that ask and change nothing, though they are no GET.
-const QUESTIONS: [&str; 16] = [
+const QUESTIONS: [&str; 17] = [
     "/access/preview",
     "/config/plan",
     "/check",
     "/check/batch",
     "/clients/{client}/preview",
+    "/provisioning/preview",
     "/identity-providers/{provider}/test",
     "/tokens/introspect",
     "/tokens/validate",
@@ -75,6 +77,7 @@ async fn prepare(world: &World, things: &Things, route: &Route) {
             world.put(0, things.sample(route).path).by(&account.token).await.is(200);
         }
         ("DELETE", "{client}") if route.pattern.contains("{user}") => allow(things).await,
+        ("DELETE", "{user}") if route.pattern.contains("/provisioning") => link_user(things).await,
         ("DELETE", "password-source") => {
             let source = json!({"kind": "okta", "url": "https://login.stories.test"});
             account.send(world, 0, "PUT", "/password-source", source).await.is(200);
@@ -106,6 +109,23 @@ async fn allow(things: &Things) {
     let account = AccountId::parse(&things.account.id).unwrap();
     let command = domain::Command { account, by, origin: origin.clone(), expect: Vec::new(), action };
     let request = Request::once(Instant::now() + TEST_TIMEOUT, origin);
+    World::node(0).app().execute(&command, &request).await.unwrap();
+}
+
+/// Stores a link for the user, as the leader would.
+async fn link_user(things: &Things) {
+    let account = AccountId::parse(&things.account.id).unwrap();
+    let client = ClientId::parse(&things.application.0).unwrap();
+    let id = provisioning::find(&World::view(0).await, account, &client).unwrap().unwrap().value.id;
+    let progress = Progress::Sending { since: domain::Timestamp(0) };
+    let link = UserLink { progress, ..UserLink::new(things.user.name.clone()) };
+    let users = vec![Entry { id: things.user.id.parse().unwrap(), revision: None, link: Some(link) }];
+    let record = Record { client, id, users, groups: Vec::new(), status: None };
+
+    let action = Action::Provisioning(ProvisioningCommand::Record(record));
+    let command =
+        domain::Command { account, by: Actor::System, origin: Origin::default(), expect: Vec::new(), action };
+    let request = Request::once(Instant::now() + TEST_TIMEOUT, Origin::default());
     World::node(0).app().execute(&command, &request).await.unwrap();
 }
 

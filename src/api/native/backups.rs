@@ -117,8 +117,8 @@ struct ListView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = RestoreItem)]
 struct ItemView {
-    /// Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook` or
-    /// `saml_key`.
+    /// Such as `user`, `service_account`, `application`, `group`, `role`, `identity_provider`, `directory`, `webhook`,
+    /// `provisioning` or `saml_key`.
     kind: String,
     /// Its ID, or that of the account if it has none.
     id: String,

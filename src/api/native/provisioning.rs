@@ -2,6 +2,7 @@
 
 pub(in crate::api) mod body;
 mod links;
+mod preview;
 
 use conclave_cluster::state::View;
 use serde::Serialize;
@@ -14,6 +15,7 @@ use super::{Answer, Api, Call, Operation, route};
 use crate::api::reply::{self, time};
 use crate::api::signed::{Reader, WriteClients, Writer, signed_command};
 use crate::app::permit::{ReadClients, ReadUsers};
+use crate::app::provisioning::settings::SettingsUpdate;
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, Provisioning, ProvisioningCommand};
 use crate::domain::{AccountId, Action, Noun, ProvisioningId, Rejection, Resource, Stored};
@@ -58,7 +60,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about("It has finished when `sync_pending` is `false`. A sync also runs daily, but never while paused.")
             .accepts::<ProvisioningView>(),
     ];
-    [settings, links::operations()].concat()
+    [settings, preview::operations(), links::operations()].concat()
 }
 
 /// The provisioning settings of an application, and their status. The token is never shown.
@@ -133,32 +135,34 @@ async fn show(_: &Api, _: &Call, by: &Reader<ReadClients>, client: &str) -> Answ
 
 async fn replace(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
     let body: ProvisioningRequest = call.json()?;
+    let client = client_id(client)?;
     let rows = api.app.rows_for(&by.request).await?;
+    let update = ProvisioningPatch::from(body).parse(&rows, by.caller.account(), &client)?;
 
-    update(api, call, by, (&rows, &client_id(client)?), body.into()).await
+    save(api, call, by, (&rows, &client), update).await
 }
 
 async fn change(api: &Api, call: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
     let body: ProvisioningPatch = call.json()?;
     let client = client_id(client)?;
     let rows = api.app.rows_for(&by.request).await?;
+    let update = body.parse(&rows, by.caller.account(), &client)?;
 
     existing(&rows, by.caller.account(), &client)?;
-    update(api, call, by, (&rows, &client), body).await
+    save(api, call, by, (&rows, &client), update).await
 }
 
-async fn update(
+async fn save(
     api: &Api,
     call: &Call,
     by: &Writer<WriteClients>,
     (rows, client): (&View, &ClientId),
-    body: ProvisioningPatch,
+    update: SettingsUpdate,
 ) -> Answer {
     let Writer { caller, request, .. } = by;
     let account = caller.account();
-    let wanted = body.parse(rows, account, client)?;
     let id = ProvisioningId::new(api.app.draw_id(request)?);
-    let action = api.app.set_provisioning(rows, account, client, id, wanted)?;
+    let action = api.app.set_provisioning(rows, account, client, id, update)?;
 
     let command =
         signed_command(call, caller, request, Some(Resource::Provisioning(client.clone())), action)?;

@@ -147,7 +147,7 @@ fn apply_changes(
         Some(token) => (token.url == *url).then_some(&token.sealed),
         None => at_same_url.map(|before| &before.token),
     };
-    let token = token.ok_or_else(|| Rejection::invalid("token", "is required with a new URL"))?;
+    let token = token.ok_or_else(|| Rejection::invalid("token", "a token is required with a new URL"))?;
 
     let state = changes.state.or(before.map(|before| before.state)).unwrap_or(State::Paused);
     let listed = before.map(|before| before.groups.as_slice()).unwrap_or_default();

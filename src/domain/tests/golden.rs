@@ -23,6 +23,7 @@ mod mails;
 mod migration;
 mod offboarding;
 mod openid;
+mod provisioning;
 mod purges;
 mod refusals;
 mod revocations;
@@ -140,7 +141,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("SourceKind", variants::of::<crate::password_source::SourceKind>().len(), 4),
         ("Why", variants::of::<crate::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 31),
+        ("TextKind", variants::of::<TextKind>().len(), 32),
     ];
     for (name, now, then) in counts {
         assert_eq!(now, then, "{name} has another number of variants: see the head of domain/level.rs");
@@ -172,6 +173,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         imports::commands().into_iter().map(Action::Import).collect(),
         ldap::commands().into_iter().map(Action::Ldap).collect(),
         purges::commands().into_iter().map(Action::Purge).collect(),
+        provisioning::commands().into_iter().map(Action::Provisioning).collect(),
         end_dates::commands().into_iter().map(Action::EndDate).collect(),
         offboarding::commands().into_iter().map(Action::Offboarding).collect(),
     ];
@@ -301,6 +303,7 @@ fn lines() -> String {
     one("Verdict/Ok", &Ok::<_, Rejection>(sample::replies().remove(0)), &mut text);
     one("Verdict/Err", &Err::<crate::Reply, _>(Rejection::Unauthenticated), &mut text);
     access_lines(&mut text);
+    provisioning::lines(&mut text);
     imports::lines(&mut text);
     offboarding::lines(&mut text);
     rows(&mut text);
@@ -476,6 +479,12 @@ fn rows(text: &mut String) {
         WEBHOOK_STATE(b"id") = webhooks::stored_state();
         DEAD_LETTER(b"path") = webhooks::stored_letter();
         WEBHOOK_HEADER(webhooks::webhook().uuid().as_bytes()) = webhooks::stored_header();
+        CLIENT_PROVISIONING(b"id") = provisioning::settings();
+        PROVISIONING_STATUS(b"id") = provisioning::status();
+        USER_LINK(&[7; 32]) = provisioning::user_link();
+        GROUP_LINK(&[7; 32]) = provisioning::group_link();
+        LINK_REMOTE_ID(b"key") = samples::uuid(1);
+        LINK_WAITING(b"key") = ();
         DELETION(sample::user().uuid().as_bytes()) = console::stored_deletion();
         OPENID_KEY(b"kid") = openid::stored_key();
         OPENID_CLIENT(b"id") = openid::stored_client();

@@ -4,4 +4,5 @@ pub(crate) mod decisions;
 pub(crate) mod golden;
 mod growth;
 mod properties;
+mod provisioning;
 pub(crate) mod script;

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use conclave_cluster::state::View;
 
+use super::resource::{Template, digest};
 use crate::app::{App, Failure};
 use crate::domain::openid::client::ClientId;
 use crate::domain::provisioning::{self, Fault, GroupLink, Profile, Progress, Provisioning, UserLink};
@@ -68,6 +69,7 @@ struct Listing {
     account: AccountId,
     client: ClientId,
     settings: Provisioning,
+    template: Template,
 }
 
 /// How many users, and how many links, are read at once.
@@ -136,7 +138,8 @@ impl Listing {
     fn new(rows: &View, account: AccountId, client: &ClientId) -> Result<Self, Rejection> {
         let found = provisioning::find(rows, account, client)?;
         let settings = found.ok_or(Rejection::NotFound(Noun::Provisioning))?.value;
-        Ok(Self { rows: rows.clone(), account, client: client.clone(), settings })
+        let template = Template::new(account, client, &settings);
+        Ok(Self { rows: rows.clone(), account, client: client.clone(), settings, template })
     }
 
     fn list_users(
@@ -228,7 +231,7 @@ impl Listing {
             Progress::Active { .. } if self.settings.spares_user(&self.rows, self.account, id) => {
                 LinkState::Active
             }
-            Progress::Active { digest, .. } if is_wanted && self.is_current(id, link, digest)? => {
+            Progress::Active { digest: sent, .. } if is_wanted && self.is_current(id, link, sent)? => {
                 LinkState::Active
             }
             Progress::Deactivated { .. } if !is_wanted => LinkState::Deactivated,
@@ -241,11 +244,11 @@ impl Listing {
     }
 
     /// Whether the application has confirmed the user's present groups and attributes.
-    fn is_current(&self, id: UserId, link: &UserLink, digest: [u8; 16]) -> Result<bool, Failure> {
+    fn is_current(&self, id: UserId, link: &UserLink, sent: [u8; 16]) -> Result<bool, Failure> {
         let wanted = self.settings.wanted_groups(&self.rows, self.account, id)?;
         let has_groups = link.groups.len() == wanted.len()
             && link.groups.iter().all(|member| member.is_confirmed && wanted.contains(&member.group));
-        Ok(has_groups)
+        Ok(has_groups && self.template.intended_user(&self.rows, id)?.is_ok_and(|user| digest(&user) == sent))
     }
 
     fn describe_group(&self, id: GroupId) -> Result<ProvisionedGroup, Rejection> {

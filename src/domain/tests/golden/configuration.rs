@@ -16,6 +16,7 @@ pub(super) fn objects() -> Vec<Object> {
         Object::Directory(service()),
         Object::Webhook(WebhookId::new(uuid::Uuid::from_u128(9))),
         Object::EmailTemplate(TextKind::Invitation, label()),
+        Object::Provisioning(ClientId::parse("shop").unwrap()),
     ]
 }
 

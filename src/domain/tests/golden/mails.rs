@@ -151,6 +151,7 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::PasswordSetByAdministrator,
         Notice::FactorRemovedByAdministrator(label()),
         Notice::RequiredFactorsReset,
+        Notice::DeactivationOverdue(super::openid::client_id()),
     ]
 }
 

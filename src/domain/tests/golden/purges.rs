@@ -25,6 +25,7 @@ pub(super) fn purges() -> Vec<Purge> {
         Purge::ApiKeys(ServiceId::new(ID)),
         Purge::InvitedRole(role()),
         Purge::ImportReport(ImportId::new(ID)),
+        Purge::Links(super::provisioning::id()),
     ]
 }
 

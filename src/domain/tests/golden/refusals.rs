@@ -75,6 +75,8 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Provider,
         Noun::Identity,
         Noun::Import,
+        Noun::Provisioning,
+        Noun::ProvisionedUser,
     ]
 }
 

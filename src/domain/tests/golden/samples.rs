@@ -253,6 +253,7 @@ fn later_actions() -> Vec<Action> {
         Action::Ldap(super::ldap::commands().remove(0)),
         Action::LdapSource(super::ldap_sources::commands().remove(0)),
         Action::Purge(super::purges::commands().remove(0)),
+        Action::Provisioning(super::provisioning::commands().remove(0)),
         Action::EndDate(super::end_dates::commands().remove(0)),
         Action::Offboarding(super::offboarding::commands().remove(0)),
     ]
@@ -395,6 +396,7 @@ pub(super) fn sealed_secrets() -> Vec<SealedSecret> {
         SealedSecret::HashKey("1a2b3c4d".to_owned()),
         SealedSecret::PasswordSourceSecret,
         SealedSecret::SmsGatewaySecret,
+        SealedSecret::ProvisioningToken(super::openid::client_id(), super::provisioning::url()),
     ]
 }
 
@@ -439,6 +441,7 @@ pub(super) fn resources() -> Vec<Resource> {
         Resource::Directory(service()),
         Resource::DirectoryUser(user()),
         Resource::Provider(super::federation::reference().id),
+        Resource::Provisioning(super::openid::client_id()),
     ]
 }
 

@@ -19,11 +19,15 @@ use crate::ldap::app_password::{self, AppPassword};
 use crate::mail::ItemId;
 use crate::mail::invitation::Invitation;
 use crate::mail::link::Purpose;
+use crate::openid::OpenIdCommand;
 use crate::openid::assurance::Assurance;
-use crate::openid::client::ClientId;
+use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::consent::Consent;
 use crate::openid::session::{ClientSession, OFFLINE_ACCESS};
 use crate::openid::{expiry, logout};
+use crate::provisioning::{
+    Entry, Progress, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, Record, Token, UserLink,
+};
 use crate::role::{self, NewRole};
 use crate::rows::overlay::{Changes, Overlay};
 use crate::rows::tables;
@@ -35,8 +39,8 @@ use crate::user::NewUser;
 use crate::user::deletion::Deletion;
 use crate::{
     Action, ApiKeyId, AppPasswordId, Context, Email, GroupId, ImportId, Label, Lifetime, Origin,
-    PasswordHash, Principal, Read, RoleName, SecretHash, ServiceId, SessionId, Timestamp, UserId, UserName,
-    level, membership,
+    PasswordHash, Principal, ProvisioningId, Read, RoleName, Sealed, SecretHash, ServiceId, SessionId,
+    Timestamp, UserId, UserName, level, membership,
 };
 
 pub(super) struct World {
@@ -59,6 +63,8 @@ pub(super) const ROBOT: ServiceId = ServiceId::new(Uuid::from_u128(0xb0));
 pub(super) const ROTATING: &str = "rotating";
 /// An expired import with a line for each user.
 pub(super) const IMPORT: ImportId = ImportId::new(Uuid::from_u128(0xb1));
+/// Of the application `crm`, where the deactivation of each user is overdue.
+const PROVISIONING: ProvisioningId = ProvisioningId::new(Uuid::from_u128(0xb2));
 pub(super) const MONTH: Lifetime = Lifetime::from_secs(30 * 86_400);
 
 /// The first byte of the IDs.
@@ -151,6 +157,23 @@ pub(super) fn invitation_id(n: usize) -> ItemId {
     ItemId { revision: REVISION, number: u16::try_from(n).unwrap() }
 }
 
+/// Provisions the application `crm` at this URL.
+pub(super) fn provision(id: ProvisioningId, url: &str) -> Action {
+    let url = ProvisioningUrl::parse(url).unwrap();
+    let token = Token { url: url.clone(), sealed: Sealed::new(vec![1]) };
+    let changes =
+        ProvisioningChanges { url: Some(url), token: Some(token), ..ProvisioningChanges::default() };
+    Action::Provisioning(ProvisioningCommand::Set { client: client("crm"), id, changes })
+}
+
+pub(super) fn link_user(user: UserId) -> Action {
+    let progress = Progress::Deactivating { since: Timestamp(0) };
+    let link = UserLink { remote_id: Some(user.to_string()), progress, ..UserLink::new(user.to_string()) };
+    let users = vec![Entry { id: user, revision: None, link: Some(link) }];
+    let record = Record { client: client("crm"), id: PROVISIONING, users, groups: Vec::new(), status: None };
+    Action::Provisioning(ProvisioningCommand::Record(record))
+}
+
 /// Writes rows without the checks and records of `apply`, which would take several times as long.
 pub(super) fn write<T>(stage: &Stage, changes: &mut Changes, write: impl FnOnce(&mut Context<'_>) -> T) -> T {
     write(&mut Context {
@@ -191,6 +214,7 @@ fn add_shared(context: &mut Context<'_>, stage: &Stage) -> Shared {
     service::create_without_key(context, ROBOT, &name("ballast"), &[], None).unwrap();
     tables::HOLDER_KEY.put(context.rows, holder_key().as_bytes(), &account).unwrap();
     add_import(context, stage);
+    add_provisioning(context);
 
     // Identities are in the order of a hash. This one is on the last page at both sizes.
     let sso = find_provider(context.rows, stage, "sso");
@@ -214,6 +238,13 @@ fn add_shared(context: &mut Context<'_>, stage: &Stage) -> Shared {
         providers: vec![sso, ldap],
         inviter: Principal::User(stage.root),
     }
+}
+
+fn add_provisioning(context: &mut Context<'_>) {
+    let settings = vec![ClientSetting::Name(label("CRM"))];
+    let new = NewClient { id: client("crm"), client_type: ClientType::Confidential, settings, secret: None };
+    dispatch(context, &Action::OpenId(OpenIdCommand::CreateClient(new))).unwrap();
+    dispatch(context, &provision(PROVISIONING, "https://crm.example/scim")).unwrap();
 }
 
 fn add_import(context: &mut Context<'_>, stage: &Stage) {
@@ -260,6 +291,7 @@ impl Shared {
         open_session(context, Principal::Service(ROBOT), Method::ClientSecret, id(Kind::RobotSession, n));
 
         add_credentials(context, user, n);
+        dispatch(context, &link_user(user)).unwrap();
         self.add_leftovers(context, user, n);
     }
 

@@ -12,9 +12,10 @@ use crate::openid::OpenIdCommand;
 use crate::openid::access::AccessChanges;
 use crate::openid::client::ClientSetting;
 use crate::openid::options::ClientOption;
+use crate::provisioning::ProvisioningCommand;
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
-use crate::{Action, Actor, ApiKeyId, Command, PasswordHash, Principal, UserId};
+use crate::{Action, Actor, ApiKeyId, Command, PasswordHash, Principal, ProvisioningId, UserId};
 
 pub(super) struct Case {
     preparation: Vec<Command>,
@@ -22,9 +23,16 @@ pub(super) struct Case {
 }
 
 pub(super) fn list_cases() -> impl Iterator<Item = Case> {
-    [about_grants(), about_applications(), about_sources(), about_principals(), about_subjects()]
-        .into_iter()
-        .flatten()
+    [
+        about_grants(),
+        about_applications(),
+        about_provisioning(),
+        about_sources(),
+        about_principals(),
+        about_subjects(),
+    ]
+    .into_iter()
+    .flatten()
 }
 
 pub(super) fn remove_identity() -> Action {
@@ -78,6 +86,23 @@ fn about_applications() -> Vec<Case> {
         update("mail", ClientSetting::Option(ClientOption::Ldap(Some(posix)))),
     ];
     commands.map(Action::OpenId).map(by_administrator).into()
+}
+
+fn about_provisioning() -> Vec<Case> {
+    let crm = || client("crm");
+    let user = UserId::new(id(Kind::User, 0));
+    vec![
+        by_administrator(ballast::provision(
+            ProvisioningId::new(id(Kind::New, 0)),
+            "https://other.example/scim",
+        )),
+        by_administrator(Action::Provisioning(ProvisioningCommand::Delete { client: crm() })),
+        by_administrator(Action::Provisioning(ProvisioningCommand::Sync { client: crm() })),
+        by_administrator(Action::Provisioning(ProvisioningCommand::ForgetUser { client: crm(), user })),
+        by_administrator(Action::OpenId(OpenIdCommand::DeleteClient { client: crm() })),
+        by(&Actor::System, ballast::link_user(WORLD.stage.employee)),
+        by(&Actor::System, Action::Provisioning(ProvisioningCommand::Notify { client: crm() })),
+    ]
 }
 
 fn about_sources() -> Vec<Case> {
@@ -176,6 +201,11 @@ fn groups_and_roles_go_in_pages() {
 #[test]
 fn applications_change_in_pages() {
     check(about_applications());
+}
+
+#[test]
+fn links_go_in_pages() {
+    check(about_provisioning());
 }
 
 #[test]

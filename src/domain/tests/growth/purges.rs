@@ -148,6 +148,24 @@ fn many_sessions_of_a_user_end_at_once_but_not_the_next_one() {
 }
 
 #[test]
+fn a_new_url_inherits_no_links() {
+    let mut trial = Trial::on_stage(&WORLD.small);
+    let new = crate::ProvisioningId::new(id(Kind::New, 0));
+    trial.administer(ballast::provision(new, "https://other.example/scim"));
+    let user = UserId::new(id(Kind::User, LAST));
+    assert!(crate::provisioning::links_of_user(&trial.rows(), account(), user).unwrap().is_empty());
+
+    trial.finish_purge();
+    let rows = trial.rows();
+    let left = [
+        tables::USER_LINK.count(&rows, account(), &[], 1),
+        tables::LINK_REMOTE_ID.count(&rows, account(), &[], 1),
+        tables::LINK_WAITING.count(&rows, account(), &[], 1),
+    ];
+    assert_eq!(left, [0; 3]);
+}
+
+#[test]
 fn logouts_do_not_wait_for_hidden_rows() {
     let mut trial = Trial::on_stage(&WORLD.small);
     trial.administer(Action::DeleteRole { role: everybody() });

@@ -374,6 +374,9 @@ proptest! {
             prop_assert!(!is_provider || before.holds(permission::EVERYTHING), "a provider gained by {action:?}");
             let is_mapped = walk.mappings().iter().any(|mapping| !mappings.contains(mapping));
             prop_assert!(!is_mapped || before.manages_all(), "a claim gained by {action:?}");
+            let is_provisioning = action.each().iter().any(|one| matches!(one, Action::Provisioning(_)));
+            let may_provision = before.manages_all() && before.holds(permission::READ_USERS);
+            prop_assert!(!is_provisioning || may_provision, "the users' data gained by {action:?}");
             if action.each().iter().any(|one| matches!(one, Action::User(UserCommand::SetAttributes { .. }))) {
                 let may = before.holds(permission::ASSIGN_ROLES) && (!is_strict || before.manages_all());
                 prop_assert!(may, "an attribute gained by {action:?}");

@@ -315,6 +315,7 @@ impl Runner {
                         SealedSecret::MailPassword => "mail-password",
                         SealedSecret::WebhookSecret(_) => "webhook",
                         SealedSecret::WebhookHeader(_) => "header",
+                        SealedSecret::ProvisioningToken(..) => "provisioning",
                         SealedSecret::ProviderSecret(_) => "provider",
                         SealedSecret::OldWebhookSecret(_) => "old-webhook",
                     };

@@ -19,10 +19,11 @@ use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::mapping::{Destination, Mapping, Source};
 use crate::openid::options::ClientOption;
 use crate::openid::secret::{ClientSecretId, NewClientSecret};
+use crate::provisioning::{ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, Token};
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
 use crate::user::{NewUser, PasswordlessUser, UserCommand, UserStatus};
-use crate::{Action, Label, Permission};
+use crate::{Action, Label, Permission, ProvisioningId, Sealed};
 
 /// The account before the test: the permissions of the roles and their members, as the root user configured
 /// them.
@@ -169,17 +170,27 @@ fn client_action() -> BoxedStrategy<Action> {
         prop::collection::vec(mapping(), 0..2)
             .prop_map(|claims| ClientSetting::Option(ClientOption::Claims(claims))),
     ];
-    let parts = (0..6_u8, 0..CLIENTS, prop::collection::vec(setting, 1..3));
+    let parts = (0..7_u8, 0..CLIENTS, prop::collection::vec(setting, 1..3));
     let action = parts.prop_map(|(kind, n, settings)| {
         let (client, id) = (client_id(n), ClientSecretId(uuid::Uuid::from_u128(1)));
         Action::OpenId(match kind {
             0 | 1 => return new_client(n, settings),
             2 | 3 => OpenIdCommand::UpdateClient { client, settings },
             4 => OpenIdCommand::AddSecret { client, secret: NewClientSecret { id, hash: secret(n) } },
+            5 => return provision(n),
             _ => OpenIdCommand::DeleteClient { client },
         })
     });
     action.boxed()
+}
+
+fn provision(n: u8) -> Action {
+    let url = ProvisioningUrl::parse("https://x.example/scim").unwrap();
+    let token = Token { url: url.clone(), sealed: Sealed::new(vec![n]) };
+    let changes =
+        ProvisioningChanges { url: Some(url), token: Some(token), ..ProvisioningChanges::default() };
+    let id = ProvisioningId::new(uuid::Uuid::from_u128(n.into()));
+    Action::Provisioning(ProvisioningCommand::Set { client: client_id(n), id, changes })
 }
 
 fn mapping() -> impl Strategy<Value = Mapping> {

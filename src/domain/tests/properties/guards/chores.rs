@@ -24,6 +24,9 @@ use crate::openid::client::ClientId;
 use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::{ClientSecretId, NewClientSecret, SecretTerms};
 use crate::password_source::{PasswordSource, SourceKind};
+use crate::provisioning::{
+    Entry, Progress, ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, Record, Token, UserLink,
+};
 use crate::saml::application::Refresh;
 use crate::saml::key::{NewKey, Owner, WARNING_DAYS};
 use crate::saml::session::{SessionIndex, SignIn};
@@ -33,8 +36,8 @@ use crate::sign_in::{Kind, SignInSetting};
 use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
 use crate::webhook::{WebhookCommand, WebhookUrl};
 use crate::{
-    Action, Actor, ApiKeyId, Email, PasswordHash, SamlKeyId, Sealed, ServiceId, SessionId, UserName,
-    WebhookId,
+    Action, Actor, ApiKeyId, Email, PasswordHash, ProvisioningId, SamlKeyId, Sealed, ServiceId, SessionId,
+    UserName, WebhookId,
 };
 
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +45,7 @@ pub(super) enum Chore {
     ServiceAccount,
     ClientSecrets,
     Connections,
+    Provisioning,
     Jobs,
 
     Emails,
@@ -66,10 +70,11 @@ pub(super) fn allow_sms() -> [Action; 2] {
 }
 
 impl Chore {
-    pub(super) const ALL: [Self; 7] = [
+    pub(super) const ALL: [Self; 8] = [
         Self::ServiceAccount,
         Self::ClientSecrets,
         Self::Connections,
+        Self::Provisioning,
         Self::Jobs,
         Self::Emails,
         Self::WrongCode,
@@ -84,6 +89,7 @@ impl Company {
             Chore::ServiceAccount => use_service_account(ids),
             Chore::ClientSecrets => rotate_client_secrets(ids),
             Chore::Connections => self.maintain_connections(ids),
+            Chore::Provisioning => self.provision_portal(seat, ProvisioningId::new(ids[0])),
             Chore::Jobs => return self.run_jobs(),
             Chore::Emails => return self.set_up_emails(),
             Chore::WrongCode => return self.enter_wrong_code(seat),
@@ -105,6 +111,40 @@ impl Company {
         if self.run_as(Staff::Administrator, action.clone()).is_err() {
             drop(self.run(&Actor::System, action));
         }
+    }
+
+    fn provision_portal(&self, seat: usize, id: ProvisioningId) -> Vec<Action> {
+        let client = || App::Portal.id();
+        let user = self.seats[seat].user;
+        let url = ProvisioningUrl::parse("https://portal.example.com/scim").unwrap();
+        let changes = ProvisioningChanges {
+            url: Some(url.clone()),
+            token: Some(Token { url, sealed: Sealed::new(vec![1]) }),
+            groups: Some(vec![Team::Employees.id()]),
+            ..ProvisioningChanges::default()
+        };
+        let progress = Progress::Deactivating { since: self.world.at };
+        let users = vec![Entry {
+            id: user,
+            revision: None,
+            link: Some(UserLink { progress, ..UserLink::new("owner".to_owned()) }),
+        }];
+
+        let commands = [
+            ProvisioningCommand::Set { client: client(), id, changes },
+            ProvisioningCommand::Record(Record {
+                client: client(),
+                id,
+                users,
+                groups: Vec::new(),
+                status: None,
+            }),
+            ProvisioningCommand::Notify { client: client() },
+            ProvisioningCommand::Sync { client: client() },
+            ProvisioningCommand::ForgetUser { client: client(), user },
+            ProvisioningCommand::Delete { client: client() },
+        ];
+        commands.map(Action::Provisioning).into()
     }
 
     fn maintain_connections(&self, [first, second]: [Uuid; 2]) -> Vec<Action> {

@@ -1,0 +1,113 @@
+//! Tests the connection to a provisioned application, and shows what it would be sent.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+use warp::http::StatusCode;
+
+use crate::api::native::clients::client_id;
+use crate::api::native::{Answer, Api, Call, Operation, route};
+use crate::api::reply;
+use crate::api::signed::{WriteClients, Writer};
+use crate::app::provisioning::preview::{ProvisioningPreview, Tally};
+
+pub(super) fn operations() -> Vec<Operation> {
+    vec![
+        route!(POST "/v1/accounts/{account}/clients/{client}/provisioning/preview", Writer<WriteClients> => preview, client)
+            .write("previewProvisioning", "Tests the token, and counts what active provisioning would send")
+            .about("It works while provisioning is paused, and changes nothing, neither here nor in the application.")
+            .gives::<PreviewView>(),
+    ]
+}
+
+/// What an application would be sent if its provisioning were active.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ProvisioningPreview)]
+struct PreviewView {
+    /// Whether the application has accepted the token and answered a search.
+    connected: bool,
+    /// Why it has not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    error: Option<String>,
+    /// Users who would be created there, or linked to an account with their name.
+    sent: TallyView,
+    /// Linked users whose attributes would be sent again.
+    updated: TallyView,
+    /// Deactivated users who have access again.
+    reactivated: TallyView,
+    /// Linked users who have lost access.
+    deactivated: TallyView,
+    /// The number of linked users for whom nothing would be sent.
+    unchanged: usize,
+    /// Users who cannot be sent, by the attribute for which they have no value.
+    missing_values: Vec<MissingValueView>,
+    /// Sentences for people, such as that `userName` is not the SAML `NameID`.
+    warnings: Vec<String>,
+}
+
+/// The users who lack a required attribute.
+#[derive(Serialize, ToSchema)]
+#[schema(as = MissingProvisioningValue)]
+struct MissingValueView {
+    /// The SCIM attribute, such as `name.familyName`.
+    attribute: String,
+    /// Who they are.
+    users: TallyView,
+}
+
+/// A number of users.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ProvisioningTally)]
+struct TallyView {
+    /// Their number.
+    count: usize,
+    /// At most 5 of them.
+    first: Vec<NamedView>,
+}
+
+/// A user in a preview of provisioning.
+#[derive(Serialize, ToSchema)]
+#[schema(as = PreviewedUser)]
+struct NamedView {
+    /// The user's ID.
+    #[schema(format = Uuid)]
+    id: String,
+    /// The username or email address. For a deactivation, the `userName` in the application.
+    name: String,
+}
+
+impl From<ProvisioningPreview> for PreviewView {
+    fn from(preview: ProvisioningPreview) -> Self {
+        let missing = preview.missing_values.into_iter();
+        Self {
+            connected: preview.connection_error.is_none(),
+            error: preview.connection_error,
+            sent: preview.sent.into(),
+            updated: preview.updated.into(),
+            reactivated: preview.reactivated.into(),
+            deactivated: preview.deactivated.into(),
+            unchanged: preview.unchanged,
+            missing_values: missing
+                .map(|(attribute, users)| MissingValueView { attribute, users: users.into() })
+                .collect(),
+            warnings: preview.warnings,
+        }
+    }
+}
+
+impl From<Tally> for TallyView {
+    fn from(tally: Tally) -> Self {
+        let first =
+            tally.examples.into_iter().map(|user| NamedView { id: user.id.to_string(), name: user.name });
+        Self { count: tally.count, first: first.collect() }
+    }
+}
+
+async fn preview(api: &Api, _: &Call, by: &Writer<WriteClients>, client: &str) -> Answer {
+    let Writer { caller, request, .. } = by;
+    let client = client_id(client)?;
+    let rows = api.app.rows_for(request).await?;
+
+    let found = api.app.preview_provisioning(caller, &rows, &client).await?;
+    Ok(reply::at(rows.revision(), StatusCode::OK, &PreviewView::from(found)))
+}
