@@ -8,7 +8,7 @@ use crate::harness::World;
 use crate::requests::{Sample, Things};
 
 /// Members that may be left out of the sample requests.
-const OPTIONAL: [&str; 17] = [
+const OPTIONAL: [&str; 18] = [
     "create",
     "passwords",
     "directory",
@@ -26,6 +26,7 @@ const OPTIONAL: [&str; 17] = [
     "to",
     "types",
     "slug",
+    "state",
 ];
 
 /// Routes that answer any text with a 200 that says no, or with what they say to everybody.
