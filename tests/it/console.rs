@@ -24,6 +24,7 @@ mod input;
 mod invitations;
 mod mail;
 mod me;
+mod offboarding;
 mod overview;
 mod pickers;
 mod preview;

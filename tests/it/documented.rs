@@ -10,6 +10,7 @@ mod imports;
 mod links;
 mod mail;
 mod nodes;
+mod offboarding;
 mod password_source;
 mod providers;
 mod provisioning;
@@ -154,6 +155,7 @@ async fn a_node_answers_as_the_document_says() {
     programs(&mut asker).await;
     groups::ask_all(&mut asker).await;
     app_passwords::ask_all(&mut asker).await;
+    offboarding::ask_all(&mut asker).await;
     providers::ask_all(&mut asker).await;
     directories::ask_all(&mut asker).await;
     imports::ask_all(&mut asker).await;

@@ -49,6 +49,7 @@ mod matrix;
 mod meanings;
 mod native;
 mod nodes;
+mod offboarding;
 mod old_records;
 mod openapi;
 mod openid;

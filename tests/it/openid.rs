@@ -121,7 +121,7 @@ pub(crate) struct Application {
 }
 
 impl Application {
-    async fn make(world: &World, account: &Account) -> Self {
+    pub(crate) async fn make(world: &World, account: &Account) -> Self {
         let operator = Kek::read_file(World::key_file()).unwrap().operator_token().expose().clone();
         let base = json!({"base": OPENID_BASE});
         world.put(0, "/v1/cluster/openid").by(&operator).json(&base).await.is(200);
@@ -159,7 +159,7 @@ impl Application {
     }
 
     /// Signs somebody in, and gives the code.
-    async fn sign_in(&self, browser: &mut Browser, login: &str) -> String {
+    pub(crate) async fn sign_in(&self, browser: &mut Browser, login: &str) -> String {
         let page = browser.go("GET", &self.request(&[]), &[]).await.unwrap();
         let fields = hidden(&page);
         let mut form: Vec<(&str, &str)> =
@@ -175,7 +175,7 @@ impl Application {
         posted(self.client.post(node, format!("{}/token", self.issuer)), &form).await
     }
 
-    async fn redeem(&self, node: usize, code: &str) -> Reply {
+    pub(crate) async fn redeem(&self, node: usize, code: &str) -> Reply {
         let form = [
             ("grant_type", "authorization_code"),
             ("code", code),

@@ -64,6 +64,8 @@ pub(crate) struct Things {
     pub(crate) factor: String,
     /// The id of an app password of the user, for the application `mail`. Both exist only for the routes that need them.
     pub(crate) app_password: Option<String>,
+    /// The id of a disabled user who has used `mail`, for the route that needs one.
+    leaver: String,
     /// The id of a directory, and of its key.
     pub(crate) directory: (String, String),
     /// The id of an identity provider, and of an identity of the user there.
@@ -107,6 +109,7 @@ impl Things {
             binding,
             factor,
             app_password: None,
+            leaver: String::new(),
             directory,
             provider,
             webhook,
@@ -173,6 +176,13 @@ impl Things {
         if route.pattern.contains("/app-passwords") {
             self.app_password = Some(new_app_password(client, &account, &self.user).await);
         }
+        if route.pattern.contains("/offboarding/") {
+            // Later routes need an active user.
+            let leaver = person(client, &account).await;
+            self.app_password = Some(new_app_password(client, &account, &leaver).await);
+            account.ask(client, 0, "POST", &format!("/users/{}/disable", leaver.id)).await.is(200);
+            self.leaver = leaver.id;
+        }
         if route.pattern.contains("{directory}") || route.pattern.ends_with("/managed-by") {
             self.directory = new_directory(client, &account).await;
         }
@@ -238,6 +248,7 @@ impl Things {
         let path = route
             .pattern
             .replace("{account}", &self.account.id)
+            .replace("{user}/offboarding/{client}", &format!("{}/offboarding/mail", self.leaver))
             .replace("{user}", if is_own(route) { "me" } else { &self.user.id })
             .replace("{factor}", &self.factor)
             .replace("{app_password}", self.app_password.as_deref().unwrap_or(&self.factor))
@@ -339,6 +350,7 @@ impl Things {
                 return None;
             }
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,
+            ("POST", "confirm") if route.pattern.contains("/offboarding/") => return None,
             ("POST", _) if route.pattern.starts_with("/v1/cluster/members/") && verb == "revoke" => {
                 return None;
             }

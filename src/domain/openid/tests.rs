@@ -5,6 +5,7 @@ mod factors;
 mod failures;
 mod lapses;
 mod logouts;
+mod offboarding;
 mod optimistic;
 mod revocations;
 mod saml;

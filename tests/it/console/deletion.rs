@@ -63,7 +63,7 @@ async fn undo_lets_nobody_in_who_was_shut_out() {
     let ann = account.user(&world, "ann", &[]).await;
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let page = format!("/users/{}", ann.id);
-    let disabled = admin.post(&format!("{page}/disable"), &[]).await.says("All sessions have ended");
+    let disabled = admin.post(&format!("{page}/disable"), &[]).await.says("signed out of Conclave");
     let deleted = admin.post(&format!("{page}/delete"), &[]).await.says("can be restored for 7 days");
     // Whoever had disabled her has not seen that.
     undo(&mut admin, &disabled).await.answers(412, "Someone has deleted this user");

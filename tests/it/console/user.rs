@@ -42,7 +42,7 @@ async fn who_cannot_sign_in_is_let_in_by_one_click() {
     account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
 
     let disabled = admin.post(&format!("{page}/disable"), &[]).await;
-    let disabled = disabled.says("All sessions have ended").says("<b>Disabled</b> by <bdi>Ada</bdi>");
+    let disabled = disabled.says("signed out of Conclave").says("<b>Disabled</b> by <bdi>Ada</bdi>");
     account.sign_in(&world, 2, "ann", PASSWORD).await.is(401);
     undo(&mut admin, &disabled).await.says("can sign in again");
     account.sign_in(&world, 0, "ann", PASSWORD).await.is(200);

@@ -8,6 +8,7 @@ use crate::federation::{FederationCommand, ProviderChanges, identity};
 use crate::group::GroupCommand;
 use crate::import::ImportCommand;
 use crate::ldap::LdapChanges;
+use crate::offboarding::OffboardingCommand;
 use crate::openid::OpenIdCommand;
 use crate::openid::access::AccessChanges;
 use crate::openid::client::ClientSetting;
@@ -140,6 +141,13 @@ fn about_principals() -> Vec<Case> {
         by_administrator(Action::DeleteServiceAccount { service: ROBOT }),
         by_administrator(Action::DeleteUser { user: stage.employee }),
         by(&Actor::System, Action::DeleteUser { user: UserId::new(id(Kind::User, 0)) }),
+        Case {
+            preparation: vec![command(&stage.administrator, Action::DeleteUser { user: stage.employee })],
+            ..by(
+                &Actor::System,
+                Action::Offboarding(OffboardingCommand::Reconcile { users: vec![stage.employee] }),
+            )
+        },
         by(&Actor::System, Action::DeleteUser { user: stage.root }),
         Case {
             preparation: ask_for_approval.map(|action| command(&Actor::System, action)).into(),

@@ -10,6 +10,7 @@ mod chores;
 mod company;
 mod coverage;
 mod end_dates;
+mod leavers;
 mod model;
 mod moves;
 mod oracles;

@@ -13,7 +13,7 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 6] = [
+const REASONS: [(&str, &[&str]); 7] = [
     (
         "It runs `CreateProvider` or `UpdateProvider`, and stores settings that no rule reads.",
         &["Federation CreateProviderWithOptions", "Federation UpdateProviderWithOptions"],
@@ -56,6 +56,7 @@ const REASONS: [(&str, &[&str]); 6] = [
     ),
     ("It runs `OpenProgram` and `UseAssertion`, after checks that only reject.", &["OpenId ConfirmProgram"]),
     ("It moves audit records to files, which no guard reads. `files` tests it.", &["Trail"]),
+    ("It writes no row that decides access. `leavers` adds it to these histories.", &["Offboarding"]),
 ];
 
 /// Without these, a property could pass because its oracle never has anything to judge.
