@@ -141,6 +141,9 @@ pub struct AccessStep {
     pub granted_at: Option<SystemTime>,
     /// `None` if it is unknown.
     pub granted_by: Option<AccessGrantor>,
+    /// For the user's own membership in a group: when it ends.
+    #[serde(default, deserialize_with = "wire::maybe_time")]
+    pub expires_at: Option<SystemTime>,
 }
 
 /// Who granted a step, and by which means.

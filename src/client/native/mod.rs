@@ -30,10 +30,13 @@ mod mail;
 mod memberships;
 mod nodes;
 mod oauth;
+mod offboarding;
 mod onboarding;
 mod page;
 mod password_source;
 mod passwords;
+mod provisioning;
+mod provisioning_preview;
 mod recovery;
 mod reports;
 mod roles;
@@ -114,12 +117,20 @@ pub use nodes::{
     NodeCertificate, NodeCertificates, RevokedCertificates, RotatedCertificate, Setup, SetupOffer,
 };
 pub use oauth::{ApplicationToken, DeviceAuthorization, DeviceFlow};
+pub use offboarding::{Offboarding, OffboardingItem};
 pub use onboarding::{
     Attributes, InvitationDetails, InvitationExtras, PasswordlessUser, UserExtras, UserFilter,
 };
 pub use page::{Page, Pages};
 pub use password_source::{NewPasswordSource, PasswordSource, PasswordSourceState};
 pub use passwords::{Breach, PasswordStrength};
+pub use provisioning::{
+    ProvisionedGroup, ProvisionedUser, Provisioning, ProvisioningAttribute, ProvisioningChanges,
+    ProvisioningSettings, ProvisioningState,
+};
+pub use provisioning_preview::{
+    MissingProvisioningValue, PreviewedUser, ProvisioningPreview, ProvisioningTally,
+};
 pub use recovery::{RecoveredUser, RecoveryStep, RevokedCredentials, UserRecovery};
 pub use reports::{NodeReport, Reports};
 pub use roles::{NewRole, Role, RoleChanges, Roles};

@@ -1,6 +1,7 @@
 //! Requests to any route, for tools that pass JSON through. They fail over like all other calls.
 
 use std::fmt::{self, Display};
+use std::time::Duration;
 
 use bytes::Bytes;
 use reqwest::Method;
@@ -10,7 +11,7 @@ use super::{Account, Call, Export};
 use crate::call::{success, tag_of};
 use crate::path::Target;
 use crate::transport::Raw;
-use crate::{Error, wire};
+use crate::{Error, LONGEST, wire};
 
 /// A request for [`Account::send`].
 #[derive(Clone)]
@@ -21,6 +22,7 @@ pub struct Request {
     target: Target,
     body: Option<Value>,
     tag: Option<u64>,
+    time_limit: Option<Duration>,
 }
 
 /// A successful response.
@@ -31,13 +33,20 @@ impl Request {
     /// A request below the account. Each segment is encoded, so it may be any name.
     pub fn new(method: Method, segments: &[&str]) -> Self {
         let target = segments.iter().fold(Target::new(""), Target::name);
-        Self { method, is_below_account: true, target, body: None, tag: None }
+        Self { method, is_below_account: true, target, body: None, tag: None, time_limit: None }
     }
 
     /// A request for an encoded path with an optional query. It is below the account unless it begins with `/`.
     pub fn with_path(method: Method, path: &str) -> Self {
         let is_below_account = !path.starts_with('/');
-        Self { method, is_below_account, target: Target::encoded(path), body: None, tag: None }
+        Self {
+            method,
+            is_below_account,
+            target: Target::encoded(path),
+            body: None,
+            tag: None,
+            time_limit: None,
+        }
     }
 
     /// Adds a query parameter, if there is a value.
@@ -53,6 +62,11 @@ impl Request {
     /// Makes a change only if the resource still has the [`Response::tag`] of an earlier read.
     pub fn if_match(self, tag: Option<u64>) -> Self {
         Self { tag, ..self }
+    }
+
+    /// Lets each attempt of [`Account::send`] take this long, for a request that waits for another system.
+    pub fn time_limit(self, time_limit: Duration) -> Self {
+        Self { time_limit: Some(time_limit.min(LONGEST)), ..self }
     }
 
     /// Whether the request may change something.
@@ -112,16 +126,23 @@ impl Account {
     /// # Errors
     /// As any other call: a response that is not a success is an error.
     pub async fn send(self, request: Request) -> Result<Response, Error> {
-        let Request { method, is_below_account, target, body, tag } = request;
+        let Request { method, is_below_account, target, body, tag, time_limit } = request;
         let target = if is_below_account { self.at().join(target) } else { target };
         let read = |raw| success(raw).map(Response);
         if method.is_safe() {
-            return Call::reading(&self.client, &self.proof, method, target, read).await;
+            let mut call = Call::reading(&self.client, &self.proof, method, target, read);
+            if let Some(time_limit) = time_limit {
+                call = call.slow(time_limit);
+            }
+            return call.await;
         }
         let honors_key = target.starts_with("/v1/");
         let mut call = Call::writing(&self.client, &self.proof, method, target, read);
         if let Some(body) = &body {
             call = call.json(body);
+        }
+        if let Some(time_limit) = time_limit {
+            call = call.slow(time_limit);
         }
         if let Some(tag) = tag {
             call = call.if_match(tag);

@@ -29,6 +29,8 @@ pub(super) async fn set_and_remove(account: &Account) {
         assert!(groups.add_until(group, &member, end).await.unwrap().changed);
         assert_eq!(groups.members_with_end_dates(group).all().await.unwrap()[0].expires_at, end);
         assert_eq!(groups.of_with_end_dates(&member).await.unwrap().items[0].expires_at, end);
+        let access = account.effective_access().of_user(user).await.unwrap().value;
+        assert_eq!(access.groups[0].paths[0].steps[0].expires_at, end);
     }
 
     groups.delete(group).await.unwrap();

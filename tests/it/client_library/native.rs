@@ -59,6 +59,7 @@ async fn every_operation_has_a_method_that_works() {
     groups(&root).await;
     super::bindings::through_groups(&root.account()).await;
     super::app_passwords::manage(&root.account()).await;
+    super::offboarding::call_all(&root.account()).await;
     super::providers::manage(&root.account()).await;
     super::directories::manage(&root.account()).await;
     super::configuration::plan_and_apply(&root.account()).await;
@@ -73,6 +74,7 @@ async fn every_operation_has_a_method_that_works() {
     super::mails::links(&client, &root).await;
     super::onboarding::users(&root.account()).await;
     super::end_dates::set_and_remove(&root.account()).await;
+    super::provisioning::call_all(&root.account()).await;
     super::webhooks::all(&root).await;
 
     let records = account.audit().list(0, Some(3)).await.unwrap().value.items;
