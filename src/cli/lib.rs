@@ -355,11 +355,11 @@ fn allow_open_files() {
 }
 
 /// 2 if other arguments or settings would help, 3 if an audit log lacks lost records, so that scripts can distinguish
-/// it from a changed one.
+/// it from a changed one. Also 3 if a user is disabled, but keeps access somewhere.
 fn exit_code(error: &(dyn Error + Send + Sync + 'static)) -> u8 {
     match error {
         _ if error.is::<ConfigError>() || error.is::<join::BadToken>() || error.is::<BadInput>() => 2,
-        _ if error.is::<audit::NotWhole>() => 3,
+        _ if error.is::<audit::NotWhole>() || error.is::<manage::IncompleteOffboarding>() => 3,
         _ => 1,
     }
 }

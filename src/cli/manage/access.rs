@@ -6,6 +6,7 @@ use conclave_client::native::Request;
 use serde_json::{Value, json};
 
 use super::connection::{Connection, Limit, get, items};
+use super::end_dates::with_expiry;
 use super::print::{self, Columns, Listing, text};
 use super::users;
 use crate::terminal::note;
@@ -162,7 +163,7 @@ fn rows_of_user(listed: &Value) -> Vec<Value> {
             "status": text(user, "status"),
             "mfa": text(user, "mfa"),
             "last_sign_in": date(user, "last_sign_in_at").unwrap_or("never"),
-            "path": text(path, "text"),
+            "path": describe_path(path),
             "granted_by": describe_grants(path),
         })
     };
@@ -174,8 +175,13 @@ fn rows_of_entry(kind: &str, entry: &Value) -> Vec<Value> {
     let until = date(entry, "expires_at").map(|end| format!(" until {end}"));
     let name = [text(entry, "name"), on.unwrap_or_default(), until.unwrap_or_default()].concat();
 
-    let row = |path: &Value| json!({"type": kind, "name": name, "path": text(path, "text"), "granted_by": describe_grants(path)});
+    let row = |path: &Value| json!({"type": kind, "name": name, "path": describe_path(path), "granted_by": describe_grants(path)});
     list(entry, "paths").iter().map(row).collect()
+}
+
+/// Only the first step, the user's own membership, can have an end date.
+fn describe_path(path: &Value) -> String {
+    with_expiry(text(path, "text"), list(path, "steps").first().unwrap_or(&Value::Null))
 }
 
 /// `Ben Novak, 2026-03-02 > Maya Lindqvist, 2026-01-15`, in the order of the steps.

@@ -12,6 +12,7 @@ use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::fields::{Body, SetArgs};
 use super::preview::{self, DryRun};
 use super::print::{self, Columns, Listing, text};
+use super::provisioning::{self, ProvisioningCommand};
 use crate::terminal::note;
 use crate::{BadInput, Failure, secret_input};
 
@@ -58,6 +59,9 @@ pub(crate) enum AppCommand {
     },
     /// Create, list or revoke client secrets. A new secret leaves the others valid.
     Secret(SecretArgs),
+    /// Send users and groups to an application by SCIM, and deactivate those who lose access.
+    #[command(subcommand, after_help = provisioning::EXAMPLES)]
+    Provisioning(ProvisioningCommand),
     /// Show the claims or SAML attributes that an application would get for a user.
     Preview {
         #[command(flatten)]
@@ -213,6 +217,7 @@ pub(super) async fn run(
             .await
         }
         AppCommand::Secret(args) => secret(api, args).await,
+        AppCommand::Provisioning(command) => Box::pin(provisioning::run(api, command)).await,
         AppCommand::Preview { app, user, scope, resource } => {
             let id = app.id(api).await?;
             if has_only_saml(&api.send(get(&["clients", &id])).await?) {
@@ -239,7 +244,7 @@ async fn preview_update(api: &mut Connection, app: &AppArg, fields: Fields) -> R
 }
 
 impl AppArg {
-    async fn id(&self, api: &mut Connection) -> Result<String, Failure> {
+    pub(super) async fn id(&self, api: &mut Connection) -> Result<String, Failure> {
         if !api.lacks("clients", &self.app).await? {
             return Ok(self.app.clone());
         }

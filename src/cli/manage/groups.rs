@@ -13,6 +13,7 @@ use super::fields::{Body, SetArgs};
 use super::preview::{self, DryRun};
 use super::print::{self, Columns, text};
 use super::users;
+use crate::terminal::note;
 use crate::{BadInput, Failure};
 
 #[derive(Debug, Subcommand)]
@@ -255,11 +256,16 @@ async fn show(api: &mut Connection, group: &str) -> Result<(), Failure> {
     print::details(&group, &[("roles", roles), ("groups", groups), ("users", users)])
 }
 
-/// One list has the names, another the end dates. Both begin with the users, ordered by ID.
+/// One list has the names, and another the end dates, in another order. So only a small group shows its dates here.
 async fn list_first_users(api: &mut Connection, group: &str) -> Result<String, Failure> {
-    let members = api.send(get(&["groups", group, "members"]).query("limit", Some(200))).await?;
+    let page = api.send(get(&["groups", group, "members"]).query("limit", Some(200))).await?;
+    let is_whole = text(&page, "next").is_empty();
+    if !is_whole && items(&page).iter().any(|member| member.get("expires_at").is_some()) {
+        note("This group is too large to show its end dates here: see `conclave group users`.");
+    }
+
     let describe = |user: &Value| {
-        let membership = items(&members).iter().find(|member| member.get("id") == user.get("id"));
+        let membership = items(&page).iter().find(|member| is_whole && member.get("id") == user.get("id"));
         with_expiry(users::name(user), membership.unwrap_or(&Value::Null))
     };
     api.names(get(&["users"]).query("group", Some(group)), describe).await

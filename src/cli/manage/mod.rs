@@ -14,8 +14,11 @@ mod end_dates;
 mod fields;
 mod groups;
 mod login;
+mod offboarding;
 mod preview;
 mod print;
+mod provisioning;
+mod provisioning_preview;
 mod roles;
 mod sign_in_failures;
 mod user_deletion;
@@ -29,6 +32,7 @@ pub(super) use account::RemoteAccountCommand;
 pub use apps::RecipeClient;
 pub(super) use audit::AuditListArgs;
 use connection::{Connection, ConnectionArgs};
+pub(super) use offboarding::IncompleteOffboarding;
 pub(super) use print::ClosedPipe;
 
 #[derive(Debug, Subcommand)]

@@ -10,6 +10,7 @@ use super::access::{self, Filter, UserAccessArgs, UsersArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::end_dates::{ExpiresArg, local_time, with_expiry, with_local_times};
 use super::fields::{Body, SetArgs};
+use super::offboarding::{self, ConfirmArgs, OffboardArgs, OffboardingArgs};
 use super::print::{self, Columns, plain, text};
 use super::sign_in_failures::{self, FailuresArgs};
 use super::user_deletion;
@@ -69,8 +70,18 @@ pub(crate) enum UserCommand {
         #[command(flatten)]
         set: SetArgs,
     },
-    /// Disable a user, and revoke all their sessions.
+    /// Disable a user. Conclave rejects their sessions and tokens at once; applications may keep their own.
+    ///
+    /// `conclave user offboarding` shows where access has ended.
     Disable(UserArg),
+    /// Disable a user, and show what is left to do in each application. If anything is, the exit code is 3.
+    #[command(after_help = offboarding::EXAMPLES)]
+    Offboard(OffboardArgs),
+    /// Show whether a user's access has ended in each application. Without a user, list the incomplete offboardings.
+    #[command(alias = "offboardings", after_help = offboarding::EXAMPLES)]
+    Offboarding(OffboardingArgs),
+    /// Record that you have ended a user's access to an application by hand.
+    ConfirmOffboarding(ConfirmArgs),
     /// Enable a disabled user.
     Enable(UserArg),
     /// Unlock a user who is locked out after too many wrong passwords or codes.
@@ -187,7 +198,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   conclave user administrators --without-mfa
   conclave user invite maya@example.com --role engineer
   conclave user update maya --expires 2027-03-31
-  conclave user disable maya
+  conclave user offboard maya
   conclave user list --json | jq -r '.[].email'";
 
 const CREATE_EXAMPLES: &str = "Examples:
@@ -231,11 +242,10 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             let body = access.body().list("emails", &emails).with("name", name).finish(&set)?;
             invite(api, body).await
         }
-        UserCommand::Disable(UserArg { user }) => {
-            api.peek("user", &user).await?;
-            let request = Request::new(Method::POST, &["users", &user, "disable"]);
-            api.change(request, &format!("Disabled the user {user}")).await
-        }
+        UserCommand::Disable(UserArg { user }) => offboarding::disable(api, &user).await,
+        UserCommand::Offboard(args) => offboarding::offboard(api, args).await,
+        UserCommand::Offboarding(args) => offboarding::show(api, args).await,
+        UserCommand::ConfirmOffboarding(args) => offboarding::confirm(api, args).await,
         UserCommand::Enable(UserArg { user }) => {
             api.peek("user", &user).await?;
             let request = Request::new(Method::POST, &["users", &user, "enable"]);

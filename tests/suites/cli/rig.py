@@ -1,4 +1,7 @@
-"""A user's shell, terminal and browser, and a proxy that loses responses. tests/run cli starts the cluster."""
+"""A user's shell, terminal and browser, a proxy that loses responses, and a SCIM application.
+
+tests/run cli starts the cluster.
+"""
 
 import base64
 import hmac
@@ -182,3 +185,46 @@ class Forwarder(BaseHTTPRequestHandler):
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(content)
+
+
+class ScimApplication(ThreadingHTTPServer):
+    """Has users only. It rejects another token with a text that would clear the screen."""
+
+    TOKEN = "t0ken-of-the-application"
+
+    def __init__(self, test):
+        super().__init__(("127.0.0.1", 0), ScimHandler)
+        self.url, self.users = f"http://127.0.0.1:{self.server_port}/scim", {}
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+        test.addCleanup(self.server_close)
+        test.addCleanup(self.shutdown)
+
+
+class ScimHandler(BaseHTTPRequestHandler):
+    def handle_request(self):
+        body = json.loads(self.rfile.read(int(self.headers.get("content-length", 0))) or "{}")
+        status, result = self.decide(body)
+        content = json.dumps(result).encode()
+        self.send_response_only(status)
+        self.send_header("Content-Type", "application/scim+json")
+        self.send_header("Content-Length", str(len(content)))
+        self.send_header("Connection", "close")
+        self.end_headers()
+        self.wfile.write(content)
+
+    do_GET = do_POST = do_PATCH = handle_request
+
+    def decide(self, body):
+        users, (path, _, query) = self.server.users, self.path.partition("?")
+        if self.headers["authorization"] != f"Bearer {self.server.TOKEN}":
+            return 401, {"detail": "\x1b[2J"}
+        if self.command == "POST":
+            key = f"remote-{len(users)}"
+            return 201, users.setdefault(key, body | {"id": key})
+        if path.endswith("/Users"):
+            found = [user for user in users.values() if f'"{user["userName"]}"' in urllib.parse.unquote(query)]
+            return 200, {"totalResults": len(found), "Resources": found}
+        if user := users.get(path.rsplit("/", 1)[-1]):
+            user |= {operation["path"]: operation.get("value") for operation in body.get("Operations", [])}
+            return 200, user
+        return 404, {}

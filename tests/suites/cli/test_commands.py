@@ -3,9 +3,10 @@
 import csv
 import json
 import subprocess
+import time
 import unittest
 
-from rig import PASSWORD, TIMEOUT, URLS, Proxy, Shell, Terminal
+from rig import PASSWORD, TIMEOUT, URLS, Proxy, ScimApplication, Shell, Terminal
 
 
 class Commands(unittest.TestCase):
@@ -66,6 +67,7 @@ class Commands(unittest.TestCase):
         self.says("group add Staff maya --expires 30d", "Added maya to Staff (expires 20")
         shell.run("group add Staff maya")
         self.says("group show Staff", "users\tmaya (expires 20")
+        self.says("group users Staff", "\tStaff (expires 20")
         self.says("user show maya", "groups\tStaff (expires 20")
         self.says("group add Staff --group Staff --expires 30d", "only users and service accounts", code=2)
         shell.run("group add Staff maya --expires never")
@@ -242,6 +244,49 @@ class Commands(unittest.TestCase):
         self.says("whoami", "no cluster URL", code=2, **client)
         self.says("whoami", "service account\trobot\n", **client, **self.location())
         self.says("whoami --context work", shell.root, **client, **self.location())
+
+    def test_provisioning_and_offboarding(self):
+        shell, wiki = self.shell, ScimApplication(self)
+        for line in ("group create Staff", """app create wiki --set 'access.groups=["Staff"]'""",
+                     "user create maya --email maya@example.com --group Staff --passwordless",
+                     "user create tomas --email tomas@example.com --group Staff --passwordless"):
+            shell.run(line)
+        self.says("app provisioning show wiki", "has no provisioning", code=1)
+        self.says(f"app provisioning set wiki --scim-url {wiki.url}", "--token-stdin", code=2)
+        self.says("app provisioning set wiki --attribute title", "NAME=SOURCE", code=2)
+        typed = Terminal(shell, f"app provisioning set wiki --scim-url {wiki.url}")
+        typed.answer("Enter the token: ", "mistyped").ends("It is paused")
+        self.assertRegex(shell.run("app provisioning preview wiki", code=1), r"\A[^\x1b]*test has failed[^\x1b]*\Z")
+
+        (shell.home / "token.txt").write_text(f"{wiki.TOKEN}\r\n")
+        shell.run("app provisioning set wiki --token-file token.txt --attribute title=attributes.title")
+        self.says("app provisioning set wiki --set token=x", "standard input", code=2)
+        self.says(f"app provisioning set wiki --scim-url {wiki.url}/v2 --token-stdin", "--yes", code=2)
+        self.says("app provisioning show wiki", "state\tpaused\n")
+        self.says("app provisioning preview wiki", "2 users would be created or linked")
+        self.assertEqual(shell.json("app provisioning groups wiki"), [])
+
+        shell.run("app provisioning start wiki")
+        deadline = time.monotonic() + TIMEOUT
+        while len(shell.json("app provisioning users wiki --state active")) < 2:
+            self.assertLess(time.monotonic(), deadline)
+        self.says("app provisioning users wiki", "maya\tactive\tmaya@example.com\tremote-")
+        self.says("user offboarding maya", "The user is active")
+        self.assertRegex(shell.run("user offboard maya --wait 1m"), "wiki\tscim\tended\t.*\nThe offboarding is complete")
+
+        shell.run("app provisioning pause wiki")
+        self.says("app provisioning sync wiki", "provisioning is paused")
+        tomas = shell.json("user disable tomas")["id"]
+        Terminal(shell, "user offboard tomas").ends("conclave user confirm-offboarding tomas wiki", 3)
+        self.assertRegex(shell.run("user offboarding"), r"\Atomas\tdisabled\t.*\twiki\n\Z")
+        shell.run("user delete tomas --yes")
+        self.says(f"user confirm-offboarding {tomas} wiki", "The offboarding is complete")
+        self.assertTrue(shell.json(f"user offboarding {tomas}")["complete"])
+        self.says("user offboarding tomas", "has no user tomas", code=1)
+
+        self.says(f"app provisioning forget wiki {tomas} --yes", "Forgot the link")
+        self.says("app provisioning delete wiki", "--yes", code=2)
+        self.says("app provisioning delete wiki --yes", "stay active there")
 
     def test_recipes(self):
         self.says("app create x --recipe nothing", "grafana, harbor", code=2)
