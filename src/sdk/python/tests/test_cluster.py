@@ -87,6 +87,26 @@ def test_a_configuration_is_planned_applied_and_exported(admin):
     assert "rolls" in str(raised.value.body["errors"])
 
 
+def test_end_dates_provisioning_and_offboarding(cluster, admin):
+    end = "2099-03-31T23:59:59.000Z"
+    user = admin.create_user({"name": "ida", "passwordless": True, "expires_at": "31 March 2099"})
+    assert user["expires_at"] == end
+    admin.create_group({"name": "Agency"})
+    admin.add_group_member("Agency", {"member": "users/ida", "expires_at": end})
+    assert admin.list_group_members("Agency")["items"][0]["expires_at"] == end
+
+    # New settings are paused, so nothing is sent.
+    admin.create_client({"id": "wiki", "name": "Wiki"})
+    settings = {"url": f"{cluster.urls[0]}/scim", "token": "s3cret", "groups": ["Agency"]}
+    assert admin.set_provisioning("wiki", settings)["state"] == "paused"
+    assert [group["name"] for group in admin.iter_provisioned_groups("wiki")] == ["Agency"]
+    admin.delete_provisioning("wiki")
+
+    admin.disable_user("ida")
+    assert admin.get_offboarding("ida")["complete"]
+    assert list(admin.iter_offboardings()) == []
+
+
 def test_machines_sign_in_again_also_within_a_stream_and_by_a_slug(cluster, admin, new_client):
     slug = f"slug-{admin.account}"
     cluster.command("account", "set", admin.account, "--slug", slug)

@@ -48,6 +48,26 @@ test("on Node", async (t) => {
     await rejects(client.createGroup({ name: "Once" }), { status: 409, code: "name_taken" });
   });
 
+  await t.test("end dates, provisioning and offboarding", async () => {
+    const end = "2099-03-31T23:59:59.000Z";
+    const user = await admin.createUser({ name: "ida", passwordless: true, expires_at: "31 March 2099" });
+    equal(user.expires_at, end);
+    await admin.createGroup({ name: "Agency" });
+    await admin.addGroupMember("Agency", { member: "users/ida", expires_at: end });
+    equal((await admin.listGroupMembers("Agency")).items[0].expires_at, end);
+
+    // New settings are paused, so nothing is sent.
+    await admin.createClient({ id: "wiki", name: "Wiki" });
+    const settings = { url: `${options.url[0]}/scim`, token: "s3cret", groups: ["Agency"] };
+    equal((await admin.setProvisioning("wiki", settings)).state, "paused");
+    equal((await admin.listProvisionedGroups("wiki")).items[0].name, "Agency");
+    await admin.deleteProvisioning("wiki");
+
+    await admin.disableUser("ida");
+    equal((await admin.getOffboarding("ida")).complete, true);
+    deepEqual((await admin.listOffboardings()).items, []);
+  });
+
   await t.test("files are uploaded and downloaded", async () => {
     const form = new FormData();
     form.append("file", new Blob(["username,email\ndora,dora@example.com\n"]), "users.csv");
