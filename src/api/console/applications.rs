@@ -14,6 +14,7 @@ mod ldap;
 mod list;
 mod mappings;
 mod overview;
+mod provisioning;
 mod proxy;
 mod recipes;
 mod saml;
@@ -75,6 +76,7 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/consents/withdraw", permission::WRITE_CLIENTS => users::withdraw),
     ];
     routes.extend(access::routes());
+    routes.extend(provisioning::routes());
     routes.extend(saml::routes());
     routes
 }
@@ -106,6 +108,8 @@ async fn set_enabled(page: &Page<'_>, is_enabled: bool) -> Answer {
     };
     let (action, opposite) = (enabling(&client.id, is_enabled), enabling(&client.id, !is_enabled));
     let undo = Undo { action: format!("{path}/{verb}"), fields: Vec::new() };
+    let remaining =
+        if is_enabled { None } else { provisioning::describe_remaining(page, &client.id).await? };
     let resource = Some(Resource::Client(client.id));
 
     let (title, button) = if is_enabled {
@@ -114,7 +118,8 @@ async fn set_enabled(page: &Page<'_>, is_enabled: bool) -> Answer {
         (format!("Disable the application {name} and revoke its tokens?"), "Disable application")
     };
     let question = Question { section: Section::Applications, title, button, back: path };
-    Reversible { action, message, opposite, undo, resource }.confirm_and_execute(page, question).await
+    let change = Reversible { action, message, opposite, undo, resource };
+    change.confirm_with_notes(page, question, remaining.into_iter().collect()).await
 }
 
 async fn ask_to_revoke_tokens(page: &Page<'_>) -> Answer {
@@ -146,6 +151,10 @@ async fn ask_to_delete(page: &Page<'_>) -> Answer {
     let question = format!("Delete the application {}?", quoted(client.name.as_str()));
     let frame = Frame::new(page, Section::Applications, question)?;
     let text = "Nobody can sign in to it anymore, and its secrets and tokens are revoked. To stop it for a while, disable it instead.";
+    let text = match provisioning::describe_remaining(page, &client.id).await? {
+        Some(remaining) => format!("{remaining} {text}"),
+        None => text.to_owned(),
+    };
     let action = Action::OpenId(OpenIdCommand::DeleteClient { client: client.id.clone() });
     // Nobody signs in to a machine-to-machine client, but "nobody loses anything" would be untrue of it.
     let preview = AccessPreview::of(page, &action).await?.filter(|preview| !preview.is_empty());
@@ -153,7 +162,7 @@ async fn ask_to_delete(page: &Page<'_>) -> Answer {
     page.show(&Irreversible {
         same: by_api(&frame, "DELETE", &format!("clients/{}", client.id)),
         frame,
-        text: text.to_owned(),
+        text,
         preview,
         fields: Vec::new(),
         button: "Delete application",

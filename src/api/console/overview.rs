@@ -3,6 +3,7 @@
 //! Each part reads a bounded number of rows, and appears only if the user has its permission.
 
 mod attention;
+mod lifecycle;
 mod steps;
 
 use askama::Template;

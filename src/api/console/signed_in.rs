@@ -276,7 +276,7 @@ pub(super) fn keep_own_form(api: &Api, call: &Call, problem: Problem) -> Problem
 /// [`ONCE`] among the fields, the button acts only once too. A rejection is stored under that idempotency key, so the form gets
 /// another key after one.
 fn kept(form: &str, is_rejected: bool) -> Vec<Value> {
-    let is_secret = |name: &str| matches!(name, "client_secret" | "private_key");
+    let is_secret = |name: &str| matches!(name, "client_secret" | "private_key" | "token");
     // An empty secret keeps the stored one, so the page must not ask for it.
     let given =
         query::all_pairs(form).into_iter().filter(|(name, value)| !(is_secret(name) && value.is_empty()));

@@ -49,11 +49,21 @@ const MAX_UNDO: usize = 1_000;
 
 impl Reversible {
     /// Like [`Reversible::execute`], but asks first if the change affects somebody's access. "Undo" does not ask.
-    pub(super) async fn confirm_and_execute(mut self, page: &Page<'_>, question: Question) -> Answer {
+    pub(super) async fn confirm_and_execute(self, page: &Page<'_>, question: Question) -> Answer {
+        self.confirm_with_notes(page, question, Vec::new()).await
+    }
+
+    /// The same with further effects, in sentences. Each is a reason to ask.
+    pub(super) async fn confirm_with_notes(
+        mut self,
+        page: &Page<'_>,
+        question: Question,
+        notes: Vec<String>,
+    ) -> Answer {
         let to = question.back.clone();
         let rows = page.rows()?;
         let revision = self.resource.as_ref().and_then(|one| one.revision(&rows, page.account).ok());
-        let review = Review::of(&(&self.action, revision))?;
+        let review = Review::of(&(&self.action, revision))?.with_notes(notes);
         if let Some(confirmation) = ask_if_access_changes(page, &self.action, review, question).await? {
             return Ok(confirmation);
         }

@@ -346,11 +346,15 @@ async fn each_type_has_few_tabs_and_its_rare_settings_under_advanced() {
     };
 
     for (kind, own, tabs) in [
-        ("web", &[("redirect_uris", CALLBACK)][..], "Settings, Access, Claims, Consents"),
-        ("machine", &[], "Settings, Access, Claims"),
-        ("saml", &[("source", "later")], "Settings, SAML, Access, Attributes"),
-        ("proxy", &[("origins", "https://orders.stories.test")], "Settings, Forward auth, Access"),
-        ("ldap", &[], "Settings, LDAP, Access"),
+        ("web", &[("redirect_uris", CALLBACK)][..], "Settings, Access, Claims, Provisioning, Consents"),
+        ("machine", &[], "Settings, Access, Claims, Provisioning"),
+        ("saml", &[("source", "later")], "Settings, SAML, Access, Attributes, Provisioning"),
+        (
+            "proxy",
+            &[("origins", "https://orders.stories.test")],
+            "Settings, Forward auth, Access, Provisioning",
+        ),
+        ("ldap", &[], "Settings, LDAP, Access, Provisioning"),
     ] {
         create(&mut ada, kind, &[own, &[("name", kind), ("id", kind)]].concat()).await.says("created");
         let page = ada.get(&format!("/applications/{kind}")).await;

@@ -143,6 +143,9 @@ async fn furnish(cluster: &Own, account: &Account) {
     account.send(cluster, 0, "PATCH", "/clients/disabled", json!({"enabled": false})).await.is(200);
     let provider = crate::identity_providers::saml_settings("saml");
     account.send(cluster, 0, "POST", "/identity-providers", provider).await.is(201);
+    // It is paused, so nothing is sent.
+    let scim = json!({"url": super::webhooks::receiver("scim"), "token": "coverage"});
+    account.send(cluster, 0, "PUT", "/clients/active/provisioning", scim).await.is(200);
     // Its events never occur here, so nothing is sent.
     let hook = json!({"url": super::webhooks::receiver("coverage"), "types": ["group.delete"]});
     account.send(cluster, 0, "POST", "/webhooks", hook.clone()).await.is(201);

@@ -10,6 +10,7 @@ use super::kind::Kind;
 use super::ldap::LdapSetup;
 use super::mappings::{self, MappingsTab, Protocol};
 use super::overview::SettingsTab;
+use super::provisioning::ProvisioningTab;
 use super::proxy::ProxySetup;
 use super::recipes::{self, Setup};
 use super::saml::{self, Details, SamlForm, SamlTab};
@@ -64,6 +65,7 @@ enum Content {
     Setup(Box<Setup>, Option<Box<Details>>),
     Access(Box<AccessTab>),
     Mappings(Box<MappingsTab>),
+    Provisioning(Box<ProvisioningTab>),
     Consents(Box<Users>),
     Form(Box<SettingsForm>),
     Protocol(Box<ProtocolTab>),
@@ -168,6 +170,7 @@ impl Content {
             }
             Tab::Claims => Self::Mappings(Box::new(MappingsTab::new(context, Protocol::Oidc).await?)),
             Tab::Attributes => Self::Mappings(Box::new(MappingsTab::new(context, Protocol::Saml).await?)),
+            Tab::Provisioning => Self::Provisioning(Box::new(ProvisioningTab::new(context).await?)),
             Tab::Consents => {
                 let permit = page.permit_at::<ReadClients>(rows)?;
                 Self::Consents(Box::new(Users::of(&permit, page, Some(client.id.clone())).await?))

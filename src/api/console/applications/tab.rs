@@ -3,7 +3,7 @@
 use conclave_cluster::state::View;
 
 use super::kind::Kind;
-use super::{fields, recipes, saml};
+use super::{fields, provisioning, recipes, saml};
 use crate::api::console::page::Page;
 use crate::domain::level;
 use crate::domain::openid::client::{Client, ClientType};
@@ -19,6 +19,7 @@ pub(super) enum Tab {
     Access,
     Claims,
     Attributes,
+    Provisioning,
     Consents,
     Flows,
     Tokens,
@@ -43,12 +44,13 @@ pub(super) struct Tabs {
 }
 
 impl Tab {
-    const ALL: [Self; 18] = [
+    const ALL: [Self; 19] = [
         Self::Settings,
         Self::Setup,
         Self::Access,
         Self::Claims,
         Self::Attributes,
+        Self::Provisioning,
         Self::Consents,
         Self::Flows,
         Self::Tokens,
@@ -77,6 +79,7 @@ impl Tab {
             Self::Access => ("access", "Access", ""),
             Self::Claims => ("claims", "Claims", ""),
             Self::Attributes => ("attributes", "Attributes", ""),
+            Self::Provisioning => ("provisioning", "Provisioning", ""),
             Self::Consents => ("consents", "Consents", ""),
             Self::Flows => ("flows", "Flows", "How it gets tokens"),
             Self::Tokens => ("tokens", "Tokens", "Token lifetimes and contents"),
@@ -129,7 +132,7 @@ impl Tabs {
         let selected = if all.contains(&requested) { requested } else { Tab::Settings };
         let has_setup = all.contains(&Tab::Setup);
 
-        let usual = [Tab::Access, Tab::Claims, Tab::Attributes, Tab::Consents];
+        let usual = [Tab::Access, Tab::Claims, Tab::Attributes, Tab::Provisioning, Tab::Consents];
         let first = [Tab::Settings].into_iter().chain(Tab::of_protocol(kind));
         let main: Vec<Tab> = first.chain(usual).filter(|tab| all.contains(tab)).collect();
 
@@ -159,6 +162,7 @@ fn list_tabs(
     let options = options::of(rows, page.account, &client.id)?;
     let saml = saml::Status::of(page, rows, client)?;
     let recipe = recipes::of(page, rows, client)?;
+    let can_provision = provisioning::is_offered(page, rows, client)?;
 
     // The others get no tokens, unless they are given redirect URIs under Flows.
     let has_tokens = kind != Kind::Saml && kind != Kind::Ldap;
@@ -171,6 +175,7 @@ fn list_tabs(
         Tab::Setup => recipe.is_some_and(|recipe| !recipe.is_saml() || saml.is_used()),
         Tab::Access => level >= level::CLIENT_OPTIONS,
         Tab::Claims => has_tokens && kind != Kind::Proxy && level >= level::CLIENT_OPTIONS,
+        Tab::Provisioning => can_provision,
         Tab::Consents => !client.grants.is_empty(),
         Tab::Tokens | Tab::Scopes | Tab::ApiAccess | Tab::Keys | Tab::Compatibility => {
             has_tokens && !fields::of_tab(*tab, kind, client, level).is_empty()

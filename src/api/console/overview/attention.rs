@@ -2,7 +2,7 @@
 
 use conclave_cluster::state::View;
 
-use super::counted;
+use super::{counted, lifecycle};
 use crate::api::console::calendar::Date;
 use crate::api::console::cluster::degradation;
 use crate::api::console::directories::Expiry;
@@ -65,6 +65,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
         checked = people.is_part.then(|| counted(USERS, "user", "users"));
         issues.extend(invitations(view, account, now)?);
         issues.extend(emails(view, account, now)?);
+        issues.extend(lifecycle::issues(page)?);
 
         let rows = view.clone();
         issues.extend(page.app.scans.run(account, move || offboardings(&rows, account, now)).await??);

@@ -1,5 +1,6 @@
-//! The part of the forms for a new user and for invitations that chooses groups.
+//! The part of a form that chooses groups: for a new user, for invitations and for provisioning.
 
+use crate::api::console::groups::GroupLink;
 use crate::api::console::members::quoted;
 use crate::api::console::page::Page;
 use crate::api::console::picker::{self, Pick};
@@ -29,6 +30,52 @@ impl GroupFields {
             error: None,
             chosen: lines.filter(|line| !line.is_empty()).map(str::to_owned).collect(),
         })
+    }
+
+    /// Like [`GroupFields::new`], but managed groups are offered too. So are all of `stored`: saving must not drop one that is
+    /// past the end of the list, or that the user may not read.
+    pub(in crate::api::console) fn among_all(
+        page: &Page<'_>,
+        text: &str,
+        stored: &[GroupId],
+    ) -> Result<Self, Problem> {
+        let mut offered = picker::groups(page)?;
+        for id in stored {
+            let value = id.to_string();
+            if offered.iter().all(|pick| pick.value != value) {
+                offered.push(Pick { value, name: GroupLink::new(page, *id)?.name, about: String::new() });
+            }
+        }
+        Ok(Self { offered, ..Self::new(page, text)? })
+    }
+
+    pub(in crate::api::console) fn select(&mut self, groups: &[GroupId]) {
+        self.chosen = groups.iter().map(ToString::to_string).collect();
+    }
+
+    /// The selection of [`GroupFields::among_all`]. If a typed name is unknown, keeps the error and returns `None`.
+    pub(in crate::api::console) fn resolve_among_all(
+        &mut self,
+        page: &Page<'_>,
+    ) -> Result<Option<Vec<GroupId>>, Problem> {
+        let mut groups = Vec::new();
+        for text in &self.chosen {
+            // Whether a selected ID exists is for the command to decide: a restored backup may lack a stored one.
+            let found = text
+                .parse::<GroupId>()
+                .or_else(|_| references::group(page.view, page.account, text, "groups"));
+            match found {
+                Ok(id) => groups.push(id),
+                Err(problem) if problem.status().is_server_error() || self.cut.is_none() => {
+                    return Err(problem);
+                }
+                Err(_) => {
+                    self.error = Some(format!("There is no group {}.", quoted(text)));
+                    return Ok(None);
+                }
+            }
+        }
+        Ok(Some(groups))
     }
 
     /// The chosen groups that have no checkbox, one per line.

@@ -1,0 +1,205 @@
+//! The users and groups of a provisioned application, and the form that forgets the link of a user.
+
+use askama::Template;
+use askama::filters::HtmlSafe;
+use serde::Deserialize;
+
+use super::Target;
+use crate::api::Answer;
+use crate::api::call::bad_id;
+use crate::api::console::applications::detail::Context;
+use crate::api::console::forms::{ask_first, by_api};
+use crate::api::console::frame::{Frame, Section};
+use crate::api::console::groups::GroupLink;
+use crate::api::console::members::{Names, Somebody, quoted};
+use crate::api::console::numbers::grouped;
+use crate::api::console::page::Page;
+use crate::api::console::time::Moment;
+use crate::app::provisioning::listing::{
+    LinkState, ProvisionedGroup, ProvisionedUser, UserCounts, list_provisioned_groups,
+};
+use crate::domain::provisioning::{self, Fault, ProvisioningCommand};
+use crate::domain::{Action, Principal, UserId};
+use crate::http::problem::Problem;
+
+#[derive(Template)]
+#[template(path = "provisioning_links.html", config = "src/api/console/pages/askama.toml")]
+pub(super) struct Links {
+    /// The URL of the application's page.
+    here: String,
+    states: Vec<Filter>,
+    is_filtered: bool,
+    users: Vec<(Somebody, Link)>,
+    /// The URL of the first page, unless this is it.
+    first: Option<String>,
+    next: Option<String>,
+    groups: Vec<(GroupLink, Link)>,
+    may_forget: bool,
+    pub(super) has_pending: bool,
+}
+
+impl HtmlSafe for Links {}
+
+struct Filter {
+    label: String,
+    to: String,
+    is_current: bool,
+}
+
+/// How a user or a group stands in the application.
+struct Link {
+    tone: &'static str,
+    label: &'static str,
+    remote_id: Option<String>,
+    error: Option<(String, Moment)>,
+    /// Since when a deactivation has been waiting.
+    waiting: Option<Moment>,
+    /// Whether a link is stored. A user who was never sent has none.
+    is_stored: bool,
+}
+
+#[derive(Deserialize)]
+struct ListQuery {
+    state: Option<String>,
+    after: Option<String>,
+}
+
+const PAGE: usize = 50;
+
+impl Links {
+    pub(super) async fn new(context: &Context<'_>, may_forget: bool) -> Result<Self, Problem> {
+        let Context { page, rows, client, .. } = *context;
+        let query: ListQuery = page.call.query()?;
+        let state = query.state.as_deref().map(LinkState::parse).transpose()?;
+        let after = query.after.as_deref().and_then(|id| id.parse::<UserId>().ok());
+
+        let counts = page.app.count_provisioned_users(rows, page.account, &client.id).await?;
+        let mut found =
+            page.app.list_provisioned_users(rows, page.account, &client.id, state, (after, PAGE + 1)).await?;
+        let has_more = found.len() > PAGE;
+        found.truncate(PAGE);
+        let last = found.last().filter(|_| has_more).map(|user| user.id);
+
+        let here = context.here();
+        let list = url_of(&here, state);
+        Ok(Self {
+            states: Filter::all(&here, counts, state),
+            is_filtered: state.is_some(),
+            users: user_rows(page, found)?,
+            next: last.map(|id| format!("{list}&after={id}")),
+            first: after.is_some().then_some(list),
+            groups: group_rows(page, list_provisioned_groups(rows, page.account, &client.id)?)?,
+            may_forget,
+            has_pending: counts.pending > 0,
+            here,
+        })
+    }
+}
+
+impl Filter {
+    fn all(here: &str, counts: UserCounts, current: Option<LinkState>) -> Vec<Self> {
+        let filter = |state: Option<LinkState>, count: usize| Self {
+            label: format!("{} ({})", state.map_or("All", |state| texts_of(state).1), grouped(count as u64)),
+            to: url_of(here, state),
+            is_current: state == current,
+        };
+        vec![
+            filter(None, counts.active + counts.pending + counts.failed + counts.deactivated),
+            filter(Some(LinkState::Active), counts.active),
+            filter(Some(LinkState::Pending), counts.pending),
+            filter(Some(LinkState::Failed), counts.failed),
+            filter(Some(LinkState::Deactivated), counts.deactivated),
+        ]
+    }
+}
+
+impl Link {
+    fn new(page: &Page<'_>, state: LinkState, remote_id: Option<String>, error: Option<Fault>) -> Self {
+        let (tone, label) = texts_of(state);
+        Self {
+            tone,
+            label,
+            is_stored: remote_id.is_some() || error.is_some(),
+            remote_id,
+            error: error.map(|fault| (fault.detail.to_string(), Moment::new(fault.at, page.now()))),
+            waiting: None,
+        }
+    }
+}
+
+/// Pages follow the order of IDs, so each is sorted by itself.
+fn user_rows(page: &Page<'_>, found: Vec<ProvisionedUser>) -> Result<Vec<(Somebody, Link)>, Problem> {
+    let names = Names::new(page)?;
+    let mut rows = Vec::new();
+    for user in found {
+        let mut who = names.of(&Principal::User(user.id))?;
+        let mut link = Link::new(page, user.state, user.remote_id, user.error);
+        link.waiting = user.waiting_since.map(|since| Moment::new(since, page.now()));
+        link.is_stored |= user.user_name.is_some();
+
+        // Of a deleted user, only the name in the application is left.
+        if let (None, Some(name)) = (user.login, user.user_name) {
+            who.name = name;
+        }
+        rows.push((who, link));
+    }
+
+    rows.sort_by_cached_key(|(who, _)| who.name.to_lowercase());
+    Ok(rows)
+}
+
+fn group_rows(page: &Page<'_>, found: Vec<ProvisionedGroup>) -> Result<Vec<(GroupLink, Link)>, Problem> {
+    let mut rows = Vec::new();
+    for group in found {
+        let mut named = GroupLink::new(page, group.id)?;
+        if let Some(name) = group.name {
+            named.name = name.to_string();
+        }
+        rows.push((named, Link::new(page, group.state, group.remote_id, group.error)));
+    }
+
+    rows.sort_by_cached_key(|(group, _)| group.name.to_lowercase());
+    Ok(rows)
+}
+
+/// The CSS class and the label.
+const fn texts_of(state: LinkState) -> (&'static str, &'static str) {
+    match state {
+        LinkState::Active => ("good", "Active"),
+        LinkState::Pending => ("info", "Pending"),
+        LinkState::Failed => ("bad", "Failed"),
+        LinkState::Deactivated => ("off", "Deactivated"),
+    }
+}
+
+fn url_of(here: &str, state: Option<LinkState>) -> String {
+    let filter = state.map(|state| format!("&state={}", state.name())).unwrap_or_default();
+    format!("{here}?tab=provisioning{filter}")
+}
+
+fn user_in(page: &Page<'_>) -> Result<UserId, Problem> {
+    page.call.parameter("user").parse().map_err(|_| bad_id())
+}
+
+pub(super) async fn ask_to_forget(page: &Page<'_>) -> Answer {
+    let (target, user) = (Target::new(page)?, user_in(page)?);
+    let client = &target.client.id;
+    let text = if provisioning::is_wanted(&target.rows, page.account, client, user)? {
+        "The user has access, and so is searched in the application and linked again. Use this if the link leads to the wrong account."
+    } else {
+        "The account in the application stays as it is, even if it is active, and is never deactivated from here. Another user can then be linked to it."
+    };
+
+    let name = quoted(&Names::new(page)?.of(&Principal::User(user))?.name);
+    let frame =
+        Frame::new(page, Section::Applications, format!("Forget the link of {name} in {}?", target.name()))?;
+    let same = by_api(&frame, "DELETE", &format!("clients/{client}/provisioning/users/{user}"));
+    ask_first(page, frame, text, "Forget link", target.tab, same)
+}
+
+pub(super) async fn forget(page: &Page<'_>) -> Answer {
+    let (target, user) = (Target::new(page)?, user_in(page)?);
+    page.execute(Action::Provisioning(ProvisioningCommand::ForgetUser { client: target.client.id, user }))
+        .await?;
+    page.done(&target.tab, "The link was forgotten.", None)
+}
