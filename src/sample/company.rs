@@ -20,6 +20,12 @@ pub(super) const FARID: Employee = Employee(6);
 const KENJI: Employee = Employee(11);
 /// Works in Finance, helps Platform for a month, and is denied Vault afterwards.
 const CARLA: Employee = Employee(3);
+/// Is an administrator through a group, for a few more days.
+pub(super) const TEMPORARY_ADMINISTRATOR: Employee = Employee(12);
+/// Left weeks ago.
+pub(super) const FORMER_EMPLOYEE: Employee = Employee(57);
+/// Has left today.
+pub(super) const RECENT_LEAVER: Employee = Employee(8);
 
 /// An employee's MFA.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -139,8 +145,8 @@ pub(super) const WEB_APPLICATIONS: [(&str, &str, &str, &str); 7] = [
 
 /// By the minutes before the present, the oldest first.
 pub(super) const CHANGES: [(u64, Change); 15] = [
-    (55 * DAY_MINUTES, Change::AddToGroup(Employee(12), IT_ADMINS.0)),
-    (41 * DAY_MINUTES, Change::Disable(Employee(57))),
+    (55 * DAY_MINUTES, Change::AddToGroup(TEMPORARY_ADMINISTRATOR, IT_ADMINS.0)),
+    (41 * DAY_MINUTES, Change::Disable(FORMER_EMPLOYEE)),
     (34 * DAY_MINUTES, Change::AddToGroup(CARLA, "Platform")),
     (23 * DAY_MINUTES, Change::AssignRole(Employee(2), "billing-viewer")),
     (16 * DAY_MINUTES, Change::AddToGroup(KENJI, IT_ADMINS.0)),
@@ -149,7 +155,7 @@ pub(super) const CHANGES: [(u64, Change); 15] = [
     (3 * DAY_MINUTES, Change::RemoveFromGroup(CARLA, "Platform")),
     (2 * DAY_MINUTES, Change::AssignRole(Employee(7), "deployer")),
     (190, Change::AddToGroup(CARLA, "Managers")),
-    (75, Change::Disable(Employee(8))),
+    (75, Change::Disable(RECENT_LEAVER)),
     (45, Change::Deny(CARLA, "vault")),
     (25, Change::AssignRole(Employee(2), "incident-responder")),
     (8, Change::AddToGroup(Employee(2), "On-call")),

@@ -6,16 +6,17 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::administrator::{Administrator, send_as};
+use super::lifecycle::day_after;
 use crate::cli::Failure;
 use crate::secret::Secret;
 
-/// First name, last name, job title, and whether the contract is still running.
-const CONTRACTORS: [(&str, &str, &str, bool); 5] = [
-    ("Anouk", "Visser", "Penetration tester", true),
-    ("Dele", "Adeyemi", "Site reliability engineer", true),
-    ("Ingrid", "Solberg", "Technical writer", true),
-    ("Marek", "Dvorak", "Data engineer", true),
-    ("Selin", "Arslan", "Designer", false),
+/// First name, last name, job title, and the days for which the contract still runs, unless it has ended.
+const CONTRACTORS: [(&str, &str, &str, Option<u64>); 5] = [
+    ("Anouk", "Visser", "Penetration tester", Some(9)),
+    ("Dele", "Adeyemi", "Site reliability engineer", Some(92)),
+    ("Ingrid", "Solberg", "Technical writer", Some(45)),
+    ("Marek", "Dvorak", "Data engineer", Some(180)),
+    ("Selin", "Arslan", "Designer", None),
 ];
 
 /// With the mistakes that such lists have.
@@ -32,12 +33,16 @@ impl Administrator {
         let directory = json!({"name": "Entra", "trusted_domains": ["example.com"]});
         let key = Secret::new(text(&self.send("POST", "directories", directory).await?, "api_key"));
         let mut members = Vec::new();
-        for (first, last, title, is_active) in CONTRACTORS {
+        for (first, last, title, days_left) in CONTRACTORS {
             let email = format!("{first}.{last}@example.com").to_lowercase();
             let name = json!({"givenName": first, "familyName": last});
-            let user = json!({"userName": email, "name": name, "emails": [{"value": email}], "title": title, "active": is_active});
+            let user = json!({"userName": email, "name": name, "emails": [{"value": email}], "title": title, "active": days_left.is_some()});
             let user = send_as(self.node, &key, "POST", "/scim/v2/Users", Some(&user.to_string())).await?;
-            members.push(json!({"value": text(&user, "id")}));
+            let id = text(&user, "id");
+            if let Some(days) = days_left {
+                self.send("PATCH", &format!("users/{id}"), json!({"expires_at": day_after(days)})).await?;
+            }
+            members.push(json!({"value": id}));
         }
         let group = json!({"displayName": "Contractors", "members": members}).to_string();
         send_as(self.node, &key, "POST", "/scim/v2/Groups", Some(&group)).await.map(drop)

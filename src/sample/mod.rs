@@ -8,6 +8,7 @@ mod administrator;
 mod company;
 mod connections;
 mod employees;
+mod lifecycle;
 mod provider;
 
 use std::sync::Arc;
@@ -60,6 +61,9 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     }
     let administrator = Administrator::sign_in(node.http_address(), password).await?;
     administrator.provision_contractors().await?;
+    administrator.limit_administrator().await?;
+    administrator.provision_aws().await?;
+    administrator.confirm_offboardings().await?;
     administrator.rehearse_import().await?;
     administrator.leave_open_tasks().await
 }
