@@ -50,7 +50,7 @@ impl StatusChanges {
             uses::change(context, user, &client, |used| used.remote = Some(remote))?;
         }
         for (user, assumed) in self.leavers {
-            let offboarding = Offboarding::new(context.at, assumed);
+            let offboarding = Offboarding::new(context.rows, context.account, user, context.at, assumed)?;
             record::save(context, user, &offboarding)?;
         }
         record::reconcile(context, &self.users).map(drop)

@@ -60,7 +60,7 @@ pub enum Delay {
     Unavailable(String),
     /// The link or the provisioning settings were deleted before the deactivation.
     Unlinked,
-    /// There is no SCIM link, and no session that a logout token could name.
+    /// There is no SCIM link, and there may be a session that no logout token names.
     NoChannel,
 }
 
@@ -94,17 +94,19 @@ impl Item {
 }
 
 impl Clients {
+    /// The client that had this ID at that time, unless it was deleted since.
     fn find(
         &mut self,
         rows: &dyn Read,
         account: AccountId,
         id: &ClientId,
+        at: Timestamp,
     ) -> Result<Option<&Client>, Rejection> {
         let found = match self.0.entry(id.clone()) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => new.insert(client::find(rows, account, id)?.map(|row| row.value)),
         };
-        Ok(found.as_ref())
+        Ok(found.as_ref().filter(|client| uses::is_same_client(id, Some(*client), at)))
     }
 }
 
@@ -118,15 +120,18 @@ pub(super) fn list(
 ) -> Result<Vec<Item>, Rejection> {
     let mut applications = BTreeMap::new();
     for (id, used) in uses::list(rows, account, user)? {
-        if uses::is_same_client(&id, clients.find(rows, account, &id)?, used.first_at) {
+        // Deleting a client ends nothing in the application. Only what was retired before the user left is omitted.
+        let is_kept = id.is_self_made()
+            || used.remote == Some(RemoteUser::MayBeActive)
+            || offboarding.is_some_and(|offboarding| offboarding.clients.contains(&id));
+        if is_kept || clients.find(rows, account, &id, used.first_at)?.is_some() {
             applications.insert(id, (used, false));
         }
     }
     for AssumedUse { client: id, until, ways } in assumed {
-        if uses::is_same_client(id, clients.find(rows, account, id)?, *until) {
-            let (used, _) = applications.entry(id.clone()).or_insert_with(|| (Use::default(), true));
-            used.ways.extend(ways);
-        }
+        let first = Use { first_at: *until, ..Use::default() };
+        let (used, _) = applications.entry(id.clone()).or_insert((first, true));
+        used.ways.extend(ways);
     }
 
     let queued = logouts::list_queued(rows, account, user)?;
@@ -135,11 +140,11 @@ pub(super) fn list(
 
     let mut items = Vec::new();
     for (id, (used, is_assumed)) in applications {
-        let client = clients.find(rows, account, &id)?;
+        let client = clients.find(rows, account, &id, used.first_at)?;
         let name =
             client.map(|client| &client.name).or(used.name.as_ref()).map_or(id.as_str(), Label::as_str);
         for (channel, state) in facts.list_channels(&id, client, &used)? {
-            let state = facts.apply_confirmation(&id, client, state);
+            let state = facts.apply_confirmation(&id, &used, state);
             items.push(Item { client: id.clone(), name: name.to_owned(), channel, state, is_assumed });
         }
     }
@@ -159,12 +164,15 @@ impl Facts<'_> {
         }
 
         if used.ways.contains(&Way::OwnSession) {
-            match self.judge_logout(id, client, used) {
-                Some(state) => channels.push((Channel::BackchannelLogout, state)),
-                None if channels.is_empty() => {
-                    channels.push((Channel::Manual, State::Pending(Delay::NoChannel)))
-                }
-                None => {}
+            let logout = self.judge_logout(id, client, used);
+            let is_missed = logout.is_none()
+                || self
+                    .offboarding
+                    .is_some_and(|offboarding| used.has_untracked_session(offboarding.ended_at));
+
+            channels.extend(logout.map(|state| (Channel::BackchannelLogout, state)));
+            if is_missed && used.remote.is_none() {
+                channels.push((Channel::Manual, State::Pending(Delay::NoChannel)));
             }
         }
 
@@ -207,14 +215,14 @@ impl Facts<'_> {
     }
 
     /// The application's own response is the better proof, so a confirmation does not replace it.
-    fn apply_confirmation(&self, id: &ClientId, client: Option<&Client>, state: State) -> State {
+    fn apply_confirmation(&self, id: &ClientId, used: &Use, state: State) -> State {
         let Some(offboarding) = self.offboarding else { return State::Active };
         if matches!(state, State::Ended { .. }) {
             return state;
         }
 
         let mut confirmations = offboarding.confirmations.iter();
-        match confirmations.find(|one| one.client == *id && uses::is_same_client(id, client, one.at)) {
+        match confirmations.find(|one| one.client == *id && used.first_at <= one.at) {
             Some(confirmation) => State::Ended { at: confirmation.at, confirmed_by: Some(confirmation.by) },
             None => state,
         }

@@ -100,6 +100,9 @@ fn store_result(context: &mut Context<'_>, target: &TargetKey, delivery: Deliver
         Delivery::GivenUp(failure) => Some(LastLogout::GivenUp { at, failure }),
         Delivery::Unconfirmed => used.logout,
     };
+    if delivery == Delivery::Unconfirmed {
+        used.untracked_at = Some(at);
+    }
     uses::save(context, target.user, &target.client, &used)
 }
 

@@ -1,7 +1,7 @@
 //! The offboarding of one user: what is stored of it, and what readers see.
 //!
-//! A user whom an earlier release or a restore has disabled has no row. Readers get a draft, which the first command that concerns it
-//! stores.
+//! A user whom an earlier release has disabled, or a restore has disabled or removed, has no row. Readers get a draft, which the first
+//! command that concerns it stores.
 
 use std::collections::BTreeSet;
 
@@ -24,6 +24,8 @@ use crate::{
 pub struct Offboarding {
     /// When the user was disabled or deleted.
     pub ended_at: Timestamp,
+    /// The used clients that existed then. Their items outlive them.
+    pub clients: BTreeSet<ClientId>,
     pub assumed: Vec<AssumedUse>,
     pub confirmations: Vec<Confirmation>,
     /// Whether `user.offboarded` was written.
@@ -55,6 +57,8 @@ pub(super) enum Phase {
     Stored(UserStatus, Offboarding),
     /// Inactive, but without a row.
     Draft(User),
+    /// A restore has removed the user, who has only uses.
+    Removed,
     /// Unknown, or deleted more than [`KEPT_AFTER_DELETION`] ago.
     Expired,
 }
@@ -70,8 +74,15 @@ impl Report {
 }
 
 impl Offboarding {
-    pub(super) const fn new(ended_at: Timestamp, assumed: Vec<AssumedUse>) -> Self {
-        Self { ended_at, assumed, confirmations: Vec::new(), is_announced: false }
+    pub(super) fn new(
+        rows: &dyn Read,
+        account: AccountId,
+        user: UserId,
+        ended_at: Timestamp,
+        assumed: Vec<AssumedUse>,
+    ) -> Result<Self, Rejection> {
+        let clients = uses::list_current_clients(rows, account, user)?;
+        Ok(Self { ended_at, clients, assumed, confirmations: Vec::new(), is_announced: false })
     }
 
     fn draft(
@@ -83,7 +94,7 @@ impl Offboarding {
         // This excludes users who were created disabled, or await approval.
         let has_signed_in = lockout::find(rows, account, user.id)?.last_success.is_some();
         let assumed = if has_signed_in { candidates.select_for(rows, account, user)? } else { Vec::new() };
-        Ok(Self::new(user.updated_at, assumed))
+        Self::new(rows, account, user.id, user.updated_at, assumed)
     }
 
     fn list_items(
@@ -117,6 +128,7 @@ impl Phase {
             (Some(user), Some(stored)) => Self::Stored(user.status, stored),
             (Some(user), None) => Self::Draft(user),
             (None, Some(stored)) if is_kept(stored.ended_at) => Self::Stored(UserStatus::Deleted, stored),
+            (None, None) if uses::has_any(rows, account, id) => Self::Removed,
             (None, _) => Self::Expired,
         })
     }
@@ -149,6 +161,10 @@ pub fn find(
             let items = draft.list_items(rows, account, user, clients)?;
             (found.status, (!items.is_empty()).then_some(draft.ended_at), items)
         }
+        Phase::Removed => {
+            let draft = Offboarding::new(rows, account, user, now, Vec::new())?;
+            (UserStatus::Deleted, Some(now), draft.list_items(rows, account, user, clients)?)
+        }
         Phase::Expired => return Ok(None),
     };
     Ok(Some(Report { user, status, ended_at, items }))
@@ -165,7 +181,7 @@ pub fn list_incomplete(
     let mut reports = Vec::new();
     let mut cursor = after.map(|id| id.uuid().as_bytes().to_vec());
 
-    // Until the upkeep has run, the index also has users whom a restore has enabled, or whose last open client was deleted.
+    // Until the upkeep has run, the index also has users whom a restore has enabled.
     while reports.len() < limit
         && let Some((key, _)) = tables::OPEN_OFFBOARDING.scan(rows, account, &[], cursor.as_deref(), 1)?.pop()
     {
@@ -196,6 +212,13 @@ pub(super) fn reconcile(context: &mut Context<'_>, users: &BTreeSet<UserId>) -> 
                     continue;
                 }
 
+                save(context, user, &draft)?;
+                update(context, user, draft, &items)?;
+                true
+            }
+            Phase::Removed => {
+                let draft = Offboarding::new(context.rows, context.account, user, context.at, Vec::new())?;
+                let items = draft.list_items(context.rows, context.account, user, clients)?;
                 save(context, user, &draft)?;
                 update(context, user, draft, &items)?;
                 true
@@ -231,6 +254,7 @@ pub(super) fn confirm(
         Phase::Active(_) => return Err(Rejection::invalid("user", "must be disabled or deleted first")),
         Phase::Stored(_, stored) => stored,
         Phase::Draft(found) => Offboarding::draft(rows, account, &found, &mut Candidates::default())?,
+        Phase::Removed => Offboarding::new(rows, account, user, context.at, Vec::new())?,
         Phase::Expired => return Err(Rejection::NotFound(Noun::User)),
     };
 

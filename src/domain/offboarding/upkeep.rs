@@ -1,18 +1,17 @@
-//! Finds the offboardings that the guard cannot keep current: they have expired, or a restore or the deletion of a client has changed
-//! them together with any number of others.
+//! Finds the offboardings that the guard cannot keep current: they have expired, or a restore has changed them together with any
+//! number of others.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use super::record::{self, Phase};
 use super::uses;
 use crate::rows::tables;
-use crate::{AccountId, Read, Rejection, Timestamp, UserId};
+use crate::{AccountId, Read, Rejection, Timestamp, UserId, user};
 
 /// The most users that one command reconciles.
 pub(super) const MAX_USERS: usize = 100;
 
-/// Some users for whom [`Reconcile`](super::OffboardingCommand::Reconcile) has work. Reads all users of the account.
+/// Some users for whom [`Reconcile`](super::OffboardingCommand::Reconcile) has work. Reads all uses of the account.
 pub fn find_outdated(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Vec<UserId>, Rejection> {
     let mut outdated = Vec::new();
     for user in list_candidates(rows, account)? {
@@ -26,16 +25,15 @@ pub fn find_outdated(rows: &dyn Read, account: AccountId, now: Timestamp) -> Res
     Ok(outdated)
 }
 
-/// All users with an offboarding, and the inactive ones with a use.
+/// All users with an offboarding, and the inactive or removed ones with a use.
 fn list_candidates(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<UserId>, Rejection> {
-    let mut inactive: Vec<Result<UserId, Rejection>> = Vec::new();
-    tables::USER.visit(rows, account, &mut |row| {
-        inactive.extend(row.map(|row| (!row.value.is_active()).then_some(row.value.id)).transpose());
-        ControlFlow::Continue(())
-    });
+    let mut users = BTreeSet::new();
+    for id in uses::list_users(rows, account)? {
+        if user::find(rows, account, id)?.is_none_or(|row| !row.value.is_active()) {
+            users.insert(id);
+        }
+    }
 
-    let mut users = inactive.into_iter().collect::<Result<BTreeSet<_>, _>>()?;
-    users.retain(|user| uses::has_any(rows, account, *user));
     for (key, _) in tables::USER_OFFBOARDING.revisions(rows, account) {
         users.insert(record::parse_user(&key)?);
     }
@@ -50,6 +48,6 @@ fn is_outdated(rows: &dyn Read, account: AccountId, user: UserId, now: Timestamp
             find_report()?.is_some_and(|report| report.is_complete() == record::is_open(rows, account, user))
         }
         Phase::Draft(_) => find_report()?.is_some_and(|report| !report.items.is_empty()),
-        Phase::Expired => true,
+        Phase::Removed | Phase::Expired => true,
     })
 }

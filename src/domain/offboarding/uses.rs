@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::logouts::LastLogout;
 use super::record;
 use crate::openid::client::{self, Client, ClientId};
+use crate::openid::logout::KEPT;
 use crate::openid::{cli_client, consent};
 use crate::rows::tables;
 use crate::{AccountId, Context, Label, Principal, Read, Rejection, Timestamp, UserId, level};
@@ -21,6 +22,8 @@ pub struct Use {
     pub ways: BTreeSet<Way>,
     pub logout: Option<LastLogout>,
     pub remote: Option<RemoteUser>,
+    /// When the application got a session that no logout token ends. It lags by up to [`KEPT`], so that few sign-ins write.
+    pub untracked_at: Option<Timestamp>,
 }
 
 /// How a user gets into an application. New variants go at the end.
@@ -42,7 +45,7 @@ pub enum RemoteUser {
 /// A user can register any number of clients, so only the newest of them are remembered.
 pub const MAX_SELF_REGISTERED: usize = 100;
 
-/// Stores that a principal has signed in to an application. It writes only the first time, and after an acknowledged logout.
+/// Stores that a principal has signed in to an application. Most sign-ins change nothing, and so write nothing.
 pub(crate) fn note_sign_in(
     context: &mut Context<'_>,
     principal: &Principal,
@@ -57,10 +60,21 @@ pub(crate) fn note_sign_in(
     // A restore enables users without the guards.
     record::reset(context, user)?;
 
+    let now = context.at;
+    let found = client::find(context.rows, context.account, client)?;
+    let is_tracked = found.is_some_and(|row| row.value.notice_uri.is_some());
+
     change(context, user, client, |used| {
         used.ways.insert(way);
-        if way == Way::OwnSession {
-            used.forget_acknowledgement();
+        if way == Way::Checked {
+            return;
+        }
+
+        used.forget_acknowledgement();
+        // Many applications create or reactivate an account at sign-in.
+        used.remote = used.remote.filter(|remote| *remote == RemoteUser::MayBeActive);
+        if !is_tracked && used.untracked_at.is_none_or(|at| at.plus(KEPT) <= now) {
+            used.untracked_at = Some(now);
         }
     })
 }
@@ -69,6 +83,11 @@ impl Use {
     /// The application may have a session again that no logout has ended.
     pub(super) fn forget_acknowledgement(&mut self) {
         self.logout = self.logout.filter(|last| !matches!(last, LastLogout::Acknowledged { .. }));
+    }
+
+    /// Whether a session that no logout token ends may have lasted until then.
+    pub(super) fn has_untracked_session(&self, at: Timestamp) -> bool {
+        self.untracked_at.is_some_and(|since| at < since.plus(KEPT).plus(KEPT))
     }
 }
 
@@ -106,6 +125,28 @@ pub(super) fn list(
         uses.push((parse_client(key.get(prefix.len()..))?, row.value));
     }
     Ok(uses)
+}
+
+/// The clients that a user has used, and that still exist.
+pub(super) fn list_current_clients(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+) -> Result<BTreeSet<ClientId>, Rejection> {
+    let mut clients = BTreeSet::new();
+    for (id, used) in list(rows, account, user)? {
+        let client = client::find(rows, account, &id)?.map(|row| row.value);
+        if is_same_client(&id, client.as_ref(), used.first_at) {
+            clients.insert(id);
+        }
+    }
+    Ok(clients)
+}
+
+/// All users with a use, including those whom a restore has removed.
+pub(super) fn list_users(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<UserId>, Rejection> {
+    let keys = tables::APPLICATION_USE.revisions(rows, account);
+    keys.into_iter().map(|(key, _)| record::parse_user(key.get(..16).ok_or(Rejection::Damaged)?)).collect()
 }
 
 pub(super) fn has_any(rows: &dyn Read, account: AccountId, user: UserId) -> bool {

@@ -251,8 +251,8 @@ has_times! {
     Deletion { due } but { by };
     DeletedLogin { deleted_at } but { user, name, email };
     Keeping { since } but {};
-    Use { first_at, logout, remote } but { name, ways };
-    Offboarding { ended_at, assumed, confirmations } but { is_announced };
+    Use { first_at, logout, remote, untracked_at } but { name, ways };
+    Offboarding { ended_at, assumed, confirmations } but { clients, is_announced };
     AssumedUse { until } but { client, ways };
     Confirmation { at } but { client, by };
     Provider { created_at, updated_at } but {

@@ -379,15 +379,73 @@ fn a_link_that_is_forgotten_first_is_left_to_a_person() {
 }
 
 #[test]
-fn a_deleted_client_leaves_nothing_to_its_successor() {
+fn a_deactivation_proves_nothing_about_a_later_sign_in() {
+    let mut world = provisioned();
+    world.link(Progress::Deactivated { at: world.at(), is_read_back: true }, None);
+    world.use_orders(1);
+    world.switch(DISABLE);
+    assert_eq!(world.items(), [BY_HAND]);
+}
+
+#[test]
+fn a_logout_proves_nothing_about_a_recent_session_that_no_token_names() {
+    for (days, is_open) in [(1, true), (60, false)] {
+        let mut world = used_without_logout();
+        let uri = RedirectUri::parse("https://orders.example.com/signed-out").unwrap();
+        world.update_orders(vec![ClientSetting::NoticeUri(Some(uri))]);
+        world.now += days * 86_400 * SECOND;
+        world.use_orders(2);
+
+        world.switch(DISABLE);
+        world.settle_logouts(1, Delivery::Acknowledged);
+        assert_eq!((world.items().contains(&BY_HAND), world.is_listed()), (is_open, is_open));
+    }
+
+    let mut world = signed_in(&["openid"]);
+    world.use_orders(2);
+    world.switch(DISABLE);
+    world.settle_logouts(1, Delivery::Unconfirmed);
+    world.settle_logouts(1, Delivery::Acknowledged);
+    assert_eq!(world.items(), [(Channel::BackchannelLogout, ended(world.at())), BY_HAND]);
+}
+
+#[test]
+fn deleting_a_client_ends_no_item() {
     let mut world = used_without_logout();
     world.switch(DISABLE);
     world.system(OpenIdCommand::DeleteClient { client: orders() }).unwrap();
-    world.system(OpenIdCommand::CreateClient(new_client(Vec::new()))).unwrap();
-    assert!(world.items().is_empty() && !world.is_listed());
+    assert_eq!((world.items(), world.is_listed()), (vec![BY_HAND], true));
 
+    world.confirm_as(1).unwrap();
+    assert_eq!((world.count_announcements(), world.is_listed()), (1, false));
+}
+
+#[test]
+fn a_client_that_was_deleted_earlier_is_listed_only_for_an_active_scim_user() {
+    let unlinked = vec![(Channel::Manual, State::Pending(Delay::Unlinked))];
+    for (mut world, items) in [(used_without_logout(), Vec::new()), (provisioned(), unlinked)] {
+        world.system(OpenIdCommand::DeleteClient { client: orders() }).unwrap();
+        world.system(OpenIdCommand::CreateClient(new_client(Vec::new()))).unwrap();
+        world.switch(DISABLE);
+        assert_eq!(world.items(), items);
+    }
+}
+
+#[test]
+fn a_user_whom_a_restore_removes_is_listed() {
+    let mut world = World::new(Vec::new());
+    let backup = world.back_up_account();
+    world.act(Action::CreateUser(new_user(3)));
+    world.sign_in(3, 1);
+    world.redeem(&world.code(11, 1, &["openid"])).unwrap();
+
+    world.restore_account(backup);
     world.run_upkeep();
-    assert_eq!(tables::OPEN_OFFBOARDING.count(&world.rows, account(), &[], 1), 0);
+    assert!(world.is_listed());
+
+    world.now += KEPT_AFTER_DELETION.0;
+    world.run_upkeep();
+    assert_eq!(tables::APPLICATION_USE.count(&world.rows, account(), &[], 1), 0);
 }
 
 #[test]

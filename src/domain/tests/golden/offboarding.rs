@@ -31,12 +31,14 @@ pub(super) fn application_use() -> Use {
         ways: WAYS.into(),
         logout: Some(LastLogout::GivenUp { at: at(), failure: FAILURE }),
         remote: Some(RemoteUser::Deactivated { at: at() }),
+        untracked_at: Some(at()),
     }
 }
 
 pub(super) fn stored() -> Offboarding {
     Offboarding {
         ended_at: at(),
+        clients: [client()].into(),
         assumed: vec![AssumedUse { client: client(), until: at(), ways: WAYS.into() }],
         confirmations: vec![Confirmation { client: client(), by: Principal::User(user()), at: at() }],
         is_announced: true,
