@@ -226,6 +226,14 @@ def an_application_hears_of_a_leaver(at: tuple[Cluster, Site]) -> None:
     told, signed_in = (jwt.decode(str(one), options={"verify_signature": False}) for one in (notice, token.id_token))
     expect((told["sub"], told["sid"]) == (signed_in["sub"], signed_in["sid"]), told)
 
+    for _ in range(300):
+        offboarding = cluster.ask("GET", f"/v1/accounts/{cluster.account}/users/{user['id']}/offboarding")
+        if offboarding["complete"]:
+            break
+        time.sleep(0.1)
+    items = [(item["client"], item["by"], item["state"]) for item in offboarding["items"]]
+    expect(items == [(client.client_id, "backchannel_logout", "ended")], offboarding)
+
 
 def an_application_describes_itself(at: tuple[Cluster, Site]) -> None:
     """Its id is the address of a document, and nobody has registered it."""
