@@ -139,8 +139,10 @@ impl Rule for GroupCommand {
             Self::Create(new) => vec![Effect::creates_or_deletes(NamedObject::Group(new.id))],
             Self::Delete { group } => vec![Effect::creates_or_deletes(NamedObject::Group(*group))],
             Self::Update { group, .. } => vec![Effect::Changes(Audited::Group(*group))],
+            Self::RemoveMember { group, member } => {
+                vec![Effect::Changes(Audited::MemberEndDate(*group, member))]
+            }
             Self::AddMember { .. }
-            | Self::RemoveMember { .. }
             | Self::SetMembers { .. }
             | Self::AddGroup { .. }
             | Self::RemoveGroup { .. } => vec![],

@@ -11,6 +11,8 @@ use crate::{AccountId, Context, GroupId, Read, Rejection, directory};
 const MAX_HIDDEN: usize = 500;
 
 /// Rejects a command after which its caller has something for longer, for example by leaving a group and joining it again.
+///
+/// Two commands are not connected: whoever may join after leaving could also join after the expiry.
 pub(crate) fn check_own(diff: &Diff<'_>, caller: &Caller) -> Result<(), Rejection> {
     let Caller::SignedIn { principal, .. } = caller else { return Ok(()) };
 

@@ -103,6 +103,7 @@ pub(super) fn why_not(why: &Why, count: usize) -> String {
         Why::Inherited => "not assigned directly, but through a group".to_owned(),
         Why::Deleted => "deleted, use \"Restore\" instead".to_owned(),
         Why::ChangedSince => "changed again in the meantime".to_owned(),
+        Why::HadEndDate => "had an end date, add them on the group's page".to_owned(),
         Why::NoMail => "disabled, or without an email address".to_owned(),
         Why::Leaver => "disabled by a directory, which alone can enable them".to_owned(),
         Why::Forbidden(needed) => format!("requires the permission {needed}"),

@@ -84,6 +84,8 @@ pub enum Why {
     Deleted,
     /// The user was changed after the earlier change.
     ChangedSince,
+    /// The membership had an end date, which the history no longer has. The user must not return for good.
+    HadEndDate,
     /// The user cannot receive the link.
     NoMail,
     /// A directory has disabled the user.
@@ -388,11 +390,20 @@ impl App {
             let Some(id) = id else { continue };
             if changed_at(rows, account, id)? > record.revision {
                 skipped.push(Why::ChangedSince);
-            } else {
-                users.extend(existing(permit, vec![id])?);
-                let action = rejoin_until_end(permit, &changed.change, id, record.revision)?;
-                rejoining.extend(action.map(|action| (id, action)));
+                continue;
             }
+
+            // The record says whether there was a date, also after the history has dropped that revision.
+            if let Change::Leave(from) = &changed.change
+                && record.detail.contains("expires_at")
+            {
+                let Some(action) = rejoin_until_end(permit, from.id, id, record.revision)? else {
+                    skipped.push(Why::HadEndDate);
+                    continue;
+                };
+                rejoining.insert(id, action);
+            }
+            users.extend(existing(permit, vec![id])?);
         }
         Ok((users, others))
     }
@@ -465,27 +476,18 @@ impl App {
     }
 }
 
-/// The action that undoes the removal at `revision` from a group, if the membership had an end date. Once the history lacks that
-/// revision, this fails: the user must not return for good.
+/// The action that undoes the removal at `revision` of a member with an end date. `None` if the history lacks that date.
 fn rejoin_until_end(
     permit: &Permit<ReadUsers>,
-    change: &Change,
+    group: GroupId,
     user: UserId,
     revision: u64,
-) -> Result<Option<Action>, Failure> {
-    let Change::Leave(from) = change else { return Ok(None) };
-    if level::of(permit.rows())? < level::END_DATES {
-        return Ok(None);
-    }
+) -> Result<Option<Action>, Rejection> {
+    let Ok(before) = permit.rows().as_of(revision.saturating_sub(1)) else { return Ok(None) };
 
-    let (group, member) = (from.id, Principal::User(user));
-    let before = permit.rows().as_of(revision.saturating_sub(1))?;
+    let member = Principal::User(user);
     let expires_at = end_date::of_member(&before, permit.account(), group, &member)?;
-    Ok(expires_at.is_some().then_some(Action::EndDate(EndDateCommand::AddMember {
-        group,
-        member,
-        expires_at,
-    })))
+    Ok(expires_at.map(|_| Action::EndDate(EndDateCommand::AddMember { group, member, expires_at })))
 }
 
 /// Whether a rejection may concern only some of the users, and not the caller.
