@@ -84,7 +84,12 @@ pub(super) fn operations() -> Vec<Operation> {
             .takes::<NewPassword>(new_password)
             .refuses(&[412]),
         route!(POST "/v1/accounts/{account}/users/{user}/disable", Writer<WriteUsers> => disable_user, user)
-            .write("disableUser", "Disables a user and ends the user's sessions")
+            .write("disableUser", "Disables a user and ends the user's sessions in Conclave")
+            .about(
+                "Tokens that are verified offline stay valid until they expire. An application keeps its own sessions and \
+                 its account of the user, unless back-channel logout or provisioning reaches it. The user's offboarding shows \
+                 where access has ended.",
+            )
             .guarded()
             .gives_tagged::<UserView>(),
         route!(POST "/v1/accounts/{account}/users/{user}/enable", Writer<OrOwn<WriteUsers>> => enable_user, user)

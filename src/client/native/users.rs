@@ -232,7 +232,10 @@ impl Users {
         self.password("me", Some(Secret::new(current.into())), new.into())
     }
 
-    /// Disables a user, and ends its sessions.
+    /// Disables a user, and ends its sessions in Conclave.
+    ///
+    /// Tokens that are verified offline stay valid until they expire. An application keeps its own sessions and its account of
+    /// the user, unless back-channel logout or provisioning reaches it.
     pub fn disable(&self, user: impl Display) -> Call<Answer<User>, Write> {
         self.0.write(Method::POST, self.0.below("users").name(user).word("disable"))
     }
