@@ -43,7 +43,7 @@ fn has_valid_token(app: &App, path: &str, headers: &HeaderMap) -> bool {
         let account = AccountId::parse(name).ok().or_else(|| slug::resolve(&view, name).ok()?)?;
         Some(app.application_caller(&view, account, token))
     };
-    // The owner of a valid token is busy while an expiry is pending, and must learn that instead of a limit.
-    matches!(app.authenticate(&view, token), Ok(_) | Err(Failure::Busy { .. }))
-        || matches!(as_application(), Some(Ok(Some(_)) | Err(Failure::Busy { .. })))
+    // The owner of a valid token must wait while an expiry is pending, and should learn that instead of a limit.
+    matches!(app.authenticate(&view, token), Ok(_) | Err(Failure::ExpiryPending))
+        || matches!(as_application(), Some(Ok(Some(_)) | Err(Failure::ExpiryPending)))
 }

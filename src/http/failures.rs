@@ -96,6 +96,7 @@ impl From<Failure> for Problem {
             )
             .with("first", first)
             .with("last", last),
+            Failure::ExpiryPending => Rejection::ExpiryPending.into(),
             Failure::Restoring => Rejection::Restoring.into(),
             Failure::SourceUnavailable => Self::unavailable(
                 "password_source_unavailable",
@@ -398,6 +399,13 @@ mod tests {
             let problem = Problem::from(Rejection::Forbidden(needed.to_owned()));
             assert_eq!((problem.detail(), problem.extra().get("permission")), (said, permission));
         }
+    }
+
+    #[test]
+    fn a_request_that_waits_for_an_expiry_learns_the_cause() {
+        let problem = Problem::from(Failure::from(Rejection::ExpiryPending));
+        assert_eq!(problem.code(), "busy");
+        assert!(problem.detail().contains("end date"), "{}", problem.detail());
     }
 
     #[test]

@@ -379,9 +379,11 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
             refuse(StatusCode::TOO_MANY_REQUESTS, &t.too_often_for(seconds), seconds)
         }
         Failure::Restoring => refuse(StatusCode::SERVICE_UNAVAILABLE, t.unavailable, Some(10)),
-        Failure::Unavailable(_) | Failure::Busy { .. } | Failure::NotReady | Failure::SourceUnavailable => {
-            refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1))
-        }
+        Failure::Unavailable(_)
+        | Failure::Busy { .. }
+        | Failure::ExpiryPending
+        | Failure::NotReady
+        | Failure::SourceUnavailable => refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1)),
         // The API explains these to its clients in full; a page cannot help with them.
         Failure::Rejected(_)
         | Failure::Password(_)

@@ -137,7 +137,7 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::Endangers(_)
         | Failure::RecordsLost { .. }
         | Failure::KeyReused => REFUSED,
-        Failure::Busy { .. } | Failure::Limited(_) => BUSY,
+        Failure::Busy { .. } | Failure::Limited(_) | Failure::ExpiryPending => BUSY,
         Failure::Unavailable(_)
         | Failure::Revision(_)
         | Failure::NotReady

@@ -94,13 +94,16 @@ pub enum Failure {
     /// The SMS gateway did not accept a message. The reason is for administrators only.
     #[error("the SMS was not sent")]
     SmsNotSent(String),
+    /// An end date has passed, and the leader has not applied it yet. Nothing was done, and the same request may succeed later.
+    #[error("an end date is being applied")]
+    ExpiryPending,
 }
 
 impl From<Rejection> for Failure {
     /// Callers take [`Failure::Rejected`] as final: they end sessions, or drop what they were to write.
     fn from(rejection: Rejection) -> Self {
         if rejection == Rejection::ExpiryPending {
-            return Self::Busy { retry_after: Duration::from_secs(1) };
+            return Self::ExpiryPending;
         }
         if rejection == Rejection::Restoring { Self::Restoring } else { Self::Rejected(rejection) }
     }
@@ -110,7 +113,7 @@ impl Failure {
     /// The same failure for a request that may have been executed before: the client must not read that nothing was done.
     #[must_use]
     pub fn after_the_fact(self) -> Self {
-        if let Self::Unavailable(_) | Self::Busy { .. } = self {
+        if let Self::Unavailable(_) | Self::Busy { .. } | Self::ExpiryPending = self {
             return Self::Unavailable(Unavailable::Timeout { outcome_unknown: true });
         }
         self

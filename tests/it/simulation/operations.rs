@@ -127,6 +127,7 @@ pub(super) fn is_for_now(failure: &Failure) -> bool {
         failure,
         Failure::Unavailable(_)
             | Failure::Busy { .. }
+            | Failure::ExpiryPending
             | Failure::Limited(_)
             | Failure::Upgrading(_)
             | Failure::Revision(_)

@@ -252,6 +252,7 @@ impl Run {
                 Err(
                     Failure::Unavailable(_)
                     | Failure::Busy { .. }
+                    | Failure::ExpiryPending
                     | Failure::Rejected(Rejection::RevocationPending),
                 ) if Instant::now() < until => {
                     sleep(PAUSE).await;

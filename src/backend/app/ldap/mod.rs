@@ -70,6 +70,8 @@ impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
         if let Failure::Busy { .. } | Failure::Limited(_) = failure {
             Self::new(ResultCode::BUSY, "Too many requests. Try again later.")
+        } else if failure == Failure::ExpiryPending {
+            Self::new(ResultCode::BUSY, "An end date is being applied. Try again in a few seconds.")
         } else if let Failure::Internal(_) | Failure::Rejected(_) = failure {
             tracing::error!(%failure, "an LDAP request failed");
             Self::new(ResultCode::OTHER, "Internal error. The node's log has the details.")
