@@ -15,6 +15,7 @@ use super::users::UserView;
 use crate::api::reply::time;
 use crate::app::App;
 use crate::domain::federation::identity;
+use crate::domain::offboarding::uses;
 use crate::domain::openid::consent;
 use crate::domain::provisioning::{self, Progress};
 use crate::domain::user::{self, User, attributes};
@@ -45,6 +46,15 @@ pub(in crate::api) struct WholeUser {
     /// The applications to which the user was sent by SCIM.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     provisioned_accounts: Vec<ProvisionedAccount>,
+    /// The applications that the user's offboarding would list.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    used_applications: Vec<UsedApplication>,
+}
+
+#[derive(Serialize)]
+struct UsedApplication {
+    client: String,
+    since: String,
 }
 
 #[derive(Serialize)]
@@ -89,7 +99,15 @@ impl WholeUser {
             sessions: sessions.iter().map(|session| SessionView::new(session, current)).collect(),
             consents: consents.iter().map(|(client, consent)| ConsentView::new(client, consent)).collect(),
             provisioned_accounts: ProvisionedAccount::all_of(rows, account, id)?,
+            used_applications: UsedApplication::all_of(rows, account, id)?,
         })
+    }
+}
+
+impl UsedApplication {
+    fn all_of(rows: &View, account: AccountId, user: UserId) -> Result<Vec<Self>, Rejection> {
+        let found = uses::list(rows, account, user)?.into_iter();
+        Ok(found.map(|(client, used)| Self { client: client.into(), since: time(used.first_at) }).collect())
     }
 }
 

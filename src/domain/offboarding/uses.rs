@@ -114,11 +114,7 @@ pub(super) fn find(
 }
 
 /// All uses of a user, including those of deleted clients.
-pub(super) fn list(
-    rows: &dyn Read,
-    account: AccountId,
-    user: UserId,
-) -> Result<Vec<(ClientId, Use)>, Rejection> {
+pub fn list(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Vec<(ClientId, Use)>, Rejection> {
     let prefix = user.uuid().as_bytes();
     let mut uses = Vec::new();
     for (key, row) in tables::APPLICATION_USE.scan(rows, account, prefix, None, usize::MAX)? {

@@ -13,6 +13,7 @@ async fn disabling_shows_the_applications_that_were_not_notified() {
     let ann = hire(&world, &account, &orders, "ann").await;
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
     let page = format!("/users/{}", ann.id);
+    admin.get(&format!("{page}/export")).await.says("\"used_applications\":[{");
 
     let disabled = admin.post(&format!("{page}/disable"), &[]).await.says("1 open");
     let disabled = disabled.says("A session there may continue").says("verify access tokens offline");
