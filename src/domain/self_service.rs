@@ -1,8 +1,8 @@
 //! Limits on what users change about themselves. Many applications identify a user by `preferred_username` or `email`, so a user
 //! who chooses these can sign in there as somebody else.
 //!
-//! Applications with SAML, forward auth or LDAP often identify users that way. So while an account has one, users do not change their
-//! username, whatever the settings say.
+//! Applications with SAML, forward auth, LDAP or provisioning often identify users that way. So while an account has one, users do
+//! not change their username, whatever the settings say.
 //!
 //! The limits do not apply to administrators: callers with `iam:users:write`.
 
@@ -127,7 +127,7 @@ fn allow(is_allowed: bool, needed: &str) -> Result<(), Rejection> {
 // Each continues "This needs".
 const NAMES_ARE_FIXED: &str =
     "an administrator: users do not change their username in this account (`users_change_names`)";
-const NAMES_ARE_TRUSTED: &str = "an administrator: users do not change their username while the account has an application with SAML, forward auth or LDAP";
+const NAMES_ARE_TRUSTED: &str = "an administrator: users do not change their username while the account has an application with SAML, forward auth, LDAP or provisioning";
 const EMAIL_IS_FIXED: &str =
     "an administrator: users do not change their email address in this account (`users_change_email`)";
 const LINK_IS_NEEDED: &str = "the link or code from an email to the new address (`users_change_names`): \

@@ -42,6 +42,8 @@ pub struct Token {
 
 /// The event for settings that are deleted, also together with their client.
 pub(super) const DELETE: &str = "provisioning.delete";
+/// The SCIM attributes by which a user is searched in an application.
+const MATCHED_BY: [&str; 2] = ["userName", "emails"];
 
 pub(super) fn existing(context: &Context<'_>, client: &ClientId) -> Result<Provisioning, Rejection> {
     let found = find(context.rows, context.account, client)?;
@@ -213,8 +215,18 @@ fn check_attributes(attributes: &[AttributeMapping]) -> Result<(), Rejection> {
         if *source == Source::Amr {
             return invalid(&format!("`{name}` cannot come from `amr`, which only a sign-in has"));
         }
+        if MATCHED_BY.contains(&name.as_str()) && !can_identify(source) {
+            return invalid(&format!(
+                "`{name}` finds the user's account, so it must come from `id`, `login`, `email` or an attribute"
+            ));
+        }
     }
     Ok(())
+}
+
+/// Users choose their own names, and share the other values. Either would link them to somebody else's account.
+const fn can_identify(source: &Source) -> bool {
+    matches!(source, Source::Id | Source::Login | Source::Email | Source::Attribute(_))
 }
 
 fn check_client(context: &Context<'_>, id: &ClientId) -> Result<(), Rejection> {

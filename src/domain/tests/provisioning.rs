@@ -13,11 +13,12 @@ use crate::leader_work::{self, Work};
 use crate::openid::OpenIdCommand;
 use crate::openid::access::AccessChanges;
 use crate::openid::client::{self, ClientId, ClientSetting, ClientType, NewClient};
+use crate::openid::mapping::Source;
 use crate::openid::options::ClientOption;
 use crate::provisioning::changes::{Change, classify};
 use crate::provisioning::{
-    self, ACTIVATE_USER, DEACTIVATE_USER, Entry, OVERDUE_AFTER, Progress, Provisioning, ProvisioningChanges,
-    ProvisioningCommand, ProvisioningUrl, Record, State, Token, UserLink,
+    self, ACTIVATE_USER, AttributeMapping, DEACTIVATE_USER, Entry, OVERDUE_AFTER, Progress, Provisioning,
+    ProvisioningChanges, ProvisioningCommand, ProvisioningUrl, Record, State, Token, UserLink,
 };
 use crate::restore::{self, NewPart, Renewal, RestoredRow, WholeRestore};
 use crate::rows::{prefix_of, tables};
@@ -171,6 +172,22 @@ fn a_new_url_requires_its_own_token_and_forgets_the_links() {
     assert_eq!(stage.run(late), Ok(Reply::Changed(false)));
     assert_eq!(tables::USER_LINK.count(&stage.rows, stage.account, &[], 1), 0);
     assert_eq!(tables::LINK_REMOTE_ID.count(&stage.rows, stage.account, &[], 1), 0);
+}
+
+#[test]
+fn users_are_not_matched_by_a_value_that_they_choose_or_share() {
+    let mut stage = provisioned();
+    for (name, source, is_accepted) in [
+        ("userName", Source::GivenName, false),
+        ("emails", Source::Name, false),
+        ("userName", Source::Groups, false),
+        ("userName", Source::Login, true),
+        ("nickName", Source::GivenName, true),
+    ] {
+        let attributes = Some(vec![AttributeMapping { name: Label::parse(name).unwrap(), source }]);
+        let result = stage.set(ProvisioningChanges { attributes, ..ProvisioningChanges::default() });
+        assert_eq!(result.is_ok(), is_accepted, "{name}: {result:?}");
+    }
 }
 
 #[test]
