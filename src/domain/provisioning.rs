@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::group::nested;
 use crate::openid::access;
-use crate::openid::client::ClientId;
+use crate::openid::client::{self, ClientId};
 use crate::openid::mapping::Source;
 use crate::openid::options::parse_client_key;
 use crate::rows::tables;
@@ -190,6 +190,20 @@ pub fn is_used(rows: &dyn Read, account: AccountId) -> bool {
 /// Whether the client has provisioning settings, in any state.
 pub fn is_provisioned(rows: &dyn Read, account: AccountId, client: &ClientId) -> bool {
     tables::CLIENT_PROVISIONING.has(rows, account, client.as_str().as_bytes())
+}
+
+/// The number of clients that have linked users, but are disabled or not [`State::Active`].
+///
+/// Disabling a client stops provisioning too. It must stay easy in an emergency, so it is reported, not restricted.
+pub(crate) fn count_stopped(rows: &dyn Read, account: AccountId) -> Result<u64, Rejection> {
+    let mut count = 0;
+    for (id, row) in list(rows, account)? {
+        let is_enabled = client::find(rows, account, &id)?.is_some_and(|found| found.value.is_enabled);
+        let is_running = is_enabled && row.value.state == State::Active;
+        let has_links = tables::USER_LINK.count(rows, account, row.value.id.uuid().as_bytes(), 1) > 0;
+        count += u64::from(has_links && !is_running);
+    }
+    Ok(count)
 }
 
 /// Whether the user should be active in the application: active here, and admitted by the access rule.

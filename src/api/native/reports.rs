@@ -45,6 +45,8 @@ struct PendingView {
     first_directories: Vec<String>,
     /// The number of webhooks that are still paused after a restore.
     paused_webhooks: u64,
+    /// The number of applications with provisioned users that are disabled, paused, or sent only removals.
+    stopped_provisioning: u64,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -136,6 +138,7 @@ async fn find_pending(api: &Api) -> Option<PendingView> {
 
     let pending =
         api.app.scans.run(AccountId::CLUSTER, move || restore::find_pending(&view, now)).await.ok()?.ok()?;
-    let Pending { directories_without_key, first_directories, paused_webhooks } = pending;
-    Some(PendingView { directories_without_key, first_directories, paused_webhooks })
+    let Pending { directories_without_key, first_directories, paused_webhooks, stopped_provisioning } =
+        pending;
+    Some(PendingView { directories_without_key, first_directories, paused_webhooks, stopped_provisioning })
 }

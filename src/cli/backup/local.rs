@@ -109,6 +109,7 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
             "revision": revision, "accounts": accounts, "dropped": dropped,
             "moved_back_ms": ahead_ms,
             "directories_without_key": pending.directories_without_key, "paused_webhooks": pending.paused_webhooks,
+            "stopped_provisioning": pending.stopped_provisioning,
         });
         println!("{report}");
         return Ok(());
@@ -125,8 +126,8 @@ pub(super) fn restore(config: &Config, file: &Path, keep_api_keys: bool, json: b
         "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets"
     );
     println!(
-        "waiting   {} directories without a key, {} paused webhooks",
-        pending.directories_without_key, pending.paused_webhooks
+        "waiting   {} directories without a key, {} paused webhooks, {} applications with stopped provisioning",
+        pending.directories_without_key, pending.paused_webhooks, pending.stopped_provisioning
     );
     if ahead_ms >= 1_000 {
         println!(

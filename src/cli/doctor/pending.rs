@@ -10,6 +10,9 @@ pub(super) struct Pending {
     directories_without_key: u64,
     first_directories: Vec<String>,
     paused_webhooks: u64,
+    /// An older node does not send it.
+    #[serde(default)]
+    stopped_provisioning: u64,
 }
 
 pub(super) fn judge(pending: &Pending) -> Vec<Check> {
@@ -24,6 +27,13 @@ pub(super) fn judge(pending: &Pending) -> Vec<Check> {
     if let count @ 1.. = pending.paused_webhooks {
         let remedy = "resume or delete them in the console, unless this cluster is a test copy";
         checks.push(Check::is("webhooks", Health::Warn, format!("{count} paused since a restore"), remedy));
+    }
+
+    if let count @ 1.. = pending.stopped_provisioning {
+        let figure =
+            format!("{count} applications with provisioned users are disabled, paused or sent only removals");
+        let remedy = "disable whoever has left, preview and start provisioning in the console, unless this cluster is a test copy";
+        checks.push(Check::is("provisioning", Health::Warn, figure, remedy));
     }
     checks
 }

@@ -2,7 +2,7 @@
 
 use crate::rows::{check_available, next_account, tables};
 use crate::webhook::WebhookStatus;
-use crate::{AccountId, Read, Rejection, Timestamp, directory, service};
+use crate::{AccountId, Read, Rejection, Timestamp, directory, provisioning, service};
 
 /// Counts in the whole cluster. Closed accounts and those that are being restored do not count.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -13,6 +13,8 @@ pub struct Pending {
     pub first_directories: Vec<String>,
     /// Webhooks that were not resumed after a restore.
     pub paused_webhooks: u64,
+    /// Applications that have linked users, but are not sent all changes.
+    pub stopped_provisioning: u64,
 }
 
 const NAMED: usize = 5;
@@ -54,6 +56,8 @@ impl Pending {
             let is_waiting = state.value.status == WebhookStatus::Paused && state.value.renewed_at.is_some();
             self.paused_webhooks += u64::from(is_waiting);
         }
+
+        self.stopped_provisioning += provisioning::count_stopped(rows, account)?;
         Ok(())
     }
 }

@@ -303,7 +303,18 @@ fn only_a_cluster_from_a_backup_is_paused() {
         restore::renew(&mut stage.rows, stage.at, 1_000, why, "").unwrap();
         assert_eq!(stage.settings().state, state);
         assert!(stage.link().is_some());
+
+        let pending = restore::find_pending(&stage.rows, stage.at).unwrap();
+        assert_eq!(pending.stopped_provisioning, u64::from(state == State::Paused));
     }
+}
+
+#[test]
+fn a_disabled_client_is_reported_as_stopped() {
+    let mut stage = provisioned();
+    let settings = vec![ClientSetting::IsEnabled(false)];
+    stage.run(Action::OpenId(OpenIdCommand::UpdateClient { client: crm(), settings })).unwrap();
+    assert_eq!(provisioning::count_stopped(&stage.rows, stage.account), Ok(1));
 }
 
 #[test]
