@@ -106,7 +106,7 @@ fn by_kind(objects: Vec<OwnedObject>) -> Vec<KindRow> {
             Object::Directory(id) => ("SCIM clients", format!("directories/{id}")),
             Object::Webhook(id) => ("Webhooks", format!("webhooks/{id}")),
             Object::EmailTemplate(..) => ("Email templates", format!("mail/texts/{name}")),
-            Object::Provisioning(id) => ("Provisioning", format!("applications/{id}/provisioning")),
+            Object::Provisioning(id) => ("Provisioning", format!("applications/{id}?tab=provisioning")),
         };
         match rows.last_mut().filter(|row| row.label == label) {
             Some(row) if row.objects.len() == SHOWN => row.more += 1,

@@ -62,6 +62,8 @@ impl HtmlSafe for ProvisioningTab {}
 struct Current {
     revision: u64,
     state: State,
+    /// A disabled application is sent nothing, whatever the state.
+    is_enabled: bool,
     url: String,
     profile: &'static str,
     /// The name of each mapped attribute, and its source in words.
@@ -155,6 +157,7 @@ impl Current {
         Ok(Self {
             revision: stored.revision,
             state: settings.state,
+            is_enabled: client.is_enabled,
             url: settings.url.to_string(),
             profile: label_of(settings.profile),
             attributes: MappingRows::describe(&settings.attributes),
@@ -168,7 +171,7 @@ impl Current {
 
     /// Whether the page will soon be out of date.
     fn is_working(&self) -> bool {
-        self.state == State::Active && (self.is_sync_pending || self.links.has_pending)
+        self.is_enabled && self.state == State::Active && (self.is_sync_pending || self.links.has_pending)
     }
 }
 

@@ -309,7 +309,10 @@ fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> Str
     if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::DeactivationOverdue(client)) = &mail.content {
-        format!("{}/applications/{client}/provisioning", issuer.endpoints.replacen("/oidc/", "/console/", 1))
+        format!(
+            "{}/applications/{client}?tab=provisioning",
+            issuer.endpoints.replacen("/oidc/", "/console/", 1)
+        )
     } else if mail.content == Content::Notice(Notice::ApprovalRequested) {
         format!("{}/users?state=waiting", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) && way_back.is_some() {
