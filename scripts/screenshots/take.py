@@ -4,6 +4,7 @@ Usage: take.py CHROMIUM URL DIRECTORY, with the password of the sample users on 
 """
 
 import io
+import math
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -64,7 +65,7 @@ class Console:
         collection = api_path.partition("/")[0]
         self.open(f"/{collection}/{self.call('GET', api_path)['id']}{suffix}")
 
-    def photograph(self, name: str, first: str, last: str, margin: int = MARGIN) -> None:
+    def photograph(self, name: str, first: str, last: str, margin: int = MARGIN, max_height: float = math.inf) -> None:
         """Saves the element `last`, and what is above it up to `first`."""
         replacements = [
             [f"{self.url}/oidc/{ACCOUNT}", SHOWN_URL],
@@ -79,6 +80,7 @@ class Console:
         if "tbody" in last:
             # The margin would show the top of the next row.
             clip["height"] -= margin
+        clip["height"] = min(clip["height"], max_height)
 
         picture = self.page.screenshot(clip=clip, full_page=True, animations="disabled")
         save_with_palette(picture, self.directory / name)
@@ -140,6 +142,12 @@ def photograph_sample(console: Console) -> None:
 
     console.open_object("users/carla.rossi", "?tab=activity")
     console.photograph("images/user-failures.png", "#failures", "#failures")
+
+    console.open_object("users/hannah.schmidt", "?tab=offboarding")
+    console.photograph("images/offboarding.png", "#offboarding", "#offboarding")
+
+    console.open("/applications/aws?tab=provisioning")
+    console.photograph("images/provisioning.png", "#provisioning", "#provisioning", max_height=640)
 
     console.open_object("groups/Platform", "/delete")
     console.photograph("images/access-preview.png", "h1", "main .panel")

@@ -114,6 +114,20 @@ CODE_EXCHANGE=(-d grant_type=authorization_code -d code_verifier=dBjftJeZ4CVP-mB
 # code_of_redirect: prints the authorization code in the response headers on standard input.
 code_of_redirect() { sed -n 's/^location: .*?code=\([^&]*\)&.*/\1/p'; }
 
+# create_scim_application: creates a second account, whose SCIM endpoint stands in for an application's. Writes its key to token.txt.
+create_scim_application() {
+  local root="{\"email\": \"vendor@example.org\", \"password\": \"$PASSWORD\"}" account token
+  conclave sign-up open
+  account=$(curl -fsS "$URL/v1/accounts" --json "$root" | jq -er .account.id)
+  token=$(curl -fsS "$URL/v1/sign-in" --json "$root" | jq -er .access_token)
+  ACCOUNT=$account TOKEN=$token api POST directories '{"name": "fernway"}' | jq -er .api_key > token.txt
+}
+
+# is_provisioned CLIENT LOGIN: whether the application has accepted the user as active.
+is_provisioned() {
+  api GET "clients/$1/provisioning/users?state=active" | jq -e --arg login "$2" 'any(.items[]; .login == $login)'
+}
+
 # start_smtp: starts the SMTP mock.
 start_smtp() {
   mkdir "$SCRATCH/emails"
