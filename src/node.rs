@@ -247,6 +247,7 @@ impl Node {
             }
         }
         self.senders.webhooks.abort();
+        self.senders.provisioning.abort();
         drop(self.ldap);
         self.server.stop().await;
         self.sources.app.stop_recording();

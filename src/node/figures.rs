@@ -70,6 +70,7 @@ impl Collector for Figures {
         page.trails(&sources.app)?;
         page.mails(&sources.app)?;
         page.webhooks(&sources.app)?;
+        page.provisioning(&sources.app)?;
         page.gauge(
             "conclave_purges_pending",
             "Accounts with obsolete rows that the leader still has to delete",
@@ -377,6 +378,24 @@ impl Page<'_> {
         let (taken, not_taken) = app.webhook_counts();
         self.counter("conclave_webhook_events", "Webhook events that this node delivered", taken)?;
         self.counter("conclave_webhook_failures", "Failed webhook delivery attempts", not_taken)
+    }
+
+    /// All nodes know the waiting deactivations. Only the node that sent a request counts it.
+    fn provisioning(&mut self, app: &App) -> fmt::Result {
+        self.gauge(
+            "conclave_provisioning_oldest_deactivation_seconds",
+            "Age in seconds of the oldest deactivation that an application has not confirmed, 0 if none waits",
+            app.oldest_deactivation_seconds(),
+        )?;
+
+        let help = "SCIM requests that this node sent to applications";
+        let mut family =
+            self.0.encode_descriptor("conclave_provisioning_requests", help, None, MetricType::Counter)?;
+        for (outcome, number) in app.count_provisioning_requests() {
+            let labels = [("outcome", outcome)];
+            ConstCounter::new(number).encode(family.encode_family(&labels)?)?;
+        }
+        Ok(())
     }
 
     fn gauge(&mut self, name: &str, help: &str, value: u64) -> fmt::Result {

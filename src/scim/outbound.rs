@@ -100,6 +100,11 @@ impl Response {
     pub fn new(status: u16, body: impl Into<Vec<u8>>) -> Self {
         Self { status, retry_after: None, body: body.into(), is_too_long: false }
     }
+
+    /// Whether an error response concerns the whole application, and not one request.
+    pub const fn is_outage(&self) -> bool {
+        matches!(self.status, 401 | 429 | 502..=504) || self.retry_after.is_some()
+    }
 }
 
 /// Why no whole response has arrived. The application may have processed the request.

@@ -58,6 +58,7 @@ mod pages;
 mod passkeys;
 mod passwords;
 mod processes;
+mod provisioning;
 mod purges;
 mod races;
 mod raw;

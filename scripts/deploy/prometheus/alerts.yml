@@ -227,3 +227,11 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} emails to users have failed within an hour"
           runbook: docs/operate/monitoring.md#emails-fail
+
+      - alert: ConclaveDeactivationWaits
+        expr: max by (job) (conclave_provisioning_oldest_deactivation_seconds{job="conclave"}) > 900
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: A user who lost access {{ $value | humanizeDuration }} ago is still active in an application
+          runbook: docs/operate/monitoring.md#deactivations-are-delayed

@@ -40,6 +40,7 @@ tests:
       - {series: 'conclave_mail_oldest_seconds{job="conclave", instance="a"}', values: '300x300'}
       - {series: 'conclave_mails_sent_total{job="conclave", instance="a"}', values: '0+10x300'}
       - {series: 'conclave_mails_failed_total{job="conclave", instance="a"}', values: '0+1x300'}
+      - {series: 'conclave_provisioning_oldest_deactivation_seconds{job="conclave", instance="a"}', values: '600x300'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 1h, exp_samples: [{labels: '{}', value: 0}]}
 
@@ -89,6 +90,7 @@ tests:
       - {series: 'conclave_mail_oldest_seconds{job="conclave", instance="b"}', values: '600+15x300'}
       - {series: 'conclave_mails_sent_total{job="conclave", instance="b"}', values: '0+1x300'}
       - {series: 'conclave_mails_failed_total{job="conclave", instance="b"}', values: '0+1x300'}
+      - {series: 'conclave_provisioning_oldest_deactivation_seconds{job="conclave", instance="b"}', values: '900+15x300'}
     # Not which labels, which the rules say: that each of them fires. The suite `deploy` sees that none is missing here.
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -99,6 +101,7 @@ tests:
           - {labels: '{alertname="ConclaveBackupOld"}', value: 1}
           - {labels: '{alertname="ConclaveCertificateExpires"}', value: 1}
           - {labels: '{alertname="ConclaveClockWrong"}', value: 1}
+          - {labels: '{alertname="ConclaveDeactivationWaits"}', value: 1}
           - {labels: '{alertname="ConclaveDiskFills"}', value: 1}
           - {labels: '{alertname="ConclaveDiskSlow"}', value: 1}
           - {labels: '{alertname="ConclaveErrors"}', value: 1}

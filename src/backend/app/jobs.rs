@@ -43,6 +43,7 @@ pub struct Senders {
     pub audit: JoinHandle<()>,
     pub emails: JoinHandle<()>,
     pub webhooks: JoinHandle<()>,
+    pub provisioning: JoinHandle<()>,
 }
 
 impl Senders {
@@ -51,6 +52,7 @@ impl Senders {
             audit: tokio::spawn(Arc::clone(app).record()),
             emails: tokio::spawn(Arc::clone(app).send_mails()),
             webhooks: tokio::spawn(Arc::clone(app).send_webhooks()),
+            provisioning: tokio::spawn(Arc::clone(app).provision_applications()),
         }
     }
 }

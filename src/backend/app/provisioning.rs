@@ -1,7 +1,38 @@
 //! Outbound SCIM: sends users and groups to applications.
+//!
+//! The leader reconciles state, and replays no events. `watch` says whom to compare, `plan` decides one step from the user's
+//! rows and link, a lane sends it, and the new link decides the next step. So only the links must outlive a leader.
+//!
+//! | lane | does | in |
+//! |---|---|---|
+//! | compare | finds who needs a request, stores waiting deactivations and the status | `compare`, `status` |
+//! | deactivate | sends deactivations | `deactivate` |
+//! | update | sends all other requests | `users`, `members`, `groups` |
+//!
+//! # Why deactivations have a lane of their own
+//! Going first in one queue is not enough: the request that is on its way may take 15 seconds, and listing a large group takes
+//! many requests. So an application gets up to two requests at a time, but never two about the same user's account.
 
+mod agenda;
+mod compare;
+mod deactivate;
+mod draft;
+mod groups;
+mod job;
 pub mod listing;
+mod members;
+mod plan;
 pub mod preview;
 mod resource;
+mod schedule;
 pub mod settings;
+mod status;
+mod target;
+#[cfg(test)]
+mod tests;
 mod transport;
+mod users;
+mod watch;
+mod worker;
+
+pub(in crate::app) use job::Reconciler;

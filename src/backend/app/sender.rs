@@ -104,7 +104,7 @@ impl App {
         self.sender_hold.begin(self.cluster.status().term);
 
         let finished = Instant::now() + deadline.saturating_duration_since(Instant::now()) / 2;
-        while self.webhooks.is_busy() && Instant::now() < finished {
+        while (self.webhooks.is_busy() || self.reconciler.is_busy()) && Instant::now() < finished {
             sleep(Duration::from_millis(10)).await;
         }
         self.write_webhooks_down(true, deadline).await;
@@ -179,6 +179,13 @@ impl App {
                 return;
             }
         }
+    }
+}
+
+impl Queue {
+    /// Whether any run has its turn.
+    pub(super) fn is_busy(&self) -> bool {
+        self.0.available_permits() < AT_ONCE
     }
 }
 

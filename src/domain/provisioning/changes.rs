@@ -22,6 +22,8 @@ pub enum Change {
     Group(GroupId),
     /// All users of this application: its settings, access rule or shared groups.
     Client(ClientId),
+    /// No user, but when this application is sent to: it may be disabled or enabled, or a sync requested.
+    Status(ClientId),
     /// This link. Mostly the leader's own write, but an administrator may have forgotten it.
     Link(ProvisioningId, UserId),
     /// All users of all applications: nested groups, the roles of a group, or many memberships at once.
@@ -32,7 +34,7 @@ pub enum Change {
 type Classify = fn(&[u8]) -> Option<Change>;
 
 /// Each table's tag, with the meaning of its keys.
-const WATCHED: [(u8, Classify); 15] = [
+const WATCHED: [(u8, Classify); 17] = [
     (tables::USER.tag(), of_user),
     (tables::OWN_EMAIL.tag(), of_user),
     (tables::CONFIRMED_EMAIL.tag(), of_user),
@@ -47,6 +49,8 @@ const WATCHED: [(u8, Classify); 15] = [
     (tables::CLIENT_PROVISIONING.tag(), of_client),
     (tables::CLIENT_ACCESS.tag(), of_client),
     (tables::CLIENT_SHARED_GROUPS.tag(), of_client),
+    (tables::OPENID_CLIENT.tag(), of_status),
+    (tables::PROVISIONING_STATUS.tag(), of_status),
     (tables::USER_LINK.tag(), of_link),
 ];
 
@@ -84,6 +88,10 @@ fn of_binding(key: &[u8]) -> Option<Change> {
 
 fn of_client(key: &[u8]) -> Option<Change> {
     parse_client_key(key).ok().map(Change::Client)
+}
+
+fn of_status(key: &[u8]) -> Option<Change> {
+    parse_client_key(key).ok().map(Change::Status)
 }
 
 fn of_link(key: &[u8]) -> Option<Change> {

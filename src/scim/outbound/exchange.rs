@@ -161,7 +161,7 @@ impl<T: Transport> Client<T> {
             None => format!("HTTP {status}"),
         };
 
-        if matches!(status, 401 | 429 | 502..=504) || response.retry_after.is_some() {
+        if response.is_outage() {
             let retry_after = response.retry_after.map(|delay| delay.min(MAX_RETRY_AFTER));
             return Err(Error::Unavailable { detail, retry_after });
         }

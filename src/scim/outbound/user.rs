@@ -98,12 +98,16 @@ impl RemoteUser {
         read_active(&self.resource) == Some(true)
     }
 
+    pub fn external_id(&self) -> Option<String> {
+        value::member(&self.resource, "externalId").and_then(to_text)
+    }
+
     /// Whether somebody has deactivated or changed the user there since the application accepted `intended`.
     ///
     /// Applications drop attributes, fill in defaults and reformat values, and sending the user again would not change that.
     /// So only a different value counts, never a missing one. Do not use this to skip the first update of a linked user.
     pub fn has_drifted_from(&self, intended: &User) -> bool {
-        let external_id = value::member(&self.resource, "externalId").and_then(to_text);
+        let external_id = self.external_id();
         let has_other_external_id =
             external_id.is_some_and(|id| !id.is_empty() && !id.eq_ignore_ascii_case(&intended.external_id));
         let mut values =

@@ -11,6 +11,7 @@ use super::server::{Fault, dn};
 use super::{Corp, PROVIDER, SETTINGS, add_users, counts};
 use crate::clock::Forward;
 use crate::harness::{self, Own, TEST_TIMEOUT, eventually};
+use crate::provisioning::Wiki;
 
 #[tokio::test]
 async fn groups_are_flattened_across_cycles_ranges_and_batches() {
@@ -252,4 +253,19 @@ async fn many_missing_groups_are_held_while_leavers_are_disabled() {
     );
     assert_eq!(corp.sync(json!({"confirm": true})).await["counts"]["members_removed"], 6);
     assert_eq!(corp.sync(json!({})).await["state"], "done");
+}
+
+#[tokio::test]
+async fn a_leaver_of_the_directory_is_deactivated_in_provisioned_applications() {
+    let corp = Corp::open_ldap(1).await;
+    let wiki = Wiki::provision(&corp.cluster, &corp.account).await;
+    add_users(&corp, 2);
+    corp.sync(json!({})).await;
+    wiki.await_user("user0", true).await;
+    wiki.await_user("user1", true).await;
+
+    corp.server.set("user0", "pwdAccountLockedTime", &["000001010000Z"]);
+    corp.sync(json!({})).await;
+    wiki.await_user("user0", false).await;
+    assert_eq!(wiki.application.is_active("user1"), Some(true));
 }

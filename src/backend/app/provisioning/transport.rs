@@ -37,9 +37,18 @@ impl App {
         client: &ClientId,
         settings: &Provisioning,
     ) -> Result<Client<HttpTransport>, Failure> {
-        let token = self.open_provisioning_token(account, client, settings)?;
-        let transport = HttpTransport::new(Arc::clone(&self.outbound), account, settings.url.clone(), token);
+        let transport = self.provisioning_transport(account, client, settings)?;
         Ok(Client::new(transport, dialect_of(settings.profile)))
+    }
+
+    pub(super) fn provisioning_transport(
+        &self,
+        account: AccountId,
+        client: &ClientId,
+        settings: &Provisioning,
+    ) -> Result<HttpTransport, Failure> {
+        let token = self.open_provisioning_token(account, client, settings)?;
+        Ok(HttpTransport::new(Arc::clone(&self.outbound), account, settings.url.clone(), token))
     }
 }
 

@@ -1,0 +1,134 @@
+//! The new link of a user while a round works on it. One command stores the drafts of a round.
+
+use conclave_scim::outbound::Error;
+use tokio::time::Duration;
+
+use super::agenda::Agenda;
+use super::plan::{MemberChange, set_error};
+use super::schedule::{Fingerprint, Priority, Retry, Schedule};
+use super::worker::{Halt, Host, Worker};
+use crate::domain::provisioning::{Entry, UserLink};
+use crate::domain::{GroupId, Rejection, Stored, Timestamp, UserId};
+
+pub(super) struct Draft {
+    pub(super) user: UserId,
+    /// A blank link stands for none.
+    pub(super) link: UserLink,
+    pub(super) member_changes: Vec<(GroupId, MemberChange)>,
+    pub(super) next: Next,
+    stored: Option<Stored<UserLink>>,
+    fingerprint: Fingerprint,
+}
+
+/// When the user is looked at again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Next {
+    /// At once if the link has changed, because it may announce another step.
+    IfChanged,
+    AtOnce,
+    After(Duration),
+    Retry(Retry),
+}
+
+/// The schedule that a lane takes its users from.
+pub(super) type Source = fn(&mut Agenda) -> &mut Schedule<UserId>;
+
+/// When to look again whether the other lane has finished its request about a user.
+pub(super) const AFTER_CLAIM: Duration = Duration::from_millis(100);
+
+impl Draft {
+    pub(super) fn new(user: UserId, stored: Option<Stored<UserLink>>, fingerprint: Fingerprint) -> Self {
+        let link = stored.as_ref().map_or_else(blank_link, |row| row.value.clone());
+        Self { user, link, member_changes: Vec::new(), next: Next::IfChanged, stored, fingerprint }
+    }
+
+    pub(super) fn replace_link(&mut self, link: Option<UserLink>) {
+        self.link = link.unwrap_or_else(blank_link);
+    }
+
+    /// Sets another remote user, whose memberships are unknown.
+    pub(super) fn set_remote_id(&mut self, remote_id: Option<String>) {
+        self.link.remote_id = remote_id;
+        self.member_changes.clear();
+        for member in &mut self.link.groups {
+            member.is_confirmed = false;
+        }
+    }
+
+    /// An outage is an error of the application, not of the link.
+    pub(super) fn fail(&mut self, error: &Error, retry: Retry, now: Timestamp) -> Result<(), Rejection> {
+        self.next = Next::Retry(retry);
+        if retry.is_outage() { Ok(()) } else { set_error(&mut self.link.error, &error.to_string(), now) }
+    }
+
+    pub(super) const fn has_failed(&self) -> bool {
+        matches!(self.next, Next::Retry(_))
+    }
+
+    /// `None` if there is nothing to store.
+    fn to_entry(&self) -> Option<Entry<UserId, UserLink>> {
+        let link = Some(&self.link).filter(|link| **link != blank_link());
+        let revision = self.stored.as_ref().map(|row| row.revision);
+        let is_changed = link != self.stored.as_ref().map(|row| &row.value);
+        is_changed.then(|| Entry { id: self.user, revision, link: link.cloned() })
+    }
+
+    /// If the round was not complete, the draft may lack requests, or was not stored.
+    fn schedule(&self, agenda: &mut Agenda, source: Source, is_complete: bool) {
+        match self.next {
+            Next::Retry(retry) if is_complete || retry.is_outage() => {
+                source(agenda).defer(self.user, retry, self.fingerprint);
+            }
+            Next::After(delay) if is_complete => source(agenda).postpone(self.user, delay),
+            Next::IfChanged if is_complete && self.to_entry().is_none() => {
+                source(agenda).settle(self.user);
+                agenda.compare_again(self.user);
+            }
+            Next::IfChanged | Next::AtOnce | Next::After(_) | Next::Retry(_) => {
+                source(agenda).push(self.user, Priority::Recent);
+            }
+        }
+    }
+}
+
+impl<H: Host> Worker<H> {
+    /// Stores the drafts, even if the round was halted: their requests were sent. Then schedules their next steps.
+    pub(super) async fn finish_round(
+        &self,
+        drafts: &[Draft],
+        source: Source,
+        sent: Result<(), Halt>,
+    ) -> Result<(), Halt> {
+        let entries = drafts.iter().filter_map(Draft::to_entry).collect();
+        let stored = self.store_links(entries).await;
+
+        let result = stored.and(sent);
+        self.agenda.with(|agenda| {
+            for draft in drafts {
+                draft.schedule(agenda, source, result.is_ok());
+            }
+        });
+        result
+    }
+
+    /// The next user of a round. Nobody comes twice, because the rows do not show the first draft yet.
+    pub(super) fn take_user(&self, drafts: &[Draft], source: Source) -> Option<UserId> {
+        self.agenda.with(|agenda| {
+            let user = source(agenda).pop()?;
+            if drafts.iter().any(|draft| draft.user == user) {
+                source(agenda).push(user, Priority::Recent);
+                return None;
+            }
+            Some(user)
+        })
+    }
+
+    /// For a user who was taken, but has got no draft.
+    pub(super) fn put_back(&self, user: UserId, source: Source) {
+        self.agenda.with(|agenda| source(agenda).push(user, Priority::Recent));
+    }
+}
+
+const fn blank_link() -> UserLink {
+    UserLink::new(String::new())
+}

@@ -1,0 +1,281 @@
+//! Decides the next step for one user, from the rows alone.
+//!
+//! A request is planned only if the stored link already announces it. Otherwise the step is to store that link. So the
+//! write-ahead rule holds whatever is lost in between, and a new leader needs nothing from the old one.
+
+use conclave_cluster::state::View;
+use conclave_scim::outbound::{MissingValue, User};
+
+use super::resource::digest;
+use super::schedule::Fingerprint;
+use super::target::{RemoteGroups, Target};
+use crate::app::Failure;
+use crate::app::mail::one_line;
+use crate::domain::provisioning::{Fault, Member, Progress, State, UserLink};
+use crate::domain::{GroupId, Lifetime, Rejection, Stored, Timestamp, UserId, user};
+
+/// Plans for the users of one application.
+pub(super) struct Planner<'p> {
+    pub(super) target: &'p Target,
+    pub(super) rows: &'p View,
+    pub(super) groups: &'p RemoteGroups,
+    pub(super) now: Timestamp,
+}
+
+pub(super) struct Plan {
+    pub(super) stored: Option<Stored<UserLink>>,
+    pub(super) step: Step,
+    /// They follow the step.
+    pub(super) member_changes: Vec<(GroupId, MemberChange)>,
+    pub(super) fingerprint: Fingerprint,
+}
+
+pub(super) enum Step {
+    Done,
+    /// Stores this link, or deletes it.
+    Store(Option<UserLink>),
+    /// Searches for the user, or creates them.
+    Link(User),
+    Update {
+        remote_id: String,
+        intended: User,
+    },
+    /// Compares an active user with the application.
+    Check {
+        remote_id: String,
+        intended: User,
+    },
+    Deactivate,
+    /// Confirms that the user is not active there.
+    ReadBack {
+        due_at: Timestamp,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum MemberChange {
+    Remove,
+    Add,
+}
+
+/// What the application should have.
+enum Intent {
+    /// `groups` has only those that exist there.
+    Wanted {
+        user: Result<User, MissingValue>,
+        groups: Vec<GroupId>,
+    },
+    Unwanted,
+    /// A restored backup lacked the user, who is left as they are.
+    Spared,
+}
+
+/// A request of a former leader has arrived by then, or never will.
+const READ_BACK_AFTER: Lifetime = Lifetime::from_secs(60);
+
+impl Planner<'_> {
+    /// `is_unchecked` asks to compare a link with the application, even if it seems up to date.
+    pub(super) fn plan(&self, user: UserId, is_unchecked: bool) -> Result<Plan, Failure> {
+        let stored = self.target.find_link(self.rows, user)?;
+        let link = stored.as_ref().map(|row| &row.value);
+        let intent = self.find_intent(user)?;
+        let fingerprint = self.take_fingerprint(&intent, link);
+
+        let prepared = self.prepare(&intent, link)?;
+        let (step, member_changes) = if prepared.as_ref() == link {
+            self.choose_requests(&intent, link, is_unchecked)
+        } else {
+            (Step::Store(prepared), Vec::new())
+        };
+        Ok(Plan { stored, step, member_changes, fingerprint })
+    }
+
+    fn find_intent(&self, user: UserId) -> Result<Intent, Failure> {
+        let Self { target, rows, .. } = *self;
+        if !target.wants_user(rows, user)? {
+            // A pause spares too: it may end in `removals_only`.
+            let is_spared = !target.is_active() && user::find(rows, target.account, user)?.is_none();
+            return Ok(if is_spared { Intent::Spared } else { Intent::Unwanted });
+        }
+
+        let mut groups = target.settings.wanted_groups(rows, target.account, user)?;
+        groups.retain(|group| self.groups.contains_key(group));
+        Ok(Intent::Wanted { user: target.template.intended_user(rows, user)?, groups })
+    }
+
+    fn take_fingerprint(&self, intent: &Intent, link: Option<&UserLink>) -> Fingerprint {
+        let Intent::Wanted { user, groups } = intent else {
+            return Fingerprint::of(&link.map(|link| (link.may_be_active(), link.waiting_since())));
+        };
+        let remote_ids: Vec<_> = groups.iter().map(|group| self.groups.get(group)).collect();
+        Fingerprint::of(&(user.as_ref().ok().map(digest), remote_ids, link.is_some()))
+    }
+
+    /// The link as it must be stored before the next request.
+    fn prepare(&self, intent: &Intent, stored: Option<&UserLink>) -> Result<Option<UserLink>, Rejection> {
+        let missing = self.find_missing_value(intent);
+        let mut link = match (stored, intent) {
+            (Some(link), Intent::Unwanted) if link.progress == Progress::Unsent => return Ok(None),
+            (Some(link), _) => link.clone(),
+            (None, _) if missing.is_some() => UserLink::new(String::new()),
+            (None, _) => return Ok(None),
+        };
+
+        if let Some(progress) = self.choose_progress(intent, &link) {
+            link.progress = progress;
+            link.error = None;
+        }
+        if let Some(missing) = missing {
+            set_error(&mut link.error, &missing.to_string(), self.now)?;
+        }
+        self.prepare_members(intent, &mut link);
+        Ok(Some(link))
+    }
+
+    fn find_missing_value(&self, intent: &Intent) -> Option<MissingValue> {
+        match intent {
+            Intent::Wanted { user: Err(missing), .. } if self.target.is_active() => Some(*missing),
+            Intent::Wanted { .. } | Intent::Unwanted | Intent::Spared => None,
+        }
+    }
+
+    /// The progress that announces what is to be sent, unless the link has it.
+    fn choose_progress(&self, intent: &Intent, link: &UserLink) -> Option<Progress> {
+        let is_outdated = match (intent, link.progress) {
+            (Intent::Unwanted, Progress::Sending { .. } | Progress::Active { .. }) => {
+                return Some(Progress::Deactivating { since: self.now });
+            }
+            // A restore enables users who have really left.
+            (Intent::Wanted { .. }, Progress::Deactivating { .. }) => {
+                self.target.settings.state != State::RemovalsOnly
+            }
+            (Intent::Wanted { user: Ok(user), .. }, Progress::Active { digest: accepted, .. }) => {
+                self.target.is_active() && digest(user) != accepted
+            }
+            (Intent::Wanted { user: Ok(_), .. }, Progress::Deactivated { .. }) => {
+                self.target.is_active() && link.remote_id.is_some()
+            }
+            _ => false,
+        };
+        is_outdated.then_some(Progress::Sending { since: self.now })
+    }
+
+    /// Marks each membership that is to be added or removed as unconfirmed.
+    fn prepare_members(&self, intent: &Intent, link: &mut UserLink) {
+        let mut members = Vec::new();
+        // A membership ends by itself when the application loses its group or its user.
+        for member in link.groups.iter().filter(|member| self.groups.contains_key(&member.group)) {
+            if self.keeps_member(intent, link, member.group) {
+                members.push(*member);
+            } else if link.remote_id.is_some() {
+                members.push(Member { is_confirmed: false, ..*member });
+            }
+        }
+
+        if let Intent::Wanted { groups, .. } = intent
+            && self.target.is_active()
+            && is_open(link)
+        {
+            let new = groups.iter().filter(|group| link.groups.iter().all(|member| member.group != **group));
+            members.extend(new.map(|group| Member { group: *group, is_confirmed: false }));
+        }
+        link.groups = members;
+    }
+
+    fn keeps_member(&self, intent: &Intent, link: &UserLink, group: GroupId) -> bool {
+        let Self { target, rows, .. } = *self;
+        let is_wanted = match intent {
+            Intent::Wanted { groups, .. } => {
+                groups.contains(&group) || target.settings.spares_group(rows, target.account, group)
+            }
+            Intent::Unwanted => false,
+            Intent::Spared => true,
+        };
+        is_wanted && is_open(link)
+    }
+
+    fn choose_requests(
+        &self,
+        intent: &Intent,
+        link: Option<&UserLink>,
+        is_unchecked: bool,
+    ) -> (Step, Vec<(GroupId, MemberChange)>) {
+        let step = self.choose_step(intent, link, is_unchecked);
+        let Some(link) = link else { return (step, Vec::new()) };
+        let member_changes = self.list_member_changes(intent, link, &step);
+
+        let is_settled = matches!(step, Step::Done)
+            && member_changes.is_empty()
+            && matches!(link.progress, Progress::Active { .. } | Progress::Deactivated { .. });
+        if is_settled && link.error.is_some() && self.find_missing_value(intent).is_none() {
+            return (Step::Store(Some(UserLink { error: None, ..link.clone() })), member_changes);
+        }
+        (step, member_changes)
+    }
+
+    fn choose_step(&self, intent: &Intent, link: Option<&UserLink>, is_unchecked: bool) -> Step {
+        let progress = link.map_or(Progress::Unsent, |link| link.progress);
+        let remote_id = link.and_then(|link| link.remote_id.clone());
+        let intended = match intent {
+            Intent::Wanted { user: Ok(user), .. } if self.target.is_active() => Some(user.clone()),
+            Intent::Wanted { .. } | Intent::Unwanted | Intent::Spared => None,
+        };
+
+        match (progress, intended, remote_id) {
+            (Progress::Deactivating { .. }, ..) => Step::Deactivate,
+            (_, Some(intended), None) => Step::Link(intended),
+            (Progress::Sending { .. }, Some(intended), Some(remote_id)) => {
+                Step::Update { remote_id, intended }
+            }
+            (Progress::Active { .. }, Some(intended), Some(remote_id)) if is_unchecked => {
+                Step::Check { remote_id, intended }
+            }
+            (Progress::Deactivated { at, is_read_back: false }, ..) => {
+                Step::ReadBack { due_at: at.plus(READ_BACK_AFTER) }
+            }
+            (Progress::Deactivated { .. }, _, Some(_))
+                if is_unchecked && matches!(intent, Intent::Unwanted) =>
+            {
+                Step::ReadBack { due_at: self.now }
+            }
+            _ => Step::Done,
+        }
+    }
+
+    fn list_member_changes(
+        &self,
+        intent: &Intent,
+        link: &UserLink,
+        step: &Step,
+    ) -> Vec<(GroupId, MemberChange)> {
+        // The deactivation goes first. If it is rejected, the user leaves the groups at least.
+        let is_waiting = link.waiting_since().is_some() && link.error.is_none();
+        if is_waiting || link.remote_id.is_none() {
+            return Vec::new();
+        }
+
+        let may_add = self.target.is_active() && (link.was_active || matches!(step, Step::Update { .. }));
+        let choose = |member: &Member| {
+            if self.keeps_member(intent, link, member.group) {
+                may_add.then_some((member.group, MemberChange::Add))
+            } else {
+                Some((member.group, MemberChange::Remove))
+            }
+        };
+        link.groups.iter().filter(|member| !member.is_confirmed).filter_map(choose).collect()
+    }
+}
+
+/// An error that repeats keeps its time, so that nothing has to be stored.
+pub(super) fn set_error(error: &mut Option<Fault>, detail: &str, at: Timestamp) -> Result<(), Rejection> {
+    let detail = one_line(detail)?;
+    if error.as_ref().is_none_or(|known| known.detail != detail) {
+        *error = Some(Fault { detail, at });
+    }
+    Ok(())
+}
+
+/// Whether the user is active there, or about to be.
+const fn is_open(link: &UserLink) -> bool {
+    matches!(link.progress, Progress::Sending { .. } | Progress::Active { .. })
+}
